@@ -92,12 +92,22 @@ function quotaOf(folder: string): ProcessorQuota | null {
 }
 
 /**
- * Returns how long a process's main thread has waited for a processor since its start, in ms, from
- * `/proc/PID/schedstat`; null if the process has ended or the system doesn't measure it.
+ * Returns how long a thread has waited for a processor since its start, in ms, from `/proc/ID/schedstat`; null if it has
+ * ended or the system doesn't measure it.
+ * @param id a thread, or a process, which means its main thread
  */
-export function waitedMs(pid: number | "self"): number | null {
-  const waited = Number(readSystemFile(`/proc/${pid}/schedstat`)?.split(" ")[1]);
+export function waitedMs(id: number | "self"): number | null {
+  const waited = Number(readSystemFile(`/proc/${id}/schedstat`)?.split(" ")[1]);
   return Number.isFinite(waited) ? waited / 1e6 : null;
+}
+
+/** Returns the threads of a process; none if it has ended or the system doesn't tell. */
+export function threadsOf(pid: number): readonly number[] {
+  try {
+    return readdirSync(`/proc/${pid}/task`).map(Number);
+  } catch {
+    return [];
+  }
 }
 
 /**

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import type { EventData, EventSink, RunEvent } from "../../model/events.ts";
 import { writeError } from "../files/disk-errors.ts";
-import { measureProcessors, processesOfContainers, waitedMs } from "./machine-load.ts";
+import { measureProcessors, processesOfContainers, threadsOf, waitedMs } from "./machine-load.ts";
 import { systemClock, wallNow } from "./system-clock.ts";
 import { readSystemFile } from "./system-file.ts";
 
@@ -165,23 +165,26 @@ function readClocks(): Clocks {
 
 /**
  * Returns the average time that nodes waited for a processor since the last check.
- * @param before the waiting time of each process at the last check, updated here
+ * @param known the waiting time of each thread at the last check, updated here
  */
-function meanWaitedMs(handles: readonly string[], before: Map<string, number>): number {
+function meanWaitedMs(handles: readonly string[], known: Map<string, number>): number {
   const nodes = handles.map((handle) => {
     const [kind, id = ""] = handle.split(" ");
     return { handle, id, isContainer: kind === "container" };
   });
   const inContainers = processesOfContainers(nodes.filter(({ isContainer }) => isContainer).map(({ id }) => id));
+  // Threads come and go, so only the present ones are remembered.
+  const before = new Map(known);
+  known.clear();
   const waits = nodes.map(({ handle, id, isContainer }) => {
     const pids = isContainer ? (inContainers.get(id) ?? []) : [Number(id)];
-    // Take the maximum: the process that starts a node's program in a container only sleeps.
+    // Take the maximum: some threads only sleep, such as the main one of real nodes.
     return Math.max(
       0,
-      ...pids.map((pid) => {
-        const waited = waitedMs(pid) ?? 0;
-        const since = waited - (before.get(`${handle} ${pid}`) ?? waited);
-        before.set(`${handle} ${pid}`, waited);
+      ...pids.flatMap(threadsOf).map((thread) => {
+        const waited = waitedMs(thread) ?? 0;
+        const since = waited - (before.get(`${handle} ${thread}`) ?? waited);
+        known.set(`${handle} ${thread}`, waited);
         return since;
       }),
     );

@@ -5,6 +5,7 @@ import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
 import { availableParallelism, tmpdir } from "node:os";
 import test from "node:test";
+import { waitFor } from "../../../../lib/core/wait.ts";
 import { measureProcessors } from "../../../../lib/host/machine/machine-load.ts";
 import { watchMachine } from "../../../../lib/host/machine/machine-watch.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
@@ -42,4 +43,27 @@ test("reads each process once a second, however many nodes run in containers", a
   const seconds = (systemClock.now() - begun) / 1_000;
   // Timers can fire a fraction of a millisecond early.
   assert.ok(reads() <= seconds + 0.001, `${reads()} reads in ${seconds} s`);
+});
+
+test("sees that a node waits for a processor even if its main thread sleeps", async (t) => {
+  if (process.platform !== "linux") return t.skip("only Linux tells how long threads wait");
+  // Real nodes work in other threads. Here, twice as many threads work as there are processors.
+  const program = `const { Worker } = require("node:worker_threads");
+for (let i = 0; i < ${2 * availableParallelism()}; i++) new Worker("for (;;);", { eval: true });`;
+  const node = spawn(process.execPath, ["-e", program], { stdio: "ignore" });
+  t.after(() => node.kill("SIGKILL"));
+  const seen: string[] = [];
+  const events = { emit: (type: string) => void seen.push(type) };
+  const watch = watchMachine({ events, folder: tmpdir(), onBroken: assert.ifError });
+  t.after(() => watch.stop());
+  const handle = `pid ${node.pid}`;
+  watch.see({ v: 1, seq: 0, t: 0, type: "node.started", node: "validator-0", start: 1, handle, by: "run" });
+  await waitFor({
+    clock: systemClock,
+    what: "the node's wait to be recorded",
+    timeoutMs: 30_000,
+    intervalMs: 100,
+    look: () =>
+      seen.includes("machine.waits") ? { done: true, value: undefined } : { done: false, seen: seen.join(", ") },
+  });
 });
