@@ -1,6 +1,6 @@
 import type { BoundNode } from "../../model/binding.ts";
 import { type KeyPair, peerId } from "../real/keys.ts";
-import { Tagged } from "../real/yaml.ts";
+import { tagged } from "../real/yaml.ts";
 import type { Dialect } from "./dialect.ts";
 import type { NodeKeys } from "./keys.ts";
 
@@ -64,7 +64,7 @@ export function userConfig(
     sdp: { wallet: { funding_pk: keys.fees.public } },
     // Published ports arrive at a different address from the one that peers use.
     api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
-    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, new Tagged(key.type, key.secret)])) } },
+    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
     wallet: {
       known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
       voucher_master_key_id: keys.stake.public,

@@ -3,7 +3,7 @@ import { type HeaderId, type Hex32, type NoteId, type TxHash, ZERO_ID } from "..
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { elementHex, elementOf, numberOf } from "../real/keys.ts";
 import { FIELD, poseidon2 } from "../real/poseidon2.ts";
-import { Tagged } from "../real/yaml.ts";
+import { tagged } from "../real/yaml.ts";
 import type { GenesisForm } from "./dialect.ts";
 import {
   domainHash,
@@ -74,8 +74,8 @@ export function genesisBlock(
         {
           mantle_tx: { ops },
           ops_proofs: [
-            new Tagged("ZkSig", { pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) }),
-            new Tagged("Ed25519Sig", zeros(64)),
+            tagged("ZkSig", { pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) }),
+            tagged("Ed25519Sig", zeros(64)),
           ],
         },
       ],

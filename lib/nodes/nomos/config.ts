@@ -1,7 +1,7 @@
 import type { Consensus } from "../../model/node-kind.ts";
 import type { Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
-import { Tagged } from "../real/yaml.ts";
+import { tagged } from "../real/yaml.ts";
 import type { Service } from "./genesis.ts";
 import type { NodeKeys } from "./keys.ts";
 import { SUBNETWORKS } from "./shares.ts";
@@ -93,7 +93,7 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
     deployment: deployment(chain),
     cryptarchia: {
       service: {
-        starting_state: new Tagged("Genesis", { genesis_tx: chain.genesisTx }),
+        starting_state: tagged("Genesis", { genesis_tx: chain.genesisTx }),
         recovery_file: "",
         bootstrap: {
           // Nothing becomes final before this period ends.
@@ -131,7 +131,7 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
     sdp: { declaration: null },
     wallet: { known_keys: [keys.leader.public] },
     key_management: {
-      keys: Object.fromEntries(stored.map((key) => [key.public, new Tagged(key.type, key.secret)])),
+      keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])),
     },
     ...dataAvailability(node, chain.kzgFile),
     ...(role === "executor" && { da_dispersal: dispersal(chain.kzgFile) }),

@@ -4,7 +4,7 @@ import { type HeaderId, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
 import type { KeyPair } from "../real/keys.ts";
-import { Tagged } from "../real/yaml.ts";
+import { tagged } from "../real/yaml.ts";
 import type { NodeKeys } from "./keys.ts";
 import type { ZkSignature } from "./proof.ts";
 import {
@@ -110,7 +110,7 @@ export function genesisDocument({ tx, hash, declarants }: Genesis, proofs: reado
   const message = signedBytes(hash);
   const signatures = declarants.map(({ identity }, index) => {
     const ed25519_sig = [...signerOf(hexToBytes(identity.secret)).sign(message)];
-    return new Tagged("ZkAndEd25519Sigs", { zk_sig: must(proofs[index], `proof ${index}`), ed25519_sig });
+    return tagged("ZkAndEd25519Sigs", { zk_sig: must(proofs[index], `proof ${index}`), ed25519_sig });
   });
   return { mantle_tx: tx, ops_proofs: ["NoProof", ...signatures], ledger_tx_proof: NO_PROOF };
 }

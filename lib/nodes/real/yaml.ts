@@ -1,14 +1,8 @@
-import { Document, isNode, type Node } from "yaml";
+import { Document, isNode } from "yaml";
 
-/** A value with a YAML tag, which names the variant of a Rust enum. */
-export class Tagged {
-  readonly tag: string;
-  readonly value: unknown;
-
-  constructor(tag: string, value: unknown) {
-    this.tag = tag;
-    this.value = value;
-  }
+/** Gives a value a YAML tag, which names the variant of a Rust enum. Patches write tags in the same way. */
+export function tagged<Value>(tag: string, value: Value): { readonly [tag: string]: Value } {
+  return { [`!${tag}`]: value };
 }
 
 /**
@@ -18,15 +12,13 @@ export class Tagged {
 export function toYaml(value: object): string {
   const document = new Document();
   const nodeOf = (part: unknown): unknown => {
-    if (part instanceof Tagged) {
-      const node = document.createNode(nodeOf(part.value)) as Node & { tag?: string };
-      node.tag = `!${part.tag}`;
-      return node;
-    }
     if (isNode(part) || typeof part !== "object" || part === null) return part;
     if (Array.isArray(part)) return part.map(nodeOf);
     if (part instanceof Map) return new Map([...part].map(([key, inner]) => [key, nodeOf(inner)]));
-    return Object.fromEntries(Object.entries(part).map(([key, inner]) => [key, nodeOf(inner)]));
+    const entries = Object.entries(part).map(([key, inner]) => [key, nodeOf(inner)] as const);
+    // A patch that names another variant adds it after the first.
+    const [tag, inner] = entries.at(-1) ?? [];
+    return tag?.startsWith("!") ? Object.assign(document.createNode(inner), { tag }) : Object.fromEntries(entries);
   };
   document.contents = document.createNode(nodeOf(value)) as unknown as typeof document.contents;
   return document.toString({ defaultStringType: "QUOTE_DOUBLE", defaultKeyType: "QUOTE_DOUBLE", lineWidth: 0 });
