@@ -15,7 +15,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   },
   { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
-  { flags: "--node-bin <file>", summary: "Program of real nodes, logos-blockchain-node, to run instead" },
+  { flags: "--node-bin <file>", summary: "Real node to run: logos-blockchain-node or nomos-node" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
 ];
 

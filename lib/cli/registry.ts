@@ -30,26 +30,7 @@ export function builtIn(nodeBinary?: string): Parts {
     }),
     createSimulationDeployer(),
   ];
-  const logosKind = createLogosKind(() => {
-    const { values } = readEnvironment(process.env);
-    return {
-      path: nodeBinary ?? values.nodeBinary,
-      image: nodeBinary === undefined ? values.nodeImage : undefined,
-      version: values.nodeVersion,
-    };
-  }, process.env);
-  const nomosKind = createNomosKind(() => {
-    const { validatorBinary, executorBinary, circuitsFolder, kzgFile, binariesTar } = readEnvironment(
-      process.env,
-    ).values;
-    return {
-      validator: nodeBinary ?? validatorBinary,
-      executor: executorBinary,
-      circuits: circuitsFolder,
-      kzgFile,
-      bundle: binariesTar,
-    };
-  }, process.env);
+  const realKinds = [createLogosKind(process.env, nodeBinary), createNomosKind(process.env, nodeBinary)];
   const deployers = new Map(backends.map((deployer) => [deployer.name, deployer]));
   return {
     deployers,
@@ -59,7 +40,7 @@ export function builtIn(nodeBinary?: string): Parts {
       variables: taskVariables(readEnvironment(process.env)),
     }),
     registry: {
-      nodeKinds: new Map([referenceKind, logosKind, nomosKind].map((kind) => [kind.name, kind])),
+      nodeKinds: new Map([referenceKind, ...realKinds].map((kind) => [kind.name, kind])),
       deployers,
       workloads: BUILT_IN_WORKLOADS,
       expectations: BUILT_IN_EXPECTATIONS,

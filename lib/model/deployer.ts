@@ -48,6 +48,8 @@ export interface FoundChain {
 export interface Deployment {
   /** Reserves addresses and everything else that must be known before files are rendered. */
   reserve(signal: AbortSignal): Promise<Binding>;
+  /** Returns the address at which nodes reach their machine, once it is reserved. Absent if that is the loopback address. */
+  gateway?(): string;
   /** Renders, delivers and starts all nodes at once. Resolves when they have started, which is before they answer. */
   deploy(binding: Binding, signal: AbortSignal): Promise<Cluster>;
   /**

@@ -14,14 +14,29 @@ export interface RenderedFile {
   readonly content: string | Uint8Array;
 }
 
+/** Another program that runs as a node. */
+export interface NodeProgram {
+  /** Absolute path on this machine, or inside `image`. */
+  readonly path: string;
+  /** By default, a backend with containers builds an image from the program and its C libraries. */
+  readonly image?: string;
+  /** Files and folders of this machine that such an image needs too, by their paths in it. */
+  readonly extras?: Readonly<Record<string, string>>;
+}
+
+/** Facts about a run that its binding lacks. */
+export interface BindContext {
+  /** The address at which nodes reach the machine that they run on. */
+  readonly gateway: string;
+  /** Capabilities that the plan's workloads need. */
+  readonly needs: readonly Capability[];
+}
+
 /** Files and command of a node's process. */
 export interface RenderedNode {
   readonly files: readonly RenderedFile[];
-  /**
-   * `self` is this program; otherwise an absolute path to a binary. In a container, the path is inside `image`. Without
-   * `image`, the backend builds an image from the binary and its C libraries.
-   */
-  readonly program: "self" | { readonly path: string; readonly image?: string };
+  /** `self` is this program. */
+  readonly program: "self" | NodeProgram;
   /** Arguments. Paths are relative to the node's folder, which is the working directory. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -31,7 +46,7 @@ export interface RenderedNode {
    * Signal that ends the program in a container; SIGTERM by default. The first process of a container ignores SIGTERM
    * unless it handles it.
    */
-  readonly stopSignal?: "SIGINT";
+  readonly stopSignal?: "SIGINT" | "SIGKILL";
   /** How the node comes into a network that already runs. Absent if it starts as at first. */
   readonly later?: LaterStart;
 }
@@ -104,6 +119,8 @@ export interface NodeKind {
   readonly slotStepMs: number;
   /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */
   readonly blobStep?: number;
+  /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
+  readonly longestSilenceMs?: number;
   /** Consensus parameters of plans that set none; absent when those of the embedded node fit. */
   readonly consensus?: Consensus;
   /** Finds what its nodes can't carry, with paths in the plan. */
@@ -112,12 +129,14 @@ export interface NodeKind {
    * Finds out whether this machine can run such nodes, before anything starts.
    * @throws CodedError with what is missing
    */
-  prepare?(plan: Plan): Promise<void>;
+  prepare?(plan: Plan, runId: string): Promise<void>;
+  /** Returns a node's program after `prepare`. Only for kinds that can't render before `bind`. */
+  programOf?(node: PlannedNode): NodeProgram;
   /**
    * Makes what depends on the nodes' addresses and takes time. Called once, before the first `render`.
    * @throws CodedError if that fails
    */
-  bind?(plan: Plan, binding: Binding): Promise<void>;
+  bind?(plan: Plan, binding: Binding, context: BindContext): Promise<void>;
   /**
    * Returns the probability that a slot extends the canonical chain when nodes with these stakes are alive and
    * connected.

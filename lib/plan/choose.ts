@@ -50,8 +50,6 @@ export interface Choice {
 
 export const DEFAULT_DEPLOYER = "local";
 export const DEFAULT_NODE_KIND = "reference";
-/** The kind of nodes whose program can be given. */
-const REAL_NODE_KIND = "logos";
 const PROFILES: readonly Plan["profile"][] = ["default", "fast"];
 
 /**
@@ -74,13 +72,15 @@ export function choose(
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
   /** A program given by flag must run. One in the environment gives way to a backend that has nodes of its own. */
   const kindOfProgram = (): string | undefined => {
-    if (settings.nodeBinary !== undefined) sources.override("nodeKind", "--node-bin");
-    else {
-      const given = deployerName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
-      if (given === undefined || deployer?.nodeKinds) return undefined;
-      sources.override("nodeKind", given);
+    if (settings.nodeBinary !== undefined) {
+      sources.override("nodeKind", "--node-bin");
+      return /(^|\/)nomos-node[^/]*$/.test(settings.nodeBinary) ? "nomos" : "logos";
     }
-    return REAL_NODE_KIND;
+    const logos = deployerName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
+    const given = logos ?? from.validatorBinary;
+    if (given === undefined || deployer?.nodeKinds) return undefined;
+    sources.override("nodeKind", given);
+    return logos === undefined ? "nomos" : "logos";
   };
 
   const seed = pick("seed", settings.seed) ?? written.seed ?? settings.drawnSeed;

@@ -84,6 +84,27 @@ const VARIABLES = {
     "NOMOS_METRICS_OTLP_INGEST_URL",
     "URL to which real nodes push OTLP metrics; recorded in the plan (none)",
   ),
+  logLevel: text("NOMOS_LOG_LEVEL", "error, warn, info, debug or trace", "log level of real nodes (info)"),
+  logFilter: text(
+    "NOMOS_LOG_FILTER",
+    "a list such as libp2p=warn,cryptarchia=debug",
+    "the only targets that real nodes log, with their levels (the node's choice)",
+  ),
+  tracesUrl: text(
+    "NOMOS_OTLP_ENDPOINT",
+    "an http or https URL",
+    "URL to which real nodes push traces over gRPC (none)",
+  ),
+  metricsUrl: text(
+    "NOMOS_OTLP_METRICS_ENDPOINT",
+    "an http or https URL",
+    "URL to which real nodes push metrics over HTTP (that of the plan)",
+  ),
+  metricsInterval: text(
+    "OTEL_METRIC_EXPORT_INTERVAL",
+    "a whole number of milliseconds",
+    "time between two pushes of a real node's metrics (60000)",
+  ),
   grafanaUrl: url("NOMOS_GRAFANA_URL", "URL of Grafana, shown by plan (none)"),
   circuitsVersion: text(
     "NOMOS_CIRCUITS_VERSION",
@@ -115,12 +136,16 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose rules apply to a logos-blockchain-node of another version (its own)",
   ),
-  validatorBinary: text("NOMOS_NODE_BIN", "a path", "nomos-node for --node-kind nomos (from the PATH)"),
-  executorBinary: text("NOMOS_EXECUTOR_BIN", "a path", "nomos-executor for --node-kind nomos (from the PATH)"),
+  validatorBinary: text("NOMOS_NODE_BIN", "a path", "nomos-node to run instead of the embedded node (none)"),
+  executorBinary: text(
+    "NOMOS_EXECUTOR_BIN",
+    "a path",
+    "nomos-executor for executors (beside nomos-node, or from the PATH)",
+  ),
   nodeRevision: text(
     "NOMOS_NODE_REV",
     "a revision",
-    "node revision for the tasks setup-circuits and build-bundle (the Rust framework's)",
+    "node revision for the task setup-circuits (the Rust framework's), which bundles must have too (any)",
   ),
   nodeCheckout: text("NOMOS_NODE_PATH", "a path", "node checkout for the task build-bundle (none)"),
   binariesTar: text(
@@ -141,7 +166,7 @@ const VARIABLES = {
   testnetImage: text(
     "NOMOS_TESTNET_IMAGE",
     "the name of an image",
-    "name of the image that the task build-image builds (logos-blockchain-testing:local)",
+    "image that the task build-image builds (logos-blockchain-testing:local), and that nomos nodes run in (made from this machine's programs)",
   ),
   kzgFile: text(
     "NOMOS_KZGRS_PARAMS_PATH",
@@ -276,7 +301,7 @@ function wholeMs(ms: number): number | undefined {
 }
 
 /** Accepts http and https URLs without user, password and token, because they are printed and recorded. */
-function httpUrl(text: string): string | undefined {
+export function httpUrl(text: string): string | undefined {
   const { protocol = "" } = URL.parse(text) ?? {};
   return /^https?:$/.test(protocol) && withoutUrlPasswords(text) === text ? text : undefined;
 }

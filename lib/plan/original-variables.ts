@@ -1,7 +1,7 @@
 /**
  * The fate of a variable of the Rust framework that this program doesn't read. `replaced`: something else does its job, so
  * setting it is harmless. `refused`: it would change the network under test, so ignoring it could mislead. `waiting`: it is
- * for real nodes or a backend that this version doesn't have. `dropped`: it has nothing left to control.
+ * for a backend that this version doesn't have. `dropped`: it has nothing left to control.
  */
 type Fate = "replaced" | "refused" | "waiting" | "dropped";
 
@@ -26,10 +26,12 @@ function all(fate: Fate, advice: string, names: string): OriginalVariable[] {
 export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   // logs and tracing
   ...all("replaced", "The run folder always contains the logs of all nodes.", "NOMOS_TESTS_KEEP_LOGS NOMOS_LOG_DIR"),
-  ...all("replaced", 'Call nodeConfigPatch(i, { logLevel: "DEBUG" }).', "NOMOS_LOG_LEVEL NOMOS_LOG_FILTER RUST_LOG"),
+  ...all(
+    "replaced",
+    'Use NOMOS_LOG_LEVEL for real nodes, and nodeConfigPatch(i, { logLevel: "DEBUG" }) for embedded ones.',
+    "RUST_LOG",
+  ),
   ...all("dropped", "There is no tracing preset; events.ndjson has every event of a run.", "NOMOS_TESTS_TRACING"),
-  ...all("waiting", "Nodes don't push traces in this version.", "NOMOS_OTLP_ENDPOINT NOMOS_OTLP_METRICS_ENDPOINT"),
-  ...all("waiting", "Nodes don't push metrics in this version; read them at /metrics.", "OTEL_METRIC_EXPORT_INTERVAL"),
   ...all("replaced", "binding.json in the run folder has every address.", "TESTNET_PRINT_ENDPOINTS"),
   // the network
   ...all(
@@ -56,7 +58,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   // containers
   ...all(
     "dropped",
-    "Nodes in containers don't connect to their host.",
+    "Nodes in containers need no name for their host.",
     "COMPOSE_RUNNER_HOST_GATEWAY DOCKER_HOST_GATEWAY",
   ),
   ...all("replaced", "Use TESTNET_RUNNER_PRESERVE or --keep.", "COMPOSE_RUNNER_PRESERVE K8S_RUNNER_PRESERVE"),

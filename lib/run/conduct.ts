@@ -51,10 +51,10 @@ async function heal({ stages }: Run, { cluster, dead, health }: Network): Promis
 
 /** Checks that the nodes can run here, unless a task may bring what they need, and starts the guardian if the run has processes. */
 async function preflight(run: Run): Promise<void> {
-  const { broken, deployer, nodeKind, plan, setup, stages, teardown } = run;
+  const { broken, deployer, nodeKind, plan, runId, setup, stages, teardown } = run;
   run.guardian = await stages.run("preflight", async () => {
     if (deployer.attaches) return null;
-    if (!setup) await nodeKind.prepare?.(plan);
+    if (!setup) await nodeKind.prepare?.(plan, runId);
     if (deployer.simulate) return null;
     const starting = run.startGuardian();
     // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed
@@ -67,14 +67,14 @@ async function preflight(run: Run): Promise<void> {
 }
 
 /** Runs the plan's tasks before the network is created, then checks that the nodes can run here. */
-async function tasks({ deployer, nodeKind, plan, recorder, setup, stages, teardown }: Run): Promise<void> {
+async function tasks({ deployer, nodeKind, plan, recorder, runId, setup, stages, teardown }: Run): Promise<void> {
   if (!setup) return;
   await stages.run("tasks", async (signal) => {
     const work = setup(recorder, signal);
     // Nothing waits for an interrupted stage, but its commands must end before the guardian does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
-    if (!deployer.attaches) await nodeKind.prepare?.(plan);
+    if (!deployer.attaches) await nodeKind.prepare?.(plan, runId);
   });
 }
 

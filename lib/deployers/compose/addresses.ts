@@ -54,3 +54,8 @@ export function* candidatesOf(runId: string, names: readonly string[], host: str
     };
   }
 }
+
+/** Returns the address that the engine's machine has in one of a candidate's subnets. */
+export function gatewayOf(subnet: string): string {
+  return subnet.replace(/0\/24$/, "1");
+}

@@ -1,6 +1,6 @@
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import { NodeContainer } from "../../host/docker/containers/container.ts";
 import { engineAddress, recordEngine } from "../../host/docker/engine/address.ts";
 import { connectEngine, type Engine } from "../../host/docker/engine/engine.ts";
@@ -17,6 +17,7 @@ import type { NodeLimits } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import type { ManagedNode } from "../managed/managed-node.ts";
+import { gatewayOf } from "./addresses.ts";
 import type { ComposeDeployerOptions } from "./compose.ts";
 import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
 import { ContainerDriver } from "./container-driver.ts";
@@ -83,6 +84,8 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       reserving = binding;
       return binding;
     },
+
+    gateway: () => gatewayOf(must(reserved, "the reserved networks").subnets.peers),
 
     async deploy(binding, signal) {
       if (!reserved) throw new CodedError("NR-CORE-INTERNAL", "deployed before it was reserved");

@@ -7,10 +7,10 @@ import type { Engine } from "../../host/docker/engine/engine.ts";
 import { buildImage, imageNamed } from "../../host/docker/images/image.ts";
 import { imageUser, OWN_USER } from "../../host/docker/images/image-user.ts";
 import { buildNodeImage, imageOfThisBuild } from "../../host/docker/images/node-image.ts";
-import { rootFilesOf } from "../../host/docker/images/root-files.ts";
+import { filesAt, rootFilesOf } from "../../host/docker/images/root-files.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { RenderedNode } from "../../model/node-kind.ts";
+import type { NodeProgram, RenderedNode } from "../../model/node-kind.ts";
 import { candidatesOf } from "./addresses.ts";
 
 /**
@@ -29,7 +29,8 @@ export async function makeImages(
   const binding = { runId, chainStartMs: 0, nodes: [...must(draft, "a first candidate").nodes] };
   for (const node of plan.topology.nodes) {
     signal.throwIfAborted();
-    await images.of(nodeKind.render({ plan, binding, genesis, node }));
+    const program = nodeKind.programOf?.(node) ?? nodeKind.render({ plan, binding, genesis, node }).program;
+    await images.of({ program });
   }
 }
 
@@ -60,7 +61,7 @@ export class NodeImages {
   }: Pick<RenderedNode, "program">): Promise<MadeImage & Pick<ContainerSpec, "entrypoint" | "takesCarried">> {
     if (program === "self") return { ...(await this.#once("", () => this.#ownImage())), takesCarried: true };
     const { path, image } = program;
-    if (image === undefined) return await this.#once(path, () => this.#imageOf(path));
+    if (image === undefined) return await this.#once(path, () => this.#imageOf(program));
     return { ...(await this.#once(image, () => this.#named(image))), entrypoint: [path] };
   }
 
@@ -88,9 +89,10 @@ export class NodeImages {
     return { image: name, user: OWN_USER };
   }
 
-  async #imageOf(file: string): Promise<MadeImage> {
+  async #imageOf({ path: file, extras = {} }: NodeProgram): Promise<MadeImage> {
     const path = `/usr/bin/${basename(file)}`;
-    const files = await rootFilesOf({ file, path }, this.#clock);
+    const others = await Promise.all(Object.entries(extras).map(([place, source]) => filesAt(source, place)));
+    const files = await rootFilesOf({ file, path }, this.#clock, others.flat());
     const name = `nomos-run-${basename(file)
       .toLowerCase()
       .replaceAll(/[^a-z0-9]+/g, "-")}`;

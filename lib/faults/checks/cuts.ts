@@ -57,6 +57,29 @@ function apartBy(fault: PlannedFault, plan: Plan): Apart {
   return kind.apart?.(options, plan) ?? { ms: held + (kind.backlogMs?.(options) ?? 0) };
 }
 
+/** Refuses a pause or a cut that ends the connections of nodes that never dial again. */
+export function checkSilence(
+  path: string,
+  [fault]: readonly PlannedFault[],
+  plan: Plan,
+  { longestSilenceMs }: Pick<NodeKind, "longestSilenceMs">,
+): Objection[] {
+  if (!fault || longestSilenceMs === undefined) return [];
+  const { takesDown, links } = kindOf(fault);
+  if (takesDown !== "frozen" && links?.effect(fault.options).loss !== 1) return [];
+  const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
+  if (ms <= longestSilenceMs) return [];
+  const most = formatDuration(longestSilenceMs);
+  return [
+    {
+      code: "NR-PLAN-NODE-KIND",
+      path: `${path}.${option}`,
+      message: `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`,
+      hint: `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`,
+    },
+  ];
+}
+
 /** Returns the first occurrence of a fault that outlasts finality or cuts nothing. */
 export function checkCuts(
   path: string,

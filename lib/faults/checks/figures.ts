@@ -10,7 +10,7 @@ import { combined, linkConditions } from "../links.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
 import { keepsQuorum, stakeOf } from "../targets.ts";
-import { checkCuts, RETURN_MS } from "./cuts.ts";
+import { checkCuts, checkSilence, RETURN_MS } from "./cuts.ts";
 import { heldMs, within } from "./faults.ts";
 
 /**
@@ -37,10 +37,11 @@ const LISTED_PEERS = 5;
 export function checkFaultFigures(
   { options, schedule, joins }: PlannedChaos,
   plan: Plan,
-  nodeKind: Pick<NodeKind, "occupancy">,
+  nodeKind: Pick<NodeKind, "occupancy" | "longestSilenceMs">,
 ): Objection[] {
   const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
-  const cuts = (at: string, faults: readonly PlannedFault[]) => (diverges ? [] : checkCuts(at, faults, plan, nodeKind));
+  const cuts = (at: string, faults: readonly PlannedFault[]) =>
+    diverges ? [] : [...checkSilence(at, faults, plan, nodeKind), ...checkCuts(at, faults, plan, nodeKind)];
   const random = schedule.filter((fault) => fault.options === undefined);
   const findings = options.faults.flatMap((entry, i) => {
     const at = `options.faults.${i}`;

@@ -1,4 +1,6 @@
 import { once } from "node:events";
+import { systemCode } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { wallNow } from "./system-clock.ts";
 
 /** Bytes of a message without extensions (RFC 5905, section 7.3). */
@@ -8,29 +10,37 @@ const SECONDS_TO_1970 = 2_208_988_800;
 /** Mode of a server's answer. */
 const SERVER = 4;
 
-let opened: Promise<string> | undefined;
+const opened = new Map<string, Promise<string>>();
 
 /**
- * Returns the address of a time server (SNTP) on this machine's loopback interface. It tells the machine's own time, so
- * that programs which count time themselves can correct their count after they stood still. This process has only one,
- * which ends with it.
+ * Returns the address of a time server (SNTP) on this machine. It tells the machine's own time, so that programs which
+ * count time themselves can correct their count after they stood still. It ends with this process.
+ * @returns null if `host` is not an address of this machine
  */
-export function timeServer(): Promise<string> {
-  opened ??= open();
-  return opened;
+export async function timeServer(host: string): Promise<string | null> {
+  try {
+    return await getOrMake(opened, host, () => open(host));
+  } catch (error) {
+    opened.delete(host);
+    if (systemCode(error) === "EADDRNOTAVAIL") return null;
+    throw error;
+  }
 }
 
-async function open(): Promise<string> {
+async function open(host: string): Promise<string> {
   // Planning loads this file too, and shouldn't wait for sockets.
   const { createSocket } = await import("node:dgram");
   const socket = createSocket("udp4");
   socket.on("message", (request, { address, port }) => {
     if (request.length >= MESSAGE_BYTES) socket.send(answerTo(request), port, address, () => undefined);
   });
-  socket.bind(0, "127.0.0.1");
-  await once(socket, "listening");
+  socket.bind(0, host);
+  await once(socket, "listening").catch((error: unknown) => {
+    socket.close();
+    throw error;
+  });
   socket.unref();
-  return `127.0.0.1:${socket.address().port}`;
+  return `${host}:${socket.address().port}`;
 }
 
 function answerTo(request: Buffer): Buffer {

@@ -1,5 +1,7 @@
 import type { BoundNode } from "../../model/binding.ts";
+import type { Json } from "../../model/plan.ts";
 import { type KeyPair, peerId } from "../real/keys.ts";
+import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
 import type { Dialect } from "./dialect.ts";
 import type { NodeKeys } from "./keys.ts";
@@ -71,5 +73,26 @@ export function userConfig(
     },
     tracing: { logger: { stdout: true, stderr: false }, level: "INFO" },
     state: { base_folder: "./state" },
+  };
+}
+
+/** Returns the part of a node's configuration that comes from this machine and its variables. */
+export function machineConfig({ name, host }: BoundNode, server: string | null, tracing: Tracing): Json {
+  const { level, filters, tracesUrl, metricsUrl } = tracing;
+  return {
+    ...(server !== null && { time: { backend: { server, client: { listening_interface: host } } } }),
+    tracing: {
+      level,
+      ...(filters && { filter: tagged("Env", { filters }) }),
+      ...(tracesUrl && {
+        tracing: tagged("Otlp", {
+          endpoint: tracesUrl,
+          service_name: name,
+          protocol: "Grpc",
+          sample_ratio: SAMPLE_RATIO,
+        }),
+      }),
+      ...(metricsUrl && { metrics: tagged("Otlp", { endpoint: metricsUrl, service_name: name, protocol: "Http" }) }),
+    },
   };
 }

@@ -1,36 +1,35 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import { winProbability } from "../../chain/lottery.ts";
 import { must } from "../../core/errors.ts";
-import { timeServer } from "../../host/machine/time-server.ts";
 import { type BoundNode, boundNode } from "../../model/binding.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
-import type { Json } from "../../model/plan.ts";
+import type { NodeKind, NodeProgram } from "../../model/node-kind.ts";
+import { readEnvironment } from "../../plan/environment.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
+import { timeServerFor } from "../real/time.ts";
+import { type Tracing, tracingOf } from "../real/tracing.ts";
 import { createLogosClient } from "./client.ts";
+import { machineConfig } from "./config.ts";
 import type { Dialect } from "./dialect.ts";
 import { filesOf, START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
 import { logosObjections } from "./limits.ts";
 import { networkOf } from "./network.ts";
-import { findProgram, type LogosProgram, type ProgramSettings } from "./program.ts";
+import { findProgram, type LogosProgram } from "./program.ts";
 import { feeNotes, walletKeys } from "./wallets.ts";
 
 const STATE_FOLDER = "state";
 
 /**
  * Creates the kind of `logos-blockchain-node`, the real node since 2026.
- * @param settings read when a run starts, since planning needs no program
+ * @param env read when a run starts, since planning needs no program
+ * @param path of the program; by default the environment's
  */
-export function createLogosKind(
-  settings: () => ProgramSettings,
-  env: Readonly<Record<string, string | undefined>>,
-): NodeKind {
-  let program: LogosProgram | undefined;
-  const found = (): LogosProgram => must(program, "the program of the nodes");
-  const dialect = (): Dialect => found().dialect;
-  /** Tells nodes the time. A node that stood still would otherwise stay as many slots behind. */
-  let clock: Json = {};
+export function createLogosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
+  let prepared: { readonly program: LogosProgram; readonly tracing: Tracing } | undefined;
+  const found = () => must(prepared, "the program of the nodes");
+  const dialect = (): Dialect => found().program.dialect;
+  let timeServer: string | null = null;
   /** The peer ids of the nodes that were rendered. */
   const peers = new WeakMap<BoundNode, string>();
   return {
@@ -54,14 +53,16 @@ export function createLogosKind(
     consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
     objections: logosObjections,
 
-    async prepare({ deployer }) {
-      const { image, ...given } = settings();
-      program = await findProgram({ ...given, image: deployer === "local" ? undefined : image }, env);
+    async prepare(plan, runId) {
+      const environment = readEnvironment(env);
+      const tracing = tracingOf(environment, plan);
+      const { nodeBinary, nodeImage: name, nodeVersion: version } = environment.values;
+      const image = plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId };
+      prepared = { tracing, program: await findProgram({ path: path ?? nodeBinary, image, version }, env) };
     },
 
-    async bind({ deployer }) {
-      // Containers can't reach this machine's loopback interface.
-      if (deployer === "local") clock = { time: { backend: { server: await timeServer() } } };
+    async bind(_plan, _binding, context) {
+      timeServer = await timeServerFor(context);
     },
 
     occupancy: ({ f }, alive, total) => winProbability(f, BigInt(sum(alive)), BigInt(total)),
@@ -76,13 +77,16 @@ export function createLogosKind(
     }),
 
     render({ plan, binding, node }) {
-      peers.set(boundNode(binding, node.name), peerId(nodeKeys(plan.seed, node.name).peer.public));
+      const { program, tracing } = found();
+      const bound = boundNode(binding, node.name);
+      const patch = merge(machineConfig(bound, timeServer, tracing), node.configPatch);
+      peers.set(bound, peerId(nodeKeys(plan.seed, node.name).peer.public));
       return {
-        files: filesOf(plan, binding, dialect(), node.name, merge(clock, node.configPatch)),
-        program: programOf(found()),
+        files: filesOf(plan, binding, dialect(), node.name, patch),
+        program: programOf(program),
         args: START,
-        // Many variables would change the node, such as LOG_LEVEL and HTTP_HOST.
-        env: {},
+        // Many other variables would change the node, such as LOG_LEVEL and HTTP_HOST.
+        env: tracing.env,
         state: [STATE_FOLDER],
         stopSignal: "SIGINT",
       };
@@ -92,7 +96,7 @@ export function createLogosKind(
   };
 }
 
-function programOf({ path, image }: LogosProgram): { readonly path: string; readonly image?: string } {
+function programOf({ path, image }: LogosProgram): NodeProgram {
   return { path, ...(image !== undefined && { image }) };
 }
 

@@ -6,7 +6,7 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { Binding } from "../../model/binding.ts";
-import { inImage, onThisMachine } from "../real/ask-program.ts";
+import { inImage, type NodeImage, onThisMachine } from "../real/ask-program.ts";
 import { refusalOf, versionOf } from "../real/program.ts";
 import { type Dialect, dialectsOf, VERSIONS } from "./dialect.ts";
 import { filesOf, START } from "./files.ts";
@@ -20,7 +20,7 @@ export interface ProgramSettings {
   /** Path of the program; searched for in PATH if it isn't given. */
   readonly path: string | undefined;
   /** Image with the program, for backends that need one. By default they make it from this machine's program. */
-  readonly image: string | undefined;
+  readonly image: NodeImage | undefined;
   /** Release whose rules apply, for programs that don't name one that is known. */
   readonly version: string | undefined;
 }
@@ -55,7 +55,7 @@ export async function findProgram(
   const refusals: string[] = [];
   for (const dialect of dialects) {
     const refusal = await refusalOf(ask, START, filesOf(SAMPLE, SAMPLE_BINDING, dialect, "validator-0"));
-    if (refusal === null) return { path, version, dialect, ...(image !== undefined && { image }) };
+    if (refusal === null) return { path, version, dialect, ...(image && { image: image.name }) };
     refusals.push(refusal);
   }
   throw new CodedError("NR-NODE-VERSION", `${path} (${version}) refuses its configuration: ${refusals.at(-1)}`, {

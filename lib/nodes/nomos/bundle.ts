@@ -4,32 +4,39 @@ import { CodedError, systemCode } from "../../core/errors.ts";
 import { unpackTar } from "../../host/files/archive.ts";
 import { checkedDigest } from "../../host/files/file-digest.ts";
 import { ifExists } from "../../host/files/paths.ts";
+import { checkRevision, metaIn, revisionIn } from "./bundle-meta.ts";
 
 /** Where unpacked bundles stay for later runs, each in a folder named after its content. */
 const BUNDLES = ".nomos-run/bundles";
 
 /**
  * Unpacks a bundle of programs and circuits, unless an earlier run did.
+ * @param revision the node revision that it must have
  * @returns its folder
- * @throws CodedError NR-NODE-MISSING, NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
+ * @throws CodedError NR-NODE-MISSING, NR-TASK-BUNDLE, NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
-export async function unpackBundle(tar: string): Promise<string> {
+export async function unpackBundle(tar: string, revision: string | undefined): Promise<string> {
   if (!(await ifExists(stat(tar)))?.isFile()) {
     throw new CodedError("NR-NODE-MISSING", `there is no bundle at ${tar}`, {
       hint: "Set NOMOS_BINARIES_TAR to a bundle of nomos-run task build-bundle, or unset it.",
     });
   }
   const folder = join(BUNDLES, (await checkedDigest(tar)).slice(0, 16));
-  if (await ifExists(stat(folder))) return folder;
+  if (!(await ifExists(stat(folder)))) await unpackTo(folder, tar);
+  checkRevision(revision, await revisionIn(folder, tar), tar, "Build it from that revision, or unset NOMOS_NODE_REV.");
+  return folder;
+}
+
+async function unpackTo(folder: string, tar: string): Promise<void> {
   await mkdir(dirname(folder), { recursive: true });
   const scratch = await mkdtemp(`${folder}-`);
   try {
     await unpackTar(tar, scratch, { strip: 1 });
+    await metaIn(scratch, tar); // Refuses any other archive.
     await rename(scratch, folder);
   } catch (error) {
     await rm(scratch, { recursive: true, force: true });
     // Another run was faster.
     if (systemCode(error) !== "ENOTEMPTY") throw error;
   }
-  return folder;
 }

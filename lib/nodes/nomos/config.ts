@@ -1,6 +1,8 @@
+import type { BoundNode } from "../../model/binding.ts";
 import type { Consensus } from "../../model/node-kind.ts";
-import type { Role } from "../../model/plan.ts";
+import type { Json, Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
+import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
 import type { Service } from "./genesis.ts";
 import type { NodeKeys } from "./keys.ts";
@@ -138,7 +140,28 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
   };
 }
 
-function server(host: string, port: number): object {
+/** Returns the part of a node's configuration that comes from this machine and its variables. */
+export function machineConfig(bound: BoundNode, ntp_server: string | null, tracing: Tracing): Json {
+  const { name, host, apiPort, testingPort, reach } = bound;
+  const { level, filters, tracesUrl, metricsUrl } = tracing;
+  return {
+    // Published ports arrive at a different address from the one that peers use.
+    ...(reach && { http: server("0.0.0.0", apiPort), testing_http: server("0.0.0.0", testingPort) }),
+    ...(ntp_server !== null && {
+      time: { backend: { ntp_server, ntp_client_settings: { listening_interface: host } } },
+    }),
+    tracing: {
+      level,
+      ...(filters && { filter: tagged("EnvFilter", { filters }) }),
+      ...(tracesUrl && {
+        tracing: tagged("Otlp", { endpoint: tracesUrl, service_name: name, sample_ratio: SAMPLE_RATIO }),
+      }),
+      ...(metricsUrl && { metrics: tagged("Otlp", { endpoint: metricsUrl, host_identifier: name }) }),
+    },
+  };
+}
+
+function server(host: string, port: number): Json {
   return {
     backend_settings: {
       address: `${host}:${port}`,

@@ -1,19 +1,23 @@
 import { readFile } from "node:fs/promises";
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import { must } from "../../core/errors.ts";
-import { timeServer } from "../../host/machine/time-server.ts";
-import type { Binding } from "../../model/binding.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
 import type { BlobCode, NodeKind } from "../../model/node-kind.ts";
-import type { Json } from "../../model/plan.ts";
+import type { PlannedNode } from "../../model/plan.ts";
+import { readEnvironment } from "../../plan/environment.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
+import { timeServerFor } from "../real/time.ts";
+import { type Tracing, tracingOf } from "../real/tracing.ts";
 import { type Common, createNomosClient } from "./client.ts";
+import { machineConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
 import { nomosObjections } from "./limits.ts";
 import { identityOf, networkOf } from "./network.ts";
 import { NoteBook } from "./notes.ts";
-import { findInstallation, type Installation, type NomosSettings } from "./program.ts";
+import { IN_IMAGES } from "./places.ts";
+import { findInstallation, type Installation } from "./program.ts";
 import { type ZkSignature, zkSign } from "./proof.ts";
 import { CHUNK } from "./shares.ts";
 
@@ -25,22 +29,22 @@ const REST_MS = 17_000;
 
 /**
  * Creates the kind of `nomos-node` and `nomos-executor`, the real nodes of December 2025.
- * @param settings read when a run starts, since planning needs no program
+ * @param env read when a run starts, since planning needs no program
+ * @param path of `nomos-node`; by default the environment's
  */
-export function createNomosKind(
-  settings: () => NomosSettings,
-  env: Readonly<Record<string, string | undefined>>,
-): NodeKind {
-  let installation: Installation | undefined;
-  const found = (): Installation => must(installation, "the programs of the nodes");
+export function createNomosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
+  let prepared: (Installation & { readonly tracing: Tracing }) | undefined;
+  const found = () => must(prepared, "the programs of the nodes");
+  const programOf = ({ name, role }: PlannedNode) => must(found().programs.get(role), `the program of ${name}`);
   const proofs = new WeakMap<Binding, readonly ZkSignature[]>();
   let common: Common | undefined;
   let blobCode: BlobCode | undefined;
-  /** Tells nodes the time. A node that stood still would otherwise stay as many slots behind. */
-  let clock: Json = {};
+  let timeServer: string | null = null;
   return {
     name: "nomos",
-    capabilities: ["node.restart", "node.stop", "node.kill", "disk.wipe", "node.join"],
+    capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join", "link.partition"],
+    // Peers drop a connection that is silent for ten seconds, and nobody dials again.
+    longestSilenceMs: 8_000,
     predictableMessageIds: false,
     metrics: [],
     slotStepMs: 1_000,
@@ -48,18 +52,32 @@ export function createNomosKind(
     consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
     objections: nomosObjections,
 
-    async prepare({ topology }) {
-      const roles = new Set(topology.nodes.map(({ role }) => role));
-      installation = await findInstallation(settings(), env, roles);
+    async prepare(plan, runId) {
+      const environment = readEnvironment(env);
+      const tracing = tracingOf(environment, plan);
+      const { testnetImage: name, ...values } = environment.values;
+      const settings = {
+        validator: path ?? values.validatorBinary,
+        executor: values.executorBinary,
+        circuits: values.circuitsFolder,
+        kzgFile: values.kzgFile,
+        bundle: values.binariesTar,
+        revision: values.nodeRevision,
+        image: plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId },
+      };
+      const roles = new Set(plan.topology.nodes.map(({ role }) => role));
+      prepared = { ...(await findInstallation(settings, env, roles)), tracing };
     },
 
-    async bind(plan, binding) {
+    programOf,
+
+    async bind(plan, binding, context) {
+      timeServer = await timeServerFor(context);
       const { genesis, nodes } = networkOf(plan, binding);
       const made: ZkSignature[] = [];
       // One after the other, because the prover uses all processors.
       for (const { owners } of genesis.declarants) made.push(await zkSign(found().circuits, genesis.hash, owners));
       proofs.set(binding, made);
-      clock = { time: { backend: { ntp_server: await timeServer() } } };
       // Its arithmetic takes time to load, and planning loads this file too.
       const { blobCodeOf } = await import("./blobs.ts");
       blobCode = blobCodeOf(await readFile(found().kzgFile));
@@ -85,17 +103,21 @@ export function createNomosKind(
     }),
 
     render({ plan, binding, node }) {
-      const { programs, circuits, kzgFile } = found();
+      const { tracing } = found();
+      const { circuits, kzgFile } = plan.deployer === "local" ? found() : IN_IMAGES;
       const supplies = { kzgFile, proofs: must(proofs.get(binding), "the proofs of the genesis") };
-      const start = { name: node.name, patch: merge(clock, node.configPatch) };
+      const ofMachine = machineConfig(boundNode(binding, node.name), timeServer, tracing);
+      const start = { name: node.name, patch: merge(ofMachine, node.configPatch) };
       return {
         files: filesOf(plan, binding, supplies, start),
         later: { files: filesOf(plan, binding, supplies, { ...start, isLate: true }), restMs: REST_MS },
-        program: { path: must(programs.get(node.role), `the program of ${node.name}`) },
+        program: programOf(node),
         args: [CONFIG_FILE],
         // Without proofs of leadership, which take longer than a slot. Other variables would change the node.
-        env: { POL_PROOF_DEV_MODE: "true", NOMOS_CIRCUITS: circuits },
+        env: { POL_PROOF_DEV_MODE: "true", NOMOS_CIRCUITS: circuits, ...tracing.env },
         state: ["db"],
+        // The node hangs after SIGINT. Outside containers, SIGTERM ends it as abruptly as this.
+        stopSignal: "SIGKILL",
       };
     },
 

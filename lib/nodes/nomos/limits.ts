@@ -19,17 +19,10 @@ function refusal(path: string, message: string, hint: string): Objection {
   return { code: "NR-PLAN-NODE-KIND", path, message, hint };
 }
 
-function ofNetwork({ deployer, topology: { nodes } }: Plan): Objection[] {
-  const found: Objection[] = [];
-  if (deployer === "compose") {
-    const message = "nodes of the kind nomos need circuits and KZG parameters from this machine's files";
-    found.push(refusal("deployer", message, "Use --deployer local."));
-  }
-  if (nodes.length >= BLEND_FROM) {
-    const message = `${nodes.length} nodes of the kind nomos would exchange blocks only with proofs that nobody can make here`;
-    found.push(refusal("topology", message, `Use at most ${BLEND_FROM - 1} nodes.`));
-  }
-  return found;
+function ofNetwork({ topology: { nodes } }: Plan): Objection[] {
+  if (nodes.length < BLEND_FROM) return [];
+  const message = `${nodes.length} nodes of the kind nomos would exchange blocks only with proofs that nobody can make here`;
+  return [refusal("topology", message, `Use at most ${BLEND_FROM - 1} nodes.`)];
 }
 
 function ofConsensus({ consensus: { f, tieBreak } }: Plan): Objection[] {

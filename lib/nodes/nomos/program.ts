@@ -1,19 +1,21 @@
 import { access, constants, stat } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { dirname, join, resolve } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { Binding } from "../../model/binding.ts";
+import type { NodeProgram } from "../../model/node-kind.ts";
 import type { Role } from "../../model/plan.ts";
-import { onThisMachine } from "../real/ask-program.ts";
+import { inImage, type NodeImage, onThisMachine } from "../real/ask-program.ts";
 import { refusalOf, versionOf } from "../real/program.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { NO_PROOF } from "./genesis.ts";
 import { type NomosPlan, networkOf } from "./network.ts";
+import { IN_IMAGES, KZG_FILE } from "./places.ts";
 import { PROVER, PROVING_KEY, WITNESS } from "./proof.ts";
 
-/** Paths that the user gave. */
+/** The places where the user has the nodes. */
 export interface NomosSettings {
   readonly validator: string | undefined;
   readonly executor: string | undefined;
@@ -22,12 +24,16 @@ export interface NomosSettings {
   readonly kzgFile: string | undefined;
   /** A bundle with everything that isn't given by its own path. */
   readonly bundle: string | undefined;
+  /** The node revision that the bundle must have. */
+  readonly revision: string | undefined;
+  /** An image with the programs, which replaces those of this machine. */
+  readonly image: NodeImage | undefined;
 }
 
-/** Everything that nodes need from this machine, as absolute paths. */
+/** The programs of nodes, and the files on this machine that sign transactions and check blobs, as absolute paths. */
 export interface Installation {
   /** The program of each role in the plan. */
-  readonly programs: ReadonlyMap<Role, string>;
+  readonly programs: ReadonlyMap<Role, NodeProgram>;
   readonly circuits: string;
   readonly kzgFile: string;
 }
@@ -39,7 +45,6 @@ const PROGRAMS = {
 
 /** Where the task build-bundle puts programs. */
 const BUNDLE = ".nomos-run/bundle";
-const KZG_FILE = "kzgrs_test_params";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -52,19 +57,27 @@ export async function findInstallation(
   env: Environment,
   roles: ReadonlySet<Role>,
 ): Promise<Installation> {
-  const bundle = settings.bundle === undefined ? undefined : await unpacked(settings.bundle);
-  const givenPath = (role: Role) => settings[role] ?? (bundle && join(bundle, PROGRAMS[role].name));
-  const found = [...roles].map((role) => [role, findNode(role, givenPath(role), env)] as const);
+  const { image, revision, validator } = settings;
+  const bundle = settings.bundle === undefined ? undefined : await unpacked(settings.bundle, revision);
+  const paths = [...roles].map((role) => {
+    const { name } = PROGRAMS[role];
+    if (image) return [role, `${IN_IMAGES.programs}/${name}`] as const;
+    const beside = validator === undefined ? null : findTool(resolve(dirname(validator), name), env);
+    return [role, findNode(role, settings[role] ?? beside ?? (bundle && join(bundle, name)), env)] as const;
+  });
   const circuits = await findCircuits(settings.circuits ?? (await circuitsIn(bundle)), env);
   const kzgFile = await findKzgFile(settings.kzgFile ?? circuits);
-  for (const [role, path] of found) await checkProgram(role, path, kzgFile);
-  return { programs: new Map(found), circuits, kzgFile };
+  for (const [role, path] of paths) await checkProgram(role, path, image, env);
+  const source = image
+    ? { image: image.name }
+    : { extras: { [IN_IMAGES.circuits]: circuits, [IN_IMAGES.kzgFile]: kzgFile } };
+  return { programs: new Map(paths.map(([role, path]) => [role, { path, ...source }])), circuits, kzgFile };
 }
 
 /** Loads the code for archives only here, because planning loads this file too. */
-async function unpacked(tar: string): Promise<string> {
+async function unpacked(tar: string, revision: string | undefined): Promise<string> {
   const { unpackBundle } = await import("./bundle.ts");
-  return unpackBundle(tar);
+  return unpackBundle(tar, revision);
 }
 
 function findNode(role: Role, given: string | undefined, env: Environment): string {
@@ -115,12 +128,15 @@ async function findKzgFile(place: string): Promise<string> {
   });
 }
 
-async function checkProgram(role: Role, path: string, kzgFile: string): Promise<void> {
+async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Environment): Promise<void> {
   const { name, variable } = PROGRAMS[role];
-  const ask = onThisMachine(path, systemClock);
-  const version = await versionOf(path, ask, { name, givePath: `Give the path of ${name} with ${variable}.` });
+  const ask = image ? inImage(image, path, env) : onThisMachine(path, systemClock);
+  const givePath = image
+    ? `Set NOMOS_TESTNET_IMAGE to an image with ${name}.`
+    : `Give the path of ${name} with ${variable}.`;
+  const version = await versionOf(path, ask, { name, givePath });
   const proofs = networkOf(SAMPLE, SAMPLE_BINDING).genesis.declarants.map(() => NO_PROOF);
-  const files = filesOf(SAMPLE, SAMPLE_BINDING, { kzgFile, proofs }, { name: SAMPLE_NODES[role] });
+  const files = filesOf(SAMPLE, SAMPLE_BINDING, { kzgFile: IN_IMAGES.kzgFile, proofs }, { name: SAMPLE_NODES[role] });
   const refusal = await refusalOf(
     ask,
     [CONFIG_FILE],

@@ -7,6 +7,7 @@ import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { neededImage } from "../../host/docker/images/image.ts";
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
+import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
@@ -33,13 +34,24 @@ export function onThisMachine(path: string, clock: Clock): AskProgram {
   };
 }
 
+/** An image with real nodes, and the run that uses it. */
+export interface NodeImage {
+  readonly name: string;
+  readonly runId: string;
+}
+
 /** Asks the program in an image of the Docker Engine that the environment names. */
-export function inImage(image: string, path: string, env: Readonly<Record<string, string | undefined>>): AskProgram {
+export function inImage(
+  { name: image, runId }: NodeImage,
+  path: string,
+  env: Readonly<Record<string, string | undefined>>,
+): AskProgram {
   return async (args, files = []) => {
     const engine = await connectEngine(engineAddress(env), systemClock);
     await neededImage(engine, image);
     const settings = {
-      name: `nomos-run-ask-${process.pid}-${asked++}`,
+      name: `${projectOf(runId)}_ask_${asked++}`,
+      Labels: runLabels(runId),
       Image: image,
       Entrypoint: [path],
       Cmd: [...args],

@@ -1,6 +1,7 @@
 import type { Genesis } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
+import type { Capability } from "../../model/capability.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Deployment } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
@@ -84,10 +85,12 @@ export async function reserve(run: Run): Promise<Reserved> {
   const { clock, folder, nodeKind, plan, recorder, signal, stages } = run;
   if (!nodeKind.keptWallets) await makeWallets(plan, { clock, events: recorder, signal });
   const genesis = nodeKind.genesis(plan);
-  const deployment = openDeployment(run, genesis);
+  const needs = needsOf(plan, run.registry, run.customs).flatMap(({ capabilities }) => capabilities);
+  const deployment = openDeployment(run, genesis, needs);
   const binding = await stages.run("reserve", async (inner) => {
     const reserved = await deployment.reserve(inner);
-    if (!run.deployer.attaches) await nodeKind.bind?.(plan, reserved);
+    const context = { gateway: deployment.gateway?.() ?? "127.0.0.1", needs };
+    if (!run.deployer.attaches) await nodeKind.bind?.(plan, reserved, context);
     return reserved;
   });
   await folder.writeJson("binding.json", binding);
@@ -105,7 +108,7 @@ const NO_PROCESSES: Spawner = {
   atEnd: async () => undefined,
 };
 
-function openDeployment(run: Run, genesis: Genesis): Deployment {
+function openDeployment(run: Run, genesis: Genesis, needs: readonly Capability[]): Deployment {
   const { broken, recorder, teardown } = run;
   const deployment = run.deployer.open({
     runId: run.runId,
@@ -117,7 +120,7 @@ function openDeployment(run: Run, genesis: Genesis): Deployment {
     spawner: run.guardian ?? NO_PROCESSES,
     inventory: run.inventory,
     events: recorder,
-    needs: needsOf(run.plan, run.registry, run.customs).flatMap(({ capabilities }) => capabilities),
+    needs,
   });
   const remove = async (signal: AbortSignal) => {
     const left = await deployment.sweep(signal);

@@ -4,10 +4,10 @@ import { join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { TaskContext, TaskGiven } from "../../model/task.ts";
+import { checkRevision, META_FILE, metaText, revisionIn, TAR_FOLDER } from "../../nodes/nomos/bundle-meta.ts";
 import { task } from "../../plan/task.ts";
 import { matching, nameList, oneOf, yesOrNo } from "../option-checks.ts";
 import { hostPlatform, PLATFORMS, programPlatform } from "../platform.ts";
-import { checkRevision, META_FILE, metaIn, metaText, TAR_FOLDER } from "./meta.ts";
 
 /** Provides binaries of real nodes, built from a checkout or restored from a bundle. */
 export const buildBundle = task("build-bundle", {
@@ -119,8 +119,7 @@ async function build(ctx: TaskContext): Promise<void> {
 async function restore(ctx: TaskContext, tar: string): Promise<void> {
   const dir = ctx.out["dir"] as string;
   await ctx.unpack(tar, dir, { strip: 1 });
-  const meta = await metaIn(dir, tar);
-  const revision = meta.nomos_node_git_head || meta.nomos_node_rev || "";
+  const revision = await revisionIn(dir, tar);
   checkRevision(ctx.options["rev"], revision, tar, "Build it from that revision, or omit rev.");
   const { platform, packages } = ctx.options;
   for (const name of (packages as string).split(",")) {

@@ -1,21 +1,16 @@
 import { existsSync } from "node:fs";
-import { readdir, stat } from "node:fs/promises";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { type BuiltImage, buildImage, buildImageOn } from "../../host/docker/images/image.ts";
-import { librariesOf, type RootFile, rootFiles } from "../../host/docker/images/root-files.ts";
-import { ifExists } from "../../host/files/paths.ts";
+import { filesAt, librariesOf, type RootFile, rootFiles } from "../../host/docker/images/root-files.ts";
 import { linuxProgram } from "../../host/programs/elf.ts";
 import type { TaskContext } from "../../model/task.ts";
-import { metaIn, TAR_FOLDER } from "../bundle/meta.ts";
+import { metaIn, TAR_FOLDER } from "../../nodes/nomos/bundle-meta.ts";
+import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
 
-/** Paths in the original's images, where its containers look for these files. */
-const PROGRAMS = "/usr/bin";
-const CIRCUITS = "/opt/circuits";
-const KZG = "/opt/nomos/kzg-params/kzgrs_test_params";
-/** File name of the KZG parameters in folders of circuits. */
-const KZG_FILE = "kzgrs_test_params";
+const { programs: PROGRAMS, circuits: CIRCUITS, kzgFile: KZG } = IN_IMAGES;
 /** Folder in which real nodes keep their recovery data. */
 const RECOVERY = "/recovery";
 
@@ -50,7 +45,7 @@ export async function buildBundleImage(engine: Engine, wanted: BundleImage, cont
   const programs = packages.map((each) => ({ file: join(folder, each), path: `${PROGRAMS}/${each}` }));
   for (const { file, path } of programs)
     await checkProgram(engine, file, `${path.slice(PROGRAMS.length + 1)} in ${tar}`);
-  const circuits = await filesOf(wanted.circuits ?? join(folder, "circuits"), CIRCUITS);
+  const circuits = await filesAt(wanted.circuits ?? join(folder, "circuits"), CIRCUITS);
   if (circuits.length === 0) {
     throw new CodedError("NR-TASK-INPUT", `${wanted.circuits ?? tar} contains no circuits`, {
       hint: "Download them with nomos-run task setup-circuits, then use circuits=FOLDER.",
@@ -95,20 +90,6 @@ async function checkProgram({ architecture }: Engine, file: string, what: string
     `${what} is for ${program.processor}, but the engine's machine is ${architecture}`,
     "Use a bundle that was built for that processor.",
   );
-}
-
-/** Lists all files in a folder with their paths in the image; none if the folder doesn't exist. */
-async function filesOf(folder: string, place: string): Promise<RootFile[]> {
-  const entries = (await ifExists(readdir(folder, { recursive: true, withFileTypes: true }))) ?? [];
-  const paths = entries.filter((entry) => !entry.isDirectory()).map((entry) => join(entry.parentPath, entry.name));
-  const files = await Promise.all(
-    paths.map(async (file) => {
-      const is = await stat(file);
-      const path = `${place}${file.slice(folder.length)}`;
-      return is.isFile() ? [{ path, mode: (is.mode & 0o111) > 0 ? 0o755 : 0o644, content: { file } }] : [];
-    }),
-  );
-  return files.flat().toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Finds the file of KZG parameters: the given file, the one in the given folder, or the circuits' own. */

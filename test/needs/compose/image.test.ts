@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
+import { NodeImages } from "../../../lib/deployers/compose/node-images.ts";
+import { runOnce } from "../../../lib/host/docker/containers/run-once.ts";
 import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../lib/host/docker/images/image.ts";
@@ -60,4 +62,21 @@ test("keeps a library beside the program that it came with", async (t) => {
   const files = await rootFilesOf({ file: join(folder, "program"), path: "/usr/bin/program" }, systemClock);
   const own = files.find(({ path }) => path.endsWith("libown.so"));
   assert.deepEqual(own, { path: "/usr/bin/libown.so", mode: 0o755, content: { file: join(folder, "libown.so") } });
+});
+
+test("adds the files that a node needs to its image, with the libraries of programs among them", async (t) => {
+  const engine = await connectEngine(engineAddress(process.env), systemClock);
+  const folder = scratch(t);
+  // The second program needs a library that the first doesn't.
+  copyFileSync("/bin/grep", join(folder, "prover"));
+  writeFileSync(join(folder, "key"), "the key\n");
+  const extras = { "/opt/circuits": folder, "/opt/single": join(folder, "key") };
+  const { image } = await new NodeImages(engine, systemClock, "extras").of({
+    program: { path: "/usr/bin/env", extras },
+  });
+  t.after(() => engine.docker.getImage(image).remove());
+  const Cmd = ["/opt/circuits/prover", "key", "/opt/circuits/key", "/opt/single"];
+  const settings = { name: `nomos-run-extras-${process.pid}`, Image: image, Cmd, HostConfig: { NetworkMode: "none" } };
+  const { said } = await runOnce(engine, settings, { clock: systemClock });
+  assert.equal(said.trim(), "/opt/circuits/key:the key\n/opt/single:the key");
 });

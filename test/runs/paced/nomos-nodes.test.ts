@@ -22,6 +22,7 @@ test("runs the nodes of December 2025, and restarts one", (t) =>
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, `#!/bin/sh\nexec '${join(STAND_IN, program)}' "$@"\n`, { mode: 0o755 });
     }
+    writeFileSync(join(cwd, "artifacts/nomos-bundle-meta.env"), "nomos_node_rev=3f623e0c9d15\n");
     await create({ file: join(cwd, "bundle.tar.gz"), cwd, gzip: true }, ["artifacts"]);
     const env = { NOMOS_BINARIES_TAR: "bundle.tar.gz", NOMOS_CIRCUITS: join(STAND_IN, "circuits") };
     const { code, stdout, stderr } = await nomosRun(t, ["december.scenario.ts", "--node-kind", "nomos"], { cwd, env });

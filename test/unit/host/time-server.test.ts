@@ -10,8 +10,8 @@ function timeAt(message: Buffer, at: number): number {
 }
 
 test("tells programs this machine's time, and ignores what isn't a request", async () => {
-  const [host = "", port = ""] = (await timeServer()).split(":");
-  assert.equal(await timeServer(), `${host}:${port}`);
+  const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
+  assert.equal(await timeServer("127.0.0.1"), `${host}:${port}`);
   const client = createSocket("udp4");
   const request = Buffer.alloc(48);
   request[0] = (4 << 3) | 3;

@@ -40,7 +40,7 @@ export interface ContainerSpec {
   /** Paths of the node's state, relative to its folder. */
   readonly state: readonly string[];
   /** Signal that asks the program to end; SIGTERM by default. */
-  readonly stopSignal?: "SIGINT";
+  readonly stopSignal?: "SIGINT" | "SIGKILL";
   /** Memory limit; the container gets no swap. */
   readonly memoryBytes: number;
   /** Processor limit; none if absent. */

@@ -1,9 +1,10 @@
 import { createReadStream, existsSync } from "node:fs";
-import { stat } from "node:fs/promises";
+import { readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
 import { checkedDigest } from "../../files/file-digest.ts";
+import { ifExists } from "../../files/paths.ts";
 import { askTool } from "../../programs/ask-tool.ts";
 import { linuxProgram } from "../../programs/elf.ts";
 
@@ -14,6 +15,9 @@ export interface RootFile {
   readonly mode: number;
   readonly content: { readonly file: string } | string;
 }
+
+/** A file of this machine in an image. */
+export type CopiedFile = RootFile & { readonly content: { readonly file: string } };
 
 /** The user id of nodes; no machine has a user with this id. */
 export const IMAGE_USER = 65_532;
@@ -27,18 +31,34 @@ const CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt";
  * Collects everything that a program for this machine's Linux needs in an otherwise empty image: the program, the C
  * libraries that `ldd` lists, the certificates of authorities and a user.
  * @param program path of the executable here and in the image
+ * @param others more files for the image, which may be programs too
  * @throws CodedError NR-DOCKER-PROGRAM if this machine can't find out what the program needs
  */
 export async function rootFilesOf(
   program: { readonly file: string; readonly path: string },
   clock: Clock,
+  others: readonly CopiedFile[] = [],
 ): Promise<readonly RootFile[]> {
   const own = dirname(program.file);
+  const processor = (await linuxProgram(program.file))?.processor;
+  const programs = [program.file];
+  for (const { content } of others) {
+    if (processor && (await linuxProgram(content.file))?.processor === processor) programs.push(content.file);
+  }
   // A program finds libraries that came with it by their place beside it.
-  const libraries = (await librariesOf([program.file], clock)).map((library) =>
+  const libraries = (await librariesOf(programs, clock)).map((library) =>
     dirname(library.path) === own ? { ...library, path: join(dirname(program.path), basename(library.path)) } : library,
   );
-  return rootFiles([{ path: program.path, mode: 0o755, content: { file: program.file } }, ...libraries]);
+  return rootFiles([{ path: program.path, mode: 0o755, content: { file: program.file } }, ...others, ...libraries]);
+}
+
+/** Lists a file, or all files in a folder, with their paths below `place` in an image; none if it doesn't exist. */
+export async function filesAt(source: string, place: string): Promise<CopiedFile[]> {
+  const is = await ifExists(stat(source));
+  if (is?.isFile()) return [{ path: place, mode: (is.mode & 0o111) > 0 ? 0o755 : 0o644, content: { file: source } }];
+  const names = is?.isDirectory() ? await readdir(source) : [];
+  const files = await Promise.all(names.map((name) => filesAt(join(source, name), `${place}/${name}`)));
+  return files.flat().toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
 /** Adds what every otherwise empty image needs: the certificates of authorities and a user. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import test from "node:test";
@@ -7,7 +7,7 @@ import { build } from "esbuild";
 import { engineAddress } from "../../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../../lib/host/docker/images/image.ts";
-import { librariesOf, rootFiles } from "../../../../lib/host/docker/images/root-files.ts";
+import { filesAt, librariesOf, type RootFile, rootFiles } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../../support/program.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
@@ -15,24 +15,32 @@ import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
 
 const NODE = "/usr/bin/node";
 
-/** Makes an image with the stand-in for the real node, as its makers publish theirs. */
-async function standInImage(): Promise<string> {
+const STAND_IN = join(import.meta.dirname, "../../../stand-in");
+
+/** Bundles a stand-in into one program of an image. @param first code that runs before it */
+async function program(name: string, source: string, first = ""): Promise<RootFile> {
   const { outputFiles } = await build({
-    entryPoints: [join(import.meta.dirname, "../../../stand-in/main.ts")],
+    entryPoints: [join(STAND_IN, source)],
     bundle: true,
     platform: "node",
     format: "esm",
-    banner: { js: `#!${NODE}\nimport { createRequire } from "node:module"; const require = createRequire("/");` },
+    banner: {
+      js: `#!${NODE}\nimport { createRequire } from "node:module"; const require = createRequire("/"); ${first}`,
+    },
     write: false,
   });
-  const text = outputFiles[0]?.text ?? "";
+  return { path: `/usr/bin/${name}`, mode: 0o755, content: outputFiles[0]?.text ?? "" };
+}
+
+/** Makes an image with stand-ins. Like the test images of the Rust framework, it has an entry point that we can't use. */
+async function standInImage(own: readonly RootFile[]): Promise<string> {
   const files = rootFiles([
     { path: NODE, mode: 0o755, content: { file: process.execPath } },
-    { path: "/usr/bin/logos-blockchain-node", mode: 0o755, content: text },
+    ...own,
     ...(await librariesOf([process.execPath], systemClock)),
   ]);
   const engine = await connectEngine(engineAddress(process.env), systemClock);
-  return (await buildImage(engine, { name: "nomos-run-stand-in", files, command: [] })).name;
+  return (await buildImage(engine, { name: "nomos-run-stand-in", files, command: ["/etc/nomos/run.sh"] })).name;
 }
 
 const SCENARIO = `import { scenario } from "nomos-run";
@@ -43,7 +51,9 @@ export default scenario("contained").topologyWith((t) => t.networkFull().validat
 
 test("runs real nodes in containers, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
-    const env = { LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage() };
+    const env = {
+      LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await program("logos-blockchain-node", "main.ts")]),
+    };
     writeFileSync(join(cwd, "contained.scenario.ts"), SCENARIO);
     const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
@@ -54,4 +64,30 @@ test("runs real nodes in containers, and restarts one", (t) =>
     // SIGKILL would mean that the node ignored the request to end.
     assert.equal(restarts[0]?.why, "exit code 1, as asked");
     await nothingLeft(runId, SOON_GONE_MS);
+  }));
+
+const DECEMBER = `import { scenario } from "nomos-run";
+export default scenario("december").topologyWith((t) => t.networkFull().validators(2).executors(1))
+  .daWith((da) => da.channelRate(4).blobRate(0.5)).enableNodeControl()
+  .chaosWith((chaos) => chaos.restart({ at: "4s", targets: "validator-0" })).withRunDuration("50s").build();
+`;
+
+test("runs the nodes of December 2025 from a test image, and restarts one", (t) =>
+  undisturbed(t, async (cwd) => {
+    const circuits = join(STAND_IN, "nomos/circuits");
+    const named = (name: string) => program(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
+    const kzg = await filesAt(join(circuits, "kzgrs_test_params"), "/opt/nomos/kzg-params/kzgrs_test_params");
+    const image = await standInImage([await named("nomos-node"), await named("nomos-executor"), ...kzg]);
+    const env = { NOMOS_TESTNET_IMAGE: image, NOMOS_CIRCUITS: circuits, NOMOS_LOG_LEVEL: "debug" };
+    writeFileSync(join(cwd, "december.scenario.ts"), DECEMBER);
+    const args = ["december.scenario.ts", "--deployer", "compose", "--node-kind", "nomos", "--seed", "december"];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
+    assert.equal(code, 0, stdout + stderr);
+    const events = readEvents(latestRun(cwd));
+    assert.ok(events.some((event) => event.type === "fault.healed"));
+    assert.ok(events.some((event) => event.type === "blob.read" && event.ok));
+    const config = readFileSync(join(latestRun(cwd), "nodes/executor-0/config.yaml"), "utf8");
+    assert.match(config, /"ntp_server": "198\.19\.\d+\.1:\d+"/);
+    assert.match(config, /"level": "DEBUG"/);
+    await nothingLeft(readReport(latestRun(cwd)).runId, SOON_GONE_MS);
   }));

@@ -6,7 +6,7 @@ import { resolve } from "../../../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../../../lib/plan/written.ts";
 import { registryOf } from "../../../support/simulate.ts";
 
-const kind = createLogosKind(() => assert.fail("planning needs no program"), {});
+const kind = createLogosKind({});
 const builtIn = registryOf([createLocalDeployer({ openTransport: () => assert.fail("nothing is started") })]);
 const registry = { ...builtIn, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
 

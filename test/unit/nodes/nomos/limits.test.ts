@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { builtIn } from "../../../../lib/cli/registry.ts";
 import { nomosObjections } from "../../../../lib/nodes/nomos/limits.ts";
+import { readEnvironment } from "../../../../lib/plan/environment.ts";
+import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registry } from "../../plan/registry.ts";
@@ -15,9 +18,49 @@ test("refuses what the nodes of December 2025 can't carry, with the reason", () 
     .build();
   const { plan } = resolve(written, { drawnSeed: "much", deployer: "local" }, registry);
   const { consensus, ...rest } = plan;
-  const refused = nomosObjections({ ...rest, deployer: "compose", consensus: { ...consensus, f: 1 } });
+  const refused = nomosObjections({ ...rest, consensus: { ...consensus, f: 1 } });
   assert.deepEqual(
     refused.map(({ path }) => path),
-    ["deployer", "topology", "consensus.f", "consensus.tieBreak", "wallets.count"],
+    ["topology", "consensus.f", "consensus.tieBreak", "wallets.count"],
   );
+});
+
+const three = () =>
+  scenario("three")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .withRunDuration("5m");
+
+for (const fault of ["pause", "partition"] as const) {
+  test(`refuses a ${fault} after which the nodes would stay alone`, () => {
+    const plan = (length: "8s" | "9s") => {
+      const written = three()
+        .enableNodeControl()
+        .chaosWith((chaos) => chaos[fault]({ at: "10s", for: length, targets: "validator-1" }));
+      return resolve(written.build(), { drawnSeed: "1", deployer: "compose", nodeKind: "nomos" }, builtIn().registry);
+    };
+    assert.equal(plan("8s").plan.nodeKind, "nomos");
+    assert.throws(
+      () => plan("9s"),
+      (error) => {
+        assert.ok(error instanceof RefusedPlan);
+        assert.deepEqual(
+          error.problems.map(({ message }) => message),
+          [`the ${fault} lasts 9s, but nodes of the kind nomos can lose their peers for good after 8s`],
+        );
+        return true;
+      },
+    );
+  });
+}
+
+test("chooses the kind of nodes by the variable or flag that names their program", () => {
+  const kindBy = (env: Record<string, string>, flags = {}) =>
+    resolve(three().build(), { drawnSeed: "1", environment: readEnvironment(env), ...flags }, builtIn().registry).plan
+      .nodeKind;
+  assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }), "nomos");
+  assert.equal(kindBy({}, { nodeBinary: "target/debug/nomos-node" }), "nomos");
+  assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { nodeBinary: "nomos-node/logos-blockchain-node" }), "logos");
+  assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { deployer: "sim" }), "reference");
+  // Tasks read these two, so they are often set for runs of embedded nodes.
+  assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar", NOMOS_TESTNET_IMAGE: "image" }), "reference");
 });

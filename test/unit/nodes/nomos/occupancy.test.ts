@@ -2,17 +2,10 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createNomosKind } from "../../../../lib/nodes/nomos/kind.ts";
 
-const settings = {
-  validator: undefined,
-  executor: undefined,
-  circuits: undefined,
-  kzgFile: undefined,
-  bundle: undefined,
-};
 const CONSENSUS = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" } as const;
 
 test("knows how many slots have a block, also when a node has the whole stake", () => {
-  const { occupancy } = createNomosKind(() => settings, {});
+  const { occupancy } = createNomosKind({});
   const percent = (...stakes: number[]) =>
     Math.round(
       100 *

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import test, { type TestContext } from "node:test";
+import { create } from "tar";
 import { CodedError } from "../../../../../lib/core/errors.ts";
 import { findInstallation, type NomosSettings } from "../../../../../lib/nodes/nomos/program.ts";
 import { scratch } from "../../../../support/program.ts";
@@ -13,11 +14,16 @@ const WHOLE: NomosSettings = {
   circuits: join(STAND_IN, "circuits"),
   kzgFile: undefined,
   bundle: undefined,
+  revision: undefined,
+  image: undefined,
 };
 
-test("finds programs, circuits and KZG parameters", async () => {
-  const found = await findInstallation(WHOLE, {}, new Set(["validator", "executor"]));
-  assert.deepEqual([...found.programs.values()], [WHOLE.validator, WHOLE.executor]);
+test("finds the executor beside the node, and circuits and KZG parameters", async () => {
+  const found = await findInstallation({ ...WHOLE, executor: undefined }, {}, new Set(["validator", "executor"]));
+  assert.deepEqual(
+    [...found.programs.values()].map(({ path }) => path),
+    [WHOLE.validator, WHOLE.executor],
+  );
   assert.equal(found.kzgFile, join(STAND_IN, "circuits/kzgrs_test_params"));
 });
 
@@ -27,6 +33,17 @@ function picky(t: TestContext, complaint: string): string {
   const script = `#!/bin/sh\n[ "$1" = --version ] && echo nomos-node 0.1.0 && exit\necho '${complaint}' >&2\nexit 1\n`;
   writeFileSync(path, script, { mode: 0o755 });
   return path;
+}
+
+/** Packs a bundle of one file, in a new working folder. */
+function bundleOf(t: TestContext, name: string, content: string): string {
+  const before = process.cwd();
+  t.after(() => process.chdir(before));
+  process.chdir(scratch(t));
+  mkdirSync("artifacts");
+  writeFileSync(join("artifacts", name), content);
+  create({ file: "bundle.tar", sync: true }, ["artifacts"]);
+  return "bundle.tar";
 }
 
 const FAULTS: readonly [what: string, given: (t: TestContext) => Partial<NomosSettings>, code: string, says: RegExp][] =
@@ -39,6 +56,18 @@ const FAULTS: readonly [what: string, given: (t: TestContext) => Partial<NomosSe
       /^nomos-node is neither in the PATH/,
     ],
     ["another program", () => ({ validator: "/bin/echo" }), "NR-NODE-PROGRAM", /^\/bin\/echo is not nomos-node/],
+    [
+      "a bundle without its meta file",
+      (t) => ({ bundle: bundleOf(t, "nomos-node", "") }),
+      "NR-TASK-BUNDLE",
+      /^bundle.tar is not a bundle: it has no artifacts\/nomos-bundle-meta.env$/,
+    ],
+    [
+      "a bundle of another revision",
+      (t) => ({ bundle: bundleOf(t, "nomos-bundle-meta.env", "nomos_node_rev=1111111\n"), revision: "2222222" }),
+      "NR-TASK-BUNDLE",
+      /^bundle.tar has node revision 1111111, not the requested 2222222$/,
+    ],
     ["missing circuits", () => ({ circuits: "/none" }), "NR-NODE-CIRCUITS", /^there are no circuits in \/none$/],
     ["missing KZG parameters", () => ({ kzgFile: "/none" }), "NR-NODE-CIRCUITS", /KZG parameters at \/none$/],
     [

@@ -44,8 +44,14 @@ export async function metaIn(folder: string, tar: string): Promise<Partial<Bundl
   });
 }
 
+/** Returns the node revision of an unpacked bundle; empty if it records none. @throws CodedError NR-TASK-BUNDLE */
+export async function revisionIn(folder: string, tar: string): Promise<string> {
+  const meta = await metaIn(folder, tar);
+  return meta.nomos_node_git_head || meta.nomos_node_rev || "";
+}
+
 /** Returns true if two revisions, either of which may be shortened, are the same commit. */
-export function sameRevision(a: string, b: string): boolean {
+function sameRevision(a: string, b: string): boolean {
   const shorter = Math.min(a.length, b.length);
   return shorter >= 7 && a.slice(0, shorter) === b.slice(0, shorter);
 }

@@ -1,0 +1,58 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { machineConfig as logosConfig } from "../../../lib/nodes/logos/config.ts";
+import { machineConfig as nomosConfig } from "../../../lib/nodes/nomos/config.ts";
+import { tracingOf } from "../../../lib/nodes/real/tracing.ts";
+import { readEnvironment } from "../../../lib/plan/environment.ts";
+
+const NODE = { name: "validator-1", host: "127.0.0.2", apiPort: 1, testingPort: 2, peerPort: 3 };
+const TRACES = "http://127.0.0.1:4317";
+const METRICS = "http://127.0.0.1:9090/api/v1/otlp/v1/metrics";
+const read = (env: Record<string, string>) =>
+  tracingOf(readEnvironment(env), { observability: { metricsOtlpIngestUrl: METRICS } });
+
+test("writes log filters and OTLP endpoints as each generation of nodes reads them", () => {
+  const tracing = read({ NOMOS_LOG_FILTER: "libp2p=warn, chain::leader = Debug,", NOMOS_OTLP_ENDPOINT: TRACES });
+  const filters = { libp2p: "WARN", "chain::leader": "DEBUG" };
+  const traces = { endpoint: TRACES, service_name: NODE.name, sample_ratio: 0.5 };
+  assert.deepEqual(nomosConfig(NODE, null, tracing), {
+    tracing: {
+      level: "DEBUG",
+      filter: { "!EnvFilter": { filters } },
+      tracing: { "!Otlp": traces },
+      metrics: { "!Otlp": { endpoint: METRICS, host_identifier: NODE.name } },
+    },
+  });
+  assert.deepEqual(logosConfig(NODE, null, tracing), {
+    tracing: {
+      level: "DEBUG",
+      filter: { "!Env": { filters } },
+      tracing: { "!Otlp": { ...traces, protocol: "Grpc" } },
+      metrics: { "!Otlp": { endpoint: METRICS, service_name: NODE.name, protocol: "Http" } },
+    },
+  });
+});
+
+test("prefers the variables to the defaults and to the plan", () => {
+  const { level, metricsUrl, env } = read({
+    LOGOS_BLOCKCHAIN_LOG_LEVEL: "warn",
+    NOMOS_LOG_FILTER: "chain=trace",
+    NOMOS_OTLP_METRICS_ENDPOINT: TRACES,
+    OTEL_METRIC_EXPORT_INTERVAL: "5000",
+  });
+  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "5000" }]);
+});
+
+for (const [name, value] of Object.entries({
+  NOMOS_LOG_LEVEL: "loud",
+  NOMOS_LOG_FILTER: "libp2p",
+  NOMOS_OTLP_ENDPOINT: "http://user:canary@127.0.0.1",
+  NOMOS_OTLP_METRICS_ENDPOINT: "localhost:9090",
+  OTEL_METRIC_EXPORT_INTERVAL: "5s",
+})) {
+  test(`refuses a malformed ${name}, but only for real nodes`, () => {
+    const environment = readEnvironment({ [name]: value });
+    const message = new RegExp(`^${name} is "(?!.*canary)`);
+    assert.throws(() => tracingOf(environment, {}), { code: "NR-PLAN-ENVIRONMENT", message });
+  });
+}
