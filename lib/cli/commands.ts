@@ -63,6 +63,12 @@ export const COMMANDS: readonly ListedCommand[] = [
     load: async () => (await import("./commands/list.ts")).listCommand,
   },
   {
+    name: "why",
+    parameters: "<run> [...id]",
+    summary: "Name the culprits of a verdict, or tell the life of a transaction, blob, block, node or fault",
+    load: async () => (await import("./commands/why.ts")).whyCommand,
+  },
+  {
     name: "recheck",
     parameters: "<run>",
     summary: "Judge a recorded run again, offline, optionally with other limits",

@@ -7,6 +7,7 @@ import type { Plan } from "../model/plan.ts";
 import { positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { atTime, counted, inWindow, listed, names } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
 
 /** All nodes return to one chain after every fault. */
 const schema = v.strictObject({
@@ -29,6 +30,12 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   dependsOnPace: true,
 
   figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
+
+  margins: (judgement) =>
+    marginsOf(judgement, [
+      ["slowestMs", "at most", "withinMs", "lag"],
+      ["longestLagMs", "at most", "lagMs"],
+    ]),
 
   describe({ withinMs }, plan, forecast) {
     const { slotMs } = plan.consensus;

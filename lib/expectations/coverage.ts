@@ -10,6 +10,7 @@ import type { PlannedNode } from "../model/plan.ts";
 import { notNegative, percent } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { atTime, counted, inWindow, listed } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
 
 /** Faults happened, and the network was up. */
 const schema = v.strictObject({
@@ -37,6 +38,12 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   isMachineTime: () => true,
 
   figures: () => ["planned", "skipped", "skippedPercent", "outages", "longestOutageMs"],
+
+  margins: (judgement) =>
+    marginsOf(judgement, [
+      ["skippedPercent", "at most", "maxSkippedPercent"],
+      ["longestOutageMs", "at most", "maxOutageMs"],
+    ]),
 
   describe({ maxSkippedPercent, maxOutageMs }) {
     const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;

@@ -20,6 +20,7 @@ import {
 } from "./blob-fate.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { counted, healthFindings, inWindow, listed, names, percentOf, percentText } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
 import type { Sample } from "./percentiles.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
 
@@ -68,6 +69,12 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
     "sampledOutOfReach",
     "survivorSets",
   ],
+
+  margins: (judgement) =>
+    marginsOf(judgement, [
+      ["includedPercent", "at least", "minIncludedPercent", "lost-blobs"],
+      ["readPercent", "at least", "minReadPercent", "lost-blobs"],
+    ]),
 
   describe(options) {
     return [

@@ -12,7 +12,9 @@ const MOST_FINDINGS = 20;
 export function listed(findings: readonly string[]): readonly string[] {
   if (findings.length <= MOST_FINDINGS) return findings;
   const shown = findings.slice(0, MOST_FINDINGS - 1);
-  return [...shown, `and ${findings.length - shown.length} more`];
+  // A list that was already cut ends with a line that stands for several.
+  const last = Number(/^and (\d+) more$/.exec(findings.at(-1) ?? "")?.[1] ?? 1);
+  return [...shown, `and ${findings.length - shown.length - 1 + last} more`];
 }
 
 /** Returns an inconclusive judgement with a reason. */

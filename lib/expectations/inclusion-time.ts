@@ -4,6 +4,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
 import { names } from "./findings.ts";
+import type { Bound } from "./margins.ts";
 import { judgePercentile, type Sample, worstText } from "./percentiles.ts";
 
 /** Percentiles of the time until inclusion that a plan can limit: option, figure, name and percent. */
@@ -15,6 +16,10 @@ const PERCENTILES = [
   ["p999Ms", "inclusionP999Ms", "p99.9", 99.9],
   ["maxMs", "inclusionMaxMs", "maximum", null],
 ] as const;
+
+export const LATENCY_BOUNDS = PERCENTILES.map(
+  ([limit, figure]): Bound => [figure, "at most", limit, "slow-transactions"],
+);
 
 /** Limits in ms; null or undefined means no limit. */
 type Limits = { readonly [Option in (typeof PERCENTILES)[number][0]]?: number | null | undefined } & {

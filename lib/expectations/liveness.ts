@@ -9,6 +9,7 @@ import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { counted, inWindow, listed, percentText, undecided } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
 
 /** The chain grows as fast as its stake allows. */
 const schema = v.strictObject({
@@ -32,6 +33,12 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   pacePromise: (options) => options,
 
   figures: () => ["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
+
+  margins: (judgement) =>
+    marginsOf(judgement, [
+      ["longestGap", "at most", "longestGap", "gaps"],
+      ["blocks", "at least", "minimumBlocks", "gaps"],
+    ]),
 
   describe({ falseAlarm, power }, _plan, forecast) {
     return [

@@ -7,6 +7,7 @@ import { positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { counted, inWindow, listed, names, undecided } from "./findings.ts";
 import { recordUsage } from "./look-at-nodes.ts";
+import { marginsOf } from "./margins.ts";
 
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */
@@ -41,6 +42,12 @@ export const resources: BuiltInExpectation<typeof schema> = {
   dependsOnPace: false,
 
   figures: (options) => limited(options).map(({ name }) => name),
+
+  margins: (judgement) =>
+    marginsOf(
+      judgement,
+      MEASURES.map(({ name, option }) => [name, "at most", option]),
+    ),
 
   describe(options) {
     const limits = limited(options).map(({ option, unit }) => `${options[option]} ${unit}`);

@@ -10,6 +10,7 @@ import { notNegative } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { atTime, inWindow, listed } from "./findings.ts";
 import { recordMetrics, recordUsage } from "./look-at-nodes.ts";
+import { type Bound, marginsOf } from "./margins.ts";
 import {
   judgePercentile,
   minSamples,
@@ -78,6 +79,8 @@ export function createThresholds(
     isMachineTime: ({ limits }, path) => !isOfChain(limits, Number(path.split(".")[1]), factories),
     figures: () => [],
 
+    margins: (judgement) => marginsOf(judgement, Object.keys(judgement.limits).flatMap(boundOf)),
+
     describe: ({ limits }) => limits.map(limitText),
 
     object({ limits }, plan, _forecast, nodeKind) {
@@ -118,6 +121,21 @@ export function createThresholds(
       };
     }),
   };
+}
+
+/** The culprits of other expectations' figures, by the beginning of a threshold's subject. */
+const TOPICS = [
+  ["transaction-inclusion.inclusion", "slow-transactions"],
+  ["data-availability.inclusion", "slow-blobs"],
+  ["liveness.", "gaps"],
+  ["convergence.", "lag"],
+] as const;
+
+/** Returns the bound of a limit named `SUBJECT OP`; none for `==`, which nothing comes near to. */
+function boundOf(name: string): Bound[] {
+  const [, figure, op] = /^(.*) ([<>])=?$/.exec(name) ?? [];
+  if (figure === undefined) return [];
+  return [[figure, op === "<" ? "at most" : "at least", name, TOPICS.find(([start]) => figure.startsWith(start))?.[1]]];
 }
 
 /**

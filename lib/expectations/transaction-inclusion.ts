@@ -9,7 +9,8 @@ import type { Judgement } from "../model/verdict.ts";
 import { percent, positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { counted, healthFindings, inWindow, listed, percentOf, percentText } from "./findings.ts";
-import { latencyOf, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
+import { LATENCY_BOUNDS, latencyOf, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
+import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
 import { droppersOf, dropperText, dropTexts, explainLoss, explainRefusal } from "./transaction-fate.ts";
 import { judgeInvalid } from "./transaction-invalid.ts";
@@ -72,6 +73,13 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     "invalidIncluded",
     "invalidNotRefused",
   ],
+
+  margins: (judgement) =>
+    marginsOf(judgement, [
+      ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
+      ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
+      ...LATENCY_BOUNDS,
+    ]),
 
   describe(limits) {
     const { minIncludedPercent, maxRefusedPercent } = limits;

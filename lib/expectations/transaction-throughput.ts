@@ -9,6 +9,7 @@ import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
 import { RATE_UNIT, TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { counted, inWindow, undecided } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
 
 /** Transactions get into the chain at this rate. */
 const schema = v.strictObject({
@@ -27,6 +28,8 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
   needsChain: true,
   dependsOnPace: true,
   figures: () => ["included", "rate"],
+
+  margins: (judgement) => marginsOf(judgement, [["rate", "at least", "atLeast", "slow-transactions"]]),
 
   describe({ atLeast, per }) {
     return [`at least ${figure(atLeast)} transactions included per ${per}, on average over the drive`];

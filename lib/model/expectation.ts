@@ -3,7 +3,7 @@ import type { RunEvent } from "./events.ts";
 import type { NodeKind } from "./node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
-import type { Judgement } from "./verdict.ts";
+import type { Judgement, Margin } from "./verdict.ts";
 import type { AttachMeans, Forecast, Objection } from "./workload.ts";
 
 /** Everything that a judgement may use: the recorded events and the plan, but nothing live. */
@@ -69,6 +69,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
   /** Returns the names of its numeric figures, which thresholds can limit. */
   figures(options: Options): readonly string[];
+  /** Pairs the figures of a judgement with their limits. Absent if it has none that a run can come near to. */
+  margins?(judgement: Judgement): readonly Margin[];
   describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];
   /**
    * Finds problems with its options in this plan.

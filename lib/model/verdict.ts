@@ -24,3 +24,23 @@ export interface Judgement {
   /** Details that name nodes, blocks and transactions, the worst first, at most 20. */
   readonly findings: readonly string[];
 }
+
+/** The part of a run's history that has the culprits of a figure. */
+export type Topic =
+  | "slow-transactions"
+  | "lost-transactions"
+  | "refusals"
+  | "slow-blobs"
+  | "lost-blobs"
+  | "gaps"
+  | "lag";
+
+/** A figure beside its limit. */
+export interface Margin {
+  readonly figure: string;
+  readonly value: number;
+  readonly side: "at most" | "at least";
+  readonly limit: number;
+  /** Absent if the judgement's own findings name the culprits. */
+  readonly topic?: Topic | undefined;
+}

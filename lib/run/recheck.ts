@@ -1,5 +1,6 @@
 import { CodedError, must } from "../core/errors.ts";
 import type { RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
@@ -27,14 +28,9 @@ export function recheck(options: {
   const judging = events.findIndex((event) => event.type === "stage.started" && event.stage === "judge");
   if (judging < 0) return { verdict: recorded.verdict, why: recorded.why, expectations: [] };
 
-  const nodeKind = nodeKindOf(plan, options.registry);
   const expectations = judgeAll(
     makeExpectations(plan, options.registry, options.customs),
-    {
-      plan,
-      events: events.slice(0, judging + 1),
-      occupancy: (alive, total) => nodeKind.occupancy(plan.consensus, alive, total),
-    },
+    evidenceOf(plan, events.slice(0, judging + 1), options.registry),
     { emit: () => undefined },
   );
   const found = verdictOf(expectations, drivenIn(events), events);
@@ -50,6 +46,12 @@ export function recheck(options: {
     why: verdict === "error" ? errors.map(({ message }) => message).join("; ") : recorded.why,
     expectations,
   };
+}
+
+/** Returns the evidence of a recorded run. @throws CodedError NR-PLAN-UNKNOWN */
+export function evidenceOf(plan: Plan, events: readonly RunEvent[], registry: Registry): Omit<Evidence, "judgementOf"> {
+  const nodeKind = nodeKindOf(plan, registry);
+  return { plan, events, occupancy: (alive, total) => nodeKind.occupancy(plan.consensus, alive, total) };
 }
 
 /**

@@ -51,6 +51,7 @@ export const LAYERS: readonly Layer[] = [
     pure: [],
   },
   { name: "expectations", content: "the checks of a run, with a file for each", packages: ["valibot"], pure: [] },
+  { name: "diagnosis", content: "the history of a run, and the culprits of its figures", pure: [] },
   { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
   {
     name: "host",

@@ -71,7 +71,7 @@ export function foldStaleness(
 }
 
 /** Returns for each node, by height, when it first showed that height or a larger one. */
-function reachedTimes(
+export function reachedTimes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
   untilSeq: number,

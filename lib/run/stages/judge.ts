@@ -1,10 +1,15 @@
 import * as v from "valibot";
 import { copyOf } from "../../core/copy.ts";
 import { must } from "../../core/errors.ts";
+import { culpritsOf } from "../../diagnosis/culprits.ts";
+import { foldHistory } from "../../diagnosis/fold-history.ts";
+import type { History } from "../../diagnosis/history.ts";
+import { tight } from "../../diagnosis/margin.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
-import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
+import { type Judgement, type Margin, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Run } from "../run.ts";
@@ -49,12 +54,14 @@ export function judgeAll(
 ): readonly JudgedExpectation[] {
   const judgements = new Map<string, Judgement | undefined>();
   const trouble = foldMachineTrouble(recorded.events);
+  let history: History | undefined;
   const judgementOf = (name: string): Judgement | undefined => {
     const found = expectations.find(({ expectation }) => expectation.name === name);
     if (!found || judgements.has(name)) return judgements.get(name);
     judgements.set(name, undefined);
     const evidence = { ...recorded, judgementOf };
-    const judged = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
+    const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
+    const judged = withCulprits(bare, found.margins?.(bare) ?? [], () => (history ??= foldHistory(recorded)));
     const judgement = found.dependsOnPace ? excused(judged, trouble) : judged;
     judgements.set(name, judgement);
     return judgement;
@@ -69,6 +76,13 @@ export function judgeAll(
     });
     return judged;
   });
+}
+
+/** Puts the culprits of missed limits before the findings of a judgement that didn't pass. */
+function withCulprits(judgement: Judgement, margins: readonly Margin[], history: () => History): Judgement {
+  if (judgement.outcome === "passed") return judgement;
+  const culprits = culpritsOf(tight(margins), history);
+  return culprits.length === 0 ? judgement : { ...judgement, findings: listed([...culprits, ...judgement.findings]) };
 }
 
 /** Turns a failure that the machine may have caused into an inconclusive judgement. A pass still counts. */

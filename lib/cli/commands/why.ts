@@ -1,0 +1,55 @@
+import { CodedError } from "../../core/errors.ts";
+import { foldHistory } from "../../diagnosis/fold-history.ts";
+import type { History } from "../../diagnosis/history.ts";
+import { lookUp } from "../../diagnosis/lives.ts";
+import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { theNearest } from "../../plan/nearest.ts";
+import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
+import { printable, printableJson } from "../../report/printable.ts";
+import { wrap } from "../../report/screen.ts";
+import { evidenceOf } from "../../run/recheck.ts";
+import type { CommandDetail } from "../command.ts";
+import { readRecordedRun } from "../recorded-run.ts";
+import { builtIn } from "../registry.ts";
+import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
+
+/** Explains the verdict of a recorded run, or tells the life of one thing in it. */
+export const whyCommand: CommandDetail = {
+  options: [{ flags: "--json", summary: "Print one JSON document" }, OUT_OPTION],
+  examples: [
+    ["why latest", "the culprits of the newest verdict, and limits that were nearly missed"],
+    ["why latest 27479a0614", "a transaction, blob or block, by the beginning of its id"],
+    ["why latest validator-1", "a node"],
+    ["why latest chaos 2", "a fault; also transactions 78, slot 31 or height 20"],
+  ],
+  async run(args, world) {
+    const { output } = world;
+    const [run = "", ...words] = args.positionals;
+    const { lock, report, events } = readRecordedRun(findRunFolder(outFolder(args, world), run, world.folder));
+    const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
+    const { runId, name, verdict, why } = report;
+    const print = (document: object, text: string) =>
+      output.write(args.has("json") ? `${printableJson({ v: 1, runId, ...document }, 2)}\n` : text);
+    if (words.length === 0) {
+      const reasons = reasonsFor(report, foldMachineTrouble(events), history);
+      const title = printable(`${verdict.toUpperCase()}  ${name}, run ${runId}`);
+      // The reasons repeat what expectations found, but not what workloads did.
+      const isRepeated = report.expectations.some(({ expectation }) => why.startsWith(`${expectation}: `));
+      const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
+      return print({ verdict, why, reasons }, head + reasonsText(reasons, output.columns()));
+    }
+    const lives = lookUp(words.join(" "), history);
+    if (lives.length === 0) throw unknown(words.join(" "), history);
+    print({ lives }, lives.map((life) => lifeText(life, output.columns())).join("\n"));
+  },
+};
+
+function unknown(wanted: string, { nodes, faults }: History): CodedError {
+  const nearest = theNearest(
+    wanted,
+    [...nodes, ...faults].map(({ name }) => name),
+  );
+  return new CodedError("NR-CLI-ARGUMENT", `the run has nothing with the name or id ${JSON.stringify(wanted)}`, {
+    hint: `${nearest}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
+  });
+}

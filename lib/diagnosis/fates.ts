@@ -1,0 +1,59 @@
+import { atTime } from "../expectations/findings.ts";
+import { blobDelays, txDelays } from "./delays.ts";
+import {
+  type BlobHistory,
+  faultsDuring,
+  type History,
+  latencyOf,
+  type NodeHistory,
+  type TxHistory,
+} from "./history.ts";
+import { duration, during, faultName, few, scheduledName } from "./words.ts";
+
+/** Most waits that one sentence names. */
+const MOST_WAITS = 2;
+
+function because(delays: readonly string[]): string {
+  return delays.length === 0 ? "" : `; ${delays.slice(0, MOST_WAITS).join("; ")}`;
+}
+
+/** Says how far a transaction came, and what stopped it or held it up. */
+export function txFate(tx: TxHistory, history: History): string {
+  const name = scheduledName("transaction", tx) + (tx.invalid === null ? "" : `, invalid on purpose (${tx.invalid}),`);
+  if (tx.sentAt === null) return `${name} was never sent: ${tx.missed ?? "the run ended first"}`;
+  const latency = latencyOf(tx, history);
+  if (latency !== null) return `${name} took ${duration(latency)} to reach a block${because(txDelays(tx, history))}`;
+  const [first] = tx.acceptances;
+  if (!first) {
+    const answers = tx.refusals.map(({ node, reason }) => `${node} (${reason})`);
+    return answers.length > 0
+      ? `${name} was refused by ${few(answers)}`
+      : `${name} got no answer from ${few(tx.askedOf)}`;
+  }
+  const takers = few(tx.acceptances.map(({ node }) => node));
+  return `${name} was accepted by ${takers} ${atTime(first.t)}, but never reached the chain${because(txDelays(tx, history))}`;
+}
+
+/** Says how far a blob came, and what stopped it or held it up. */
+export function blobFate(blob: BlobHistory, history: History): string {
+  const { sentAt, dispersedAt, read } = blob;
+  const name = scheduledName("blob", blob);
+  if (sentAt === null) return `${name} was never sent: ${blob.missed ?? "the run ended first"}`;
+  if (dispersedAt === null)
+    return `${name} was sent to ${few(blob.askedOf)}, but not dispersed: ${blob.failed ?? "there was no answer"}`;
+  const latency = latencyOf(blob, history);
+  const waits = because(blobDelays(blob, history));
+  if (latency === null) return `${name} was dispersed ${atTime(dispersedAt)}, but never reached the chain${waits}`;
+  if (!read || read.ok) return `${name} took ${duration(latency)} to reach a block${waits}`;
+  const faults = faultsDuring({ from: dispersedAt, to: read.t }, history.faults, read.lacking);
+  const after = faults.length === 0 ? "" : ` after ${few(faults.map(faultName))}`;
+  const why = read.lacking.length === 0 ? read.why : `${few(read.lacking)} gave no good share${after}`;
+  return `${name} is in the chain, but could not be read back: ${why}`;
+}
+
+/** Says how far a node fell behind. */
+export function nodeFate({ name, lag }: NodeHistory, { faults, end }: History): string {
+  if (!lag) return `${name} was never seen behind the other nodes`;
+  const how = lag.to === end ? `still lacked height ${lag.height}` : `reached height ${lag.height}`;
+  return `${name} ${how} ${duration(lag.to - lag.from)} after the other nodes had it ${atTime(lag.from)}${during(faultsDuring(lag, faults))}`;
+}

@@ -1,0 +1,145 @@
+import { foldBlobs } from "../evidence/folds/blobs.ts";
+import { type ChainEvidence, foldChain, type SeenEvent } from "../evidence/folds/chain.ts";
+import { foldFaults } from "../evidence/folds/faults.ts";
+import { foldFinality } from "../evidence/folds/finality.ts";
+import { foldTransactions } from "../evidence/folds/transactions.ts";
+import { findWindow, type Window } from "../evidence/folds/window.ts";
+import type { RunEvent } from "../model/events.ts";
+import { foldGaps, type Recorded } from "./fold-gaps.ts";
+import { foldNodes } from "./fold-nodes.ts";
+import type { BlockHistory, FaultHistory, History } from "./history.ts";
+
+/** Puts a run's events together. The run may still go on, or may have ended at any stage. */
+export function foldHistory(recorded: Recorded): History {
+  // Most events of a large run are about transactions, and only one fold needs those.
+  const events = recorded.events.filter(({ type }) => !type.startsWith("tx."));
+  const window = windowSoFar(recorded);
+  const { chainStart, slotMs, closedAt, closedSeq } = window;
+  const chain = foldChain(events, closedSeq);
+  const known = {
+    nodes: foldNodes(events, recorded.plan.topology.nodes, chain.blocks, window),
+    blocks: blocksOf(events, chain, closedSeq),
+    faults: faultsOf(events, closedAt),
+  };
+  const places = new Map(known.blocks.map(({ id }, place) => [id, place]));
+  const placeOf = (block: SeenEvent | null) => (block && places.get(block.block)) ?? null;
+  return {
+    chainStart,
+    slotMs,
+    end: closedAt,
+    ...known,
+    gaps: foldGaps({ ...recorded, events }, known, window),
+    transactions: foldTransactions(recorded.events, closedSeq).map((life) => ({
+      name: `${life.workload} ${life.n}`,
+      id: life.tx,
+      intended: life.intended,
+      sentAt: life.startedAt,
+      missed: life.missed,
+      askedOf: life.askedOf,
+      block: placeOf(life.block),
+      invalid: life.invalid,
+      acceptances: life.acceptances,
+      refusals: life.refusals,
+      abandonedIn: life.orphanedIn.flatMap((id) => places.get(id) ?? []),
+    })),
+    blobs: foldBlobs(events, closedSeq).blobs.map(({ read, ...life }) => ({
+      name: `${life.workload} ${life.n}`,
+      id: life.dispersed?.blob ?? null,
+      intended: life.intended,
+      sentAt: life.startedAt,
+      missed: life.missed,
+      askedOf: life.askedOf,
+      block: placeOf(life.block),
+      dispersedAt: life.dispersed?.t ?? null,
+      failed: life.failed,
+      read: read && {
+        t: read.t,
+        ok: read.ok && read.data === life.dispersed?.data,
+        why: read.ok ? "the recovered data differs from the data that was sent" : read.why,
+        lacking: read.holders.filter(({ outcome }) => outcome !== "good").map(({ node }) => node),
+      },
+    })),
+  };
+}
+
+/** Returns the judged window. If it wasn't closed, it ends with the teardown or with the events. */
+function windowSoFar({ events, plan }: Recorded): Window {
+  const search = findWindow(events);
+  if ("window" in search) return search.window;
+  const { chainStart = 0, slotMs = plan.consensus.slotMs } =
+    events.find((event) => event.type === "chain.scheduled") ?? {};
+  const last = events.find((event) => event.type === "stage.started" && event.stage === "tear down") ?? events.at(-1);
+  const { t: closedAt = 0, seq: closedSeq = 0 } = last ?? {};
+  // Observers may not have seen the blocks of the last two slots yet.
+  const toSlot = Math.floor((closedAt - chainStart) / slotMs) - 2;
+  const { slot = toSlot + 1, height = 0, t = closedAt } = events.find((event) => event.type === "window.opened") ?? {};
+  return { fromSlot: slot, toSlot, fromHeight: height, openedAt: t, closedAt, closedSeq, chainStart, slotMs };
+}
+
+function blocksOf(
+  events: readonly RunEvent[],
+  { blocks, isCanonical }: ChainEvidence,
+  untilSeq: number,
+): readonly BlockHistory[] {
+  const { finalAt } = foldFinality(events, untilSeq);
+  const holders = new Map<string, string>();
+  const shared = new Set<string>();
+  for (const event of events) {
+    if (event.type !== "chain.view") continue;
+    for (let block = blocks.get(event.tip); block; block = blocks.get(block.parent)) {
+      const holder = holders.get(block.block);
+      if (holder === event.node || shared.has(block.block)) break;
+      if (holder === undefined) holders.set(block.block, event.node);
+      else shared.add(block.block);
+    }
+  }
+  return [...blocks.values()].map(({ block: id, parent, height, slot, leader = null, t, node, txs }) => ({
+    id,
+    parent,
+    height,
+    slot,
+    leader,
+    seenAt: t,
+    seenBy: node,
+    isShared: shared.has(id),
+    isCanonical: isCanonical(id),
+    finalAt: isCanonical(id) ? (finalAt(height) ?? null) : null,
+    transactions: txs.length,
+  }));
+}
+
+const FAULT_STEPS = {
+  "fault.planned": "was planned",
+  "fault.skipped": "was skipped",
+  "fault.started": "started",
+  "fault.effective": "took effect",
+  "fault.ineffective": "had no effect",
+  "fault.ended": "was undone",
+  "fault.healed": "healed",
+  "fault.unhealed": "didn't heal",
+} as const;
+
+function faultsOf(events: readonly RunEvent[], end: number): readonly FaultHistory[] {
+  const byFault = Map.groupBy(
+    events.filter((event) => "fault" in event),
+    ({ fault }) => fault,
+  );
+  return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
+    const own = byFault.get(name) ?? [];
+    const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
+    return {
+      name,
+      kind,
+      // Some targets are chosen only at the start.
+      target: own.find((event) => event.type === "fault.started")?.target ?? target,
+      intended,
+      state,
+      seen,
+      inForce: startedAt === null ? null : { from: startedAt, to: over },
+      steps: own.map((event) => {
+        const detail = "seen" in event ? `: ${event.seen}` : "why" in event ? `: ${event.why}` : "";
+        return { t: event.t, text: FAULT_STEPS[event.type] + detail };
+      }),
+    };
+  });
+}

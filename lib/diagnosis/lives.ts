@@ -1,0 +1,142 @@
+import { atTime, counted } from "../expectations/findings.ts";
+import { blobFate, nodeFate, txFate } from "./fates.ts";
+import {
+  type BlobHistory,
+  type BlockHistory,
+  blockOf,
+  type FaultHistory,
+  faultsDuring,
+  type Gap,
+  type History,
+  type NodeHistory,
+  type Scheduled,
+  type Step,
+  type TxHistory,
+} from "./history.ts";
+import { blockName, faultName, few, shortId } from "./words.ts";
+
+/** The life of one thing in a run. */
+export interface Life {
+  readonly kind: "transaction" | "blob" | "block" | "node" | "fault" | "gap";
+  /** Its whole id, or its name if it has none. */
+  readonly id: string;
+  readonly fate: string;
+  /** In the order of time. */
+  readonly steps: readonly Step[];
+}
+
+/** Most lives that a look-up returns. */
+const MOST_LIVES = 10;
+
+/**
+ * Finds things by the first four or more digits of their id, or by a name such as `validator-1`, `chaos 2`,
+ * `transactions 78`, `slot 31` or `height 20`.
+ */
+export function lookUp(written: string, history: History): readonly Life[] {
+  const wanted = written.trim();
+  const digits = /^(?:0x)?([\da-f]{4,})$/.exec(wanted.toLowerCase())?.[1];
+  const wantedSlot = Number(/^slot (\d+)$/.exec(wanted)?.[1]);
+  const has = (id: string | null) => digits !== undefined && id?.startsWith(digits) === true;
+  const is = ({ id = null, name }: { id?: string | null; name: string }) => name === wanted || has(id);
+  const isBlock = ({ id, slot, height }: BlockHistory) =>
+    has(id) || slot === wantedSlot || wanted === `height ${height}`;
+  const lives = <Thing>(things: readonly Thing[], tell: (thing: Thing, history: History) => Life) =>
+    things.slice(0, MOST_LIVES).map((thing) => tell(thing, history));
+  return [
+    ...lives(history.nodes.filter(is), nodeLife),
+    ...lives(history.faults.filter(is), faultLife),
+    ...lives(history.blocks.filter(isBlock), blockLife),
+    ...lives(
+      history.gaps.filter(({ fromSlot, toSlot }) => fromSlot <= wantedSlot && wantedSlot <= toSlot),
+      gapLife,
+    ),
+    ...lives(history.transactions.filter(is), txLife),
+    ...lives(history.blobs.filter(is), blobLife),
+  ]
+    .slice(0, MOST_LIVES)
+    .map((life) => ({ ...life, steps: life.steps.toSorted((a, b) => a.t - b.t) }));
+}
+
+/** Returns a step, or none if it never happened. */
+function step(t: number | null | undefined, text: string): readonly Step[] {
+  return t === null || t === undefined ? [] : [{ t, text }];
+}
+
+function sending({ intended, sentAt, askedOf }: Scheduled): readonly Step[] {
+  return [...step(intended, "was due"), ...step(sentAt, `was sent to ${few(askedOf.slice(0, 1))}`)];
+}
+
+function inclusion(one: Scheduled, history: History): readonly Step[] {
+  const block = blockOf(one, history);
+  return block
+    ? [
+        ...step(block.seenAt, `was in ${blockName(block)} at height ${block.height}`),
+        ...step(block.finalAt, "became final"),
+      ]
+    : [];
+}
+
+function txLife(tx: TxHistory, history: History): Life {
+  const abandoned = tx.abandonedIn.flatMap((place) => history.blocks[place] ?? []);
+  const steps = [
+    ...sending(tx),
+    ...tx.refusals.flatMap(({ t, node, reason }) => step(t, `was refused by ${node}: ${reason}`)),
+    ...tx.acceptances.flatMap(({ t, node, duplicate }) =>
+      step(t, `was ${duplicate ? "already known to" : "accepted by"} ${node}`),
+    ),
+    ...abandoned.flatMap((block) => step(block.seenAt, `was in ${blockName(block)}, which is not in the chain`)),
+    ...inclusion(tx, history),
+  ];
+  return { kind: "transaction", id: tx.id ?? tx.name, fate: txFate(tx, history), steps };
+}
+
+function blobLife(blob: BlobHistory, history: History): Life {
+  const { read } = blob;
+  const steps = [
+    ...sending(blob),
+    ...step(blob.dispersedAt, `was dispersed by ${few(blob.askedOf.slice(-1))}`),
+    ...inclusion(blob, history),
+    ...step(read?.t, read?.ok ? "was read back" : `could not be read back: ${read?.why}`),
+  ];
+  return { kind: "blob", id: blob.id ?? blob.name, fate: blobFate(blob, history), steps };
+}
+
+function blockLife(block: BlockHistory, { blocks, chainStart, slotMs }: History): Life {
+  const { id, height, slot, seenBy, isCanonical } = block;
+  const winner = blocks.find((other) => other.isCanonical && other.height === height);
+  const place = isCanonical ? "is in the chain" : winner ? `lost against ${blockName(winner)}` : "is not in the chain";
+  const steps = [
+    ...step(chainStart + slot * slotMs, `slot ${slot} began`),
+    ...step(block.seenAt, `was seen on ${seenBy}, after block ${shortId(block.parent)}`),
+    ...step(block.finalAt, "became final"),
+  ];
+  return {
+    kind: "block",
+    id,
+    fate: `${blockName(block)} has ${counted(block.transactions, "transaction")}, and ${place} at height ${height}`,
+    steps,
+  };
+}
+
+function nodeLife(node: NodeHistory, history: History): Life {
+  const faults = faultsDuring({ from: 0, to: history.end }, history.faults, [node.name]);
+  // Nodes give up a single block after each tie.
+  const deep = node.reorganisations.filter(([, depth]) => depth > 1);
+  const steps = [
+    ...faults.flatMap((fault) => step(fault.inForce?.from, `was hit by ${faultName(fault)}`)),
+    ...node.steps,
+    ...deep.flatMap(([t, depth]) => step(t, `gave up ${depth} blocks for another branch`)),
+  ];
+  return { kind: "node", id: node.name, fate: nodeFate(node, history), steps };
+}
+
+function faultLife(fault: FaultHistory): Life {
+  const { name, intended, state, steps } = fault;
+  const end = state === "planned" ? "never started" : steps.at(-1)?.text;
+  return { kind: "fault", id: name, fate: `${faultName(fault)} was due ${atTime(intended)}, and ${end}`, steps };
+}
+
+function gapLife({ from, to, fromSlot, toSlot, text }: Gap): Life {
+  const steps = [...step(from, `slot ${fromSlot} began`), ...step(to, `slot ${toSlot} ended`)];
+  return { kind: "gap", id: `from slot ${fromSlot}`, fate: text, steps };
+}

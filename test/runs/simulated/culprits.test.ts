@@ -1,0 +1,121 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../../lib/core/errors.ts";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { lookUp } from "../../../lib/diagnosis/lives.ts";
+import { reasonsFor } from "../../../lib/report/explanation.ts";
+import { evidenceOf } from "../../../lib/run/recheck.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+import { registryOf, simulate } from "../../support/simulate.ts";
+
+type Builder = ReturnType<typeof scenario>;
+
+/** Three validators. @param misbehave the misbehaviour of validator-1 */
+function network(misbehave?: string): Builder {
+  return scenario("planted")
+    .topologyWith((t) => {
+      t.networkFull().validators(3);
+      return misbehave === undefined ? t : t.nodeConfigPatch(1, { misbehave: { kind: misbehave, fromSlot: 8 } });
+    })
+    .withRunDuration("90s");
+}
+const paying = (builder: Builder, max: "3s" | "4s" | "5s") =>
+  builder
+    .wallets(40)
+    .transactionsWith((txs) => txs.rate(2))
+    .expect("transaction-inclusion", { max });
+const gapless = (builder: Builder) => builder.expectConsensusLiveness().expectThreshold("liveness.longestGap < 1");
+
+/** Planted causes, each with the expectation that it fails and the words that name it. */
+const PLANTED: readonly [cause: string, written: Builder, fails: string, named: RegExp][] = [
+  [
+    "a withheld block",
+    gapless(network("withhold-blocks")),
+    "thresholds",
+    /had no block: block \w+ \(slot \d+, by validator-1\) stayed on validator-1 alone$/,
+  ],
+  [
+    "a slow link",
+    paying(network(), "4s")
+      .enableNodeControl()
+      .chaosWith((c) => c.delay({ at: "5s", for: "60s", delay: "1800ms", targets: "validator-1" })),
+    "transaction-inclusion",
+    /it was missing from block .* during chaos 1 \(delay of validator-1\)/,
+  ],
+  [
+    "a gap of the lottery",
+    paying(network(), "3s"),
+    "transaction-inclusion",
+    /^transaction \w+ \(transactions \d+\) took \S+ to reach a block; slots? [\d to]+ had no block: chance explains it/,
+  ],
+  [
+    "a paused node",
+    paying(network(), "4s")
+      .enableNodeControl()
+      .chaosWith((c) => c.pause({ at: "5s", for: "60s", targets: "validator-1" })),
+    "transaction-inclusion",
+    /chaos 1 \(pause of validator-1\)/,
+  ],
+  [
+    "a dropped transaction",
+    paying(network("drop-transactions"), "5s"),
+    "transaction-inclusion",
+    /validator-1 accepted it but didn't pass it on, so it was new to validator-[02]/,
+  ],
+  [
+    "a wiped disk",
+    scenario("planted")
+      .topologyWith((t) => t.networkFull().validators(2).executors(1))
+      .daWith((da) => da.channelRate(1).blobRate(1))
+      .withRunDuration("90s")
+      .enableNodeControl()
+      .chaosWith((c) =>
+        c
+          .wipe({ at: "20s", targets: "validator-0" })
+          .wipe({ at: "40s", targets: "validator-1" })
+          .wipe({ at: "60s", targets: "executor-0" }),
+      ),
+    "data-availability",
+    /^blob .* could not be read back: .* after chaos 1 \(wipe of validator-0\)/,
+  ],
+  [
+    "a late joiner",
+    gapless(network())
+      .enableNodeControl()
+      .chaosWith((c) => c.join({ at: "70s", targets: "validator-1" })),
+    "thresholds",
+    /had no block: stake was missing, since validator-1 had not joined yet/,
+  ],
+  [
+    "a custom expectation",
+    network().withExpectation({
+      name: "mine",
+      judge: () => ({
+        outcome: "failed",
+        summary: "no",
+        figures: {},
+        limits: {},
+        findings: ["validator-1 is to blame"],
+      }),
+    }),
+    "mine",
+    /^validator-1 is to blame$/,
+  ],
+];
+
+for (const [cause, written, fails, named] of PLANTED) {
+  test(`names ${cause} first, in the verdict and in its explanation`, async () => {
+    const { plan, report, events } = await simulate(written.build(), { seed: "planted" });
+    const { outcome, findings } = must(
+      report.expectations.find(({ expectation }) => expectation === fails),
+      report.why,
+    );
+    assert.equal(outcome, "failed");
+    const [first = ""] = findings;
+    assert.match(first, named);
+    const history = foldHistory(evidenceOf(plan, events, registryOf([])));
+    assert.equal(reasonsFor(report, [], history).find(({ title }) => title.startsWith(fails))?.culprits[0], first);
+    for (const [id] of first.matchAll(/\b[\da-f]{10}\b|validator-\d|chaos \d/g))
+      assert.equal(lookUp(id, history).length, 1, id);
+  });
+}
