@@ -69,6 +69,12 @@ export const COMMANDS: readonly ListedCommand[] = [
     load: async () => (await import("./commands/why.ts")).whyCommand,
   },
   {
+    name: "export",
+    parameters: "<run> [table]",
+    summary: "Give a run's blocks, transactions, blobs, faults and samples as CSV or JSON",
+    load: async () => (await import("./commands/export.ts")).exportCommand,
+  },
+  {
     name: "recheck",
     parameters: "<run>",
     summary: "Judge a recorded run again, offline, optionally with other limits",

@@ -1,10 +1,7 @@
-import { closeSync, fstatSync, readdirSync, readSync } from "node:fs";
-import { join } from "node:path";
-import { StringDecoder } from "node:string_decoder";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
-import { openRegular } from "../../host/run-folder/regular-file.ts";
+import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
@@ -14,7 +11,6 @@ import type { World } from "../world.ts";
 
 /** Time between reads of growing logs. */
 const FOLLOW_MS = 200;
-const CHUNK_BYTES = 1 << 16;
 
 /** Shows the logs of a run's nodes. */
 export const logsCommand: CommandDetail = {
@@ -23,7 +19,7 @@ export const logsCommand: CommandDetail = {
     OUT_OPTION,
   ],
   examples: [
-    ["logs latest", "all nodes of the newest run, each line with its node's name"],
+    ["logs latest", "all nodes of the newest run, in the order of time"],
     ["logs latest validator-1", "one node"],
     ["logs latest -f", "as they grow"],
   ],
@@ -44,88 +40,29 @@ export const logsCommand: CommandDetail = {
     }
     const shown = node === undefined ? names : [node];
     const width = Math.max(...shown.map((name) => name.length));
-    const tails = shown.map((name) => {
-      const prefix = node === undefined ? `${name.padEnd(width)} | ` : "";
-      return tailOf(join(runFolder, "logs", `${name}.log`), (line) =>
-        output.write(`${prefix}${printableOutput(line)}\n`),
-      );
-    });
-    for (const tail of tails) tail.read();
-    if (args.has("follow")) await follow(runFolder, tails, world);
-    for (const tail of tails) tail.end();
+    const readers = shown.map((name) => new LogReader(runFolder, name));
+    const print = (isLast: boolean) => {
+      for (const line of byTime(readers.map((reader) => reader.lines(isLast)))) {
+        const prefix = node === undefined ? `${line.node.padEnd(width)} | ` : "";
+        output.write(`${prefix}${printableOutput(line.text)}\n`);
+      }
+    };
+    if (args.has("follow")) await follow(runFolder, () => print(false), world);
+    print(true);
   },
 };
 
-function logNames(runFolder: string): string[] {
-  return filesIn(join(runFolder, "logs"))
-    .filter((file) => file.endsWith(".log"))
-    .map((file) => file.slice(0, -".log".length))
-    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-}
-
-/** Lists the files of a folder; empty if the run started no node or the logs were moved. */
-function filesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch (error) {
-    if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return [];
-    throw error;
-  }
-}
-
-interface Tail {
-  /** Passes on the lines written since the last call. */
-  read(): void;
-  /** Passes on an unfinished last line. */
-  end(): void;
-}
-
-/**
- * Reads a growing file. Opens it only for each read, because a run may have more nodes than the limit of open files.
- */
-function tailOf(path: string, onLine: (line: string) => void): Tail {
-  const decoder = new StringDecoder("utf8");
-  const buffer = Buffer.alloc(CHUNK_BYTES);
-  let rest = "";
-  let position = 0;
-  const readNew = (file: number) => {
-    // The file is shorter than before, so it was replaced.
-    if (fstatSync(file).size < position) position = 0;
-    for (;;) {
-      const length = readSync(file, buffer, 0, buffer.length, position);
-      if (length === 0) return;
-      position += length;
-      const lines = (rest + decoder.write(buffer.subarray(0, length))).split("\n");
-      rest = lines.pop() ?? "";
-      for (const line of lines) onLine(line);
-    }
-  };
-  return {
-    read() {
-      const file = openRegular(path);
-      try {
-        readNew(file);
-      } finally {
-        closeSync(file);
-      }
-    },
-    end() {
-      if (rest !== "") onLine(rest);
-    },
-  };
-}
-
 /** Keeps reading until the run has no processes left, the reader of the output is gone, or the user interrupts. */
-async function follow(runFolder: string, tails: readonly Tail[], world: World): Promise<void> {
+async function follow(runFolder: string, printNew: () => void, world: World): Promise<void> {
   const runId = runFolder.split("/").at(-1);
   const interrupts = listenForInterrupts(world, () => undefined);
   const enough = AbortSignal.any([interrupts.first, world.output.closed]);
   try {
     while (!enough.aborted && listRuns().some((run) => run.runId === runId)) {
+      printNew();
       await systemClock.sleep(FOLLOW_MS, enough).catch((reason: unknown) => {
         if (!enough.aborted) throw reason;
       });
-      for (const tail of tails) tail.read();
     }
   } finally {
     interrupts.release();

@@ -1,0 +1,107 @@
+import { closeSync, fstatSync, readdirSync, readSync } from "node:fs";
+import { join } from "node:path";
+import { StringDecoder } from "node:string_decoder";
+import { systemCode } from "../../core/errors.ts";
+import { openRegular } from "./regular-file.ts";
+
+const CHUNK_BYTES = 1 << 16;
+/** A time as RFC 3339 writes it. Loggers put it near the start of a line. */
+const TIME = /(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:?\d\d)?/;
+const TIME_WITHIN = 100;
+
+export interface LogLine {
+  readonly node: string;
+  /** In ms since 1970. A line without a time has that of the line before it, or 0. */
+  readonly time: number;
+  readonly text: string;
+}
+
+/** Returns the nodes that have a log. */
+export function logNames(runFolder: string): string[] {
+  return filesIn(join(runFolder, "logs"))
+    .filter((file) => file.endsWith(".log"))
+    .map((file) => file.slice(0, -".log".length))
+    .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+}
+
+/** Lists the files of a folder; empty if the run started no node or the logs were moved. */
+function filesIn(folder: string): string[] {
+  try {
+    return readdirSync(folder);
+  } catch (error) {
+    if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return [];
+    throw error;
+  }
+}
+
+/** Reads a growing log. Opens it only for each read, because a run may have more nodes than the limit of open files. */
+export class LogReader {
+  readonly #node: string;
+  readonly #path: string;
+  readonly #decoder = new StringDecoder("utf8");
+  #position = 0;
+  #rest = "";
+  #time = 0;
+  #isInsideLine = false;
+
+  constructor(runFolder: string, node: string) {
+    this.#node = node;
+    this.#path = join(runFolder, "logs", `${node}.log`);
+  }
+
+  /** Skips all but the whole lines within the last bytes. Returns true if there was anything to skip. */
+  keepLast(bytes: number): boolean {
+    this.#position = Math.max(0, this.#opened((file) => fstatSync(file).size) - bytes);
+    this.#isInsideLine = this.#position > 0;
+    return this.#isInsideLine;
+  }
+
+  /** Yields the lines written since the last call. @param isLast true to yield an unfinished last line too */
+  *lines(isLast: boolean): Generator<LogLine> {
+    const size = this.#opened((file) => fstatSync(file).size);
+    // The file is shorter than before, so it was replaced.
+    if (size < this.#position) this.#position = 0;
+    while (this.#position < size) {
+      const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - this.#position));
+      const length = this.#opened((file) => readSync(file, buffer, 0, buffer.length, this.#position));
+      if (length === 0) break;
+      this.#position += length;
+      const texts = (this.#rest + this.#decoder.write(buffer.subarray(0, length))).split("\n");
+      this.#rest = texts.pop() ?? "";
+      for (const text of texts) {
+        if (!this.#isInsideLine) yield this.#line(text);
+        this.#isInsideLine = false;
+      }
+    }
+    if (isLast && this.#rest !== "") yield this.#line(this.#rest);
+  }
+
+  #line(text: string): LogLine {
+    const [, seconds, fraction = "0", zone = "Z"] = TIME.exec(text.slice(0, TIME_WITHIN)) ?? [];
+    const time = seconds === undefined ? Number.NaN : Date.parse(seconds + zone) + 1_000 * Number(fraction);
+    if (!Number.isNaN(time)) this.#time = time;
+    return { node: this.#node, time: this.#time, text };
+  }
+
+  #opened<T>(use: (file: number) => T): T {
+    const file = openRegular(this.#path);
+    try {
+      return use(file);
+    } finally {
+      closeSync(file);
+    }
+  }
+}
+
+/** Joins logs in the order of time. The lines of each log keep their order. */
+export function* byTime(logs: readonly Iterable<LogLine>[]): Generator<LogLine> {
+  if (logs.length <= 1) return yield* logs[0] ?? [];
+  const half = logs.length >> 1;
+  const later = byTime(logs.slice(half));
+  let next = later.next();
+  for (const line of byTime(logs.slice(0, half))) {
+    for (; !next.done && next.value.time < line.time; next = later.next()) yield next.value;
+    yield line;
+  }
+  for (; !next.done; next = later.next()) yield next.value;
+}

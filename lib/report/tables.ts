@@ -1,0 +1,127 @@
+import { blockOf, type History, latencyOf, type Scheduled } from "../diagnosis/history.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Figure } from "../model/verdict.ts";
+import { printable } from "./printable.ts";
+
+/** Rows of a run for a spreadsheet or a program. Times are in ms on the run's clock. */
+export interface Table {
+  readonly columns: readonly string[];
+  readonly rows: readonly (readonly Figure[])[];
+}
+
+type Columns<Item> = Readonly<Record<string, (item: Item) => Figure | undefined>>;
+
+function table<Item>(items: readonly Item[], columns: Columns<Item>): Table {
+  const cells = Object.values(columns);
+  return { columns: Object.keys(columns), rows: items.map((item) => cells.map((cell) => cell(item) ?? null)) };
+}
+
+/** Returns columns that copy fields. */
+function fields<Name extends string>(...names: readonly Name[]): Columns<Readonly<Record<Name, Figure>>> {
+  return Object.fromEntries(names.map((name) => [name, (item: Readonly<Record<Name, Figure>>) => item[name]]));
+}
+
+function scheduled(history: History): Columns<Scheduled> {
+  return {
+    ...fields("name", "id", "intended", "sentAt", "missed"),
+    block: (one) => blockOf(one, history)?.id,
+    includedAt: (one) => blockOf(one, history)?.seenAt,
+    finalAt: (one) => blockOf(one, history)?.finalAt,
+    latencyMs: (one) => latencyOf(one, history),
+  };
+}
+
+/** The tables that `export` offers. */
+export const TABLES = new Map<string, (history: History, events: readonly RunEvent[]) => Table>([
+  [
+    "blocks",
+    ({ blocks }) =>
+      table(
+        blocks,
+        fields(
+          "id",
+          "parent",
+          "height",
+          "slot",
+          "leader",
+          "seenAt",
+          "seenBy",
+          "isCanonical",
+          "finalAt",
+          "transactions",
+        ),
+      ),
+  ],
+  [
+    "transactions",
+    (history) =>
+      table(history.transactions, {
+        ...scheduled(history),
+        acceptedAt: ({ acceptances }) => acceptances[0]?.t,
+        acceptedBy: ({ acceptances }) => acceptances[0]?.node,
+        lastRefusal: ({ refusals }) => refusals.at(-1)?.reason,
+        invalid: ({ invalid }) => invalid,
+      }),
+  ],
+  [
+    "blobs",
+    (history) =>
+      table(history.blobs, {
+        ...scheduled(history),
+        ...fields("dispersedAt", "failed"),
+        readBack: ({ read }) => read?.ok,
+      }),
+  ],
+  [
+    "faults",
+    ({ faults }) =>
+      table(faults, {
+        ...fields("name", "kind", "target", "intended", "state", "seen"),
+        inForceFrom: ({ inForce }) => inForce?.from,
+        inForceUntil: ({ inForce }) => inForce?.to,
+      }),
+  ],
+  [
+    "samples",
+    (_history, events) => ({
+      columns: ["t", "node", "name", "value"],
+      rows: events.flatMap((event) =>
+        Object.entries(samplesOf(event)).map((sample) => [event.t, ("node" in event && event.node) || null, ...sample]),
+      ),
+    }),
+  ],
+]);
+
+function samplesOf(event: RunEvent): Readonly<Record<string, Figure>> {
+  switch (event.type) {
+    case "chain.view":
+      return { height: event.height, finalHeight: event.libHeight };
+    case "node.usage":
+      return { cpuSeconds: event.cpuSeconds, residentBytes: event.residentBytes, privateBytes: event.privateBytes };
+    case "node.mempool":
+      return { pending: event.pending };
+    case "node.metrics":
+      return event.values;
+    case "metric.recorded":
+      return { [event.name]: event.value };
+    default:
+      return {};
+  }
+}
+
+/** Renders a table as CSV (RFC 4180). */
+export function csvOf({ columns, rows }: Table): string {
+  return [columns, ...rows].map((row) => `${row.map(csvCell).join(",")}\r\n`).join("");
+}
+
+function csvCell(value: Figure): string {
+  if (typeof value !== "string") return String(value ?? "");
+  // A spreadsheet would run such a text as a formula.
+  const text = printable(value).replace(/^(?=\s*[=+@-])/, "'");
+  return /[",;\t]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
+}
+
+/** Returns each row as an object. */
+export function recordsOf({ columns, rows }: Table): readonly object[] {
+  return rows.map((row) => Object.fromEntries(columns.map((name, i) => [name, row[i]])));
+}
