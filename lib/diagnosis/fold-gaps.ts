@@ -4,8 +4,8 @@ import type { Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { chance } from "../plan/shown.ts";
-import { faultsDuring, type Gap, type History, type NodeHistory, overlap } from "./history.ts";
-import { blockName, during, faultName, few } from "./words.ts";
+import { faultsDuring, type Gap, type History, overlap } from "./history.ts";
+import { blockName, during, few } from "./words.ts";
 
 /** The evidence of a run, without its judgements. */
 export type Recorded = Omit<Evidence, "judgementOf">;
@@ -30,6 +30,19 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
   const troubles = events.flatMap(troubleOf);
   const outside = known.blocks.filter(({ isCanonical }) => !isCanonical);
 
+  /** Returns the nodes that couldn't lead when a slot began, each with the reason. */
+  const missingIn = (slot: number): ReadonlyMap<string, string> => {
+    const start = window.chainStart + slot * window.slotMs;
+    const around = { from: start - window.slotMs, to: start + window.slotMs };
+    const away = known.nodes.flatMap(({ name, absences }): [string, string][] => {
+      const absence = absences.find((one) => overlap(one, { from: start, to: start }));
+      if (absence) return [[name, absence.from === 0 ? "had not joined yet" : ABSENT[absence.cause]]];
+      // Liveness also leaves out the slots around an absence, although the node could lead in them.
+      return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
+    });
+    return new Map(away);
+  };
+
   const causeOf = (gap: Slots): readonly [Gap["cause"], string] => {
     const trouble = troubles.find((span) => overlap(span, gap));
     if (trouble) return ["machine", trouble.text];
@@ -41,7 +54,6 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       return [cause, `${blockName(lost)} ${fate}${during(faults)}`];
     }
     const slots = Array.from({ length: gap.toSlot - gap.fromSlot + 1 }, (_, i) => gap.fromSlot + i);
-    const withAll = (1 - whole) ** slots.length;
     const asItWas = slots.reduce((p, slot) => p * (1 - occupancy(alive.stakes(slot), total)), 1);
     // A gap can begin after each block of the run.
     const inSomeRun = -Math.expm1(-asItWas * whole * (window.toSlot - window.fromSlot + 1));
@@ -49,14 +61,23 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       if (faults.length > 0) return ["fault", `that is too long for chance, and happened${during(faults)}`];
       return ["unknown", `that is too long for chance, and no fault was in force${idleText(gap, known)}`];
     }
-    if (asItWas < DECISIVE * withAll)
+    const missing = slots.map(missingIn).filter(({ size }) => size > 0);
+    const emptyWithout = (away: ReadonlyMap<string, string>) =>
+      1 -
+      occupancy(
+        nodes.flatMap(({ name, stake }) => (away.has(name) ? [] : [stake])),
+        total,
+      );
+    if (missing.reduce((times, away) => (times * emptyWithout(away)) / (1 - whole), 1) < DECISIVE) {
       return ["chance", `chance explains it, since the lottery leaves such a gap in ${chance(inSomeRun)} of such runs`];
-    const missing = known.nodes.filter(({ name }) => slots.some((slot) => !alive.counts(slot, name)));
-    // A node counts again only after a slot in which it can catch up.
-    const span = { from: gap.from - window.slotMs, to: gap.to };
-    const blamed = faultsDuring(span, known.faults).map(faultName);
-    const why = blamed.length === 0 ? "" : `; in force: ${few(blamed)}`;
-    return ["missing stake", `stake was missing, since ${few(missing.map((node) => absenceText(node, span)))}${why}`];
+    }
+    const who = few(missing.flatMap((away) => [...away].map((words) => words.join(" "))));
+    const byChance = slots.length - missing.length;
+    const what =
+      byChance === 0
+        ? "stake was missing"
+        : `chance explains ${byChance} of them, and stake was missing in ${missing.length}`;
+    return ["missing stake", `${what}, since ${who}${during(faults)}`];
   };
 
   return emptySlots(known, window).map((gap) => {
@@ -94,11 +115,6 @@ const ABSENT: Readonly<Record<Cause, string>> = {
   silent: "didn't answer",
   clock: "had a wrong clock",
 };
-
-function absenceText({ name, absences }: NodeHistory, span: Span): string {
-  const absence = absences.find((one) => overlap(one, span));
-  return `${name} ${!absence ? "was cut off" : absence.from === 0 ? "had not joined yet" : ABSENT[absence.cause]}`;
-}
 
 /** Names the nodes that made blocks before a gap, and none after it. */
 function idleText({ fromSlot }: Slots, { blocks }: Known): string {

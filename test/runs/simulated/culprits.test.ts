@@ -3,9 +3,9 @@ import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
 import { lookUp } from "../../../lib/diagnosis/lives.ts";
+import { minority, scenario } from "../../../lib/index.ts";
 import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { evidenceOf } from "../../../lib/run/recheck.ts";
-import { scenario } from "../../../lib/scenario/scenario.ts";
 import { registryOf, simulate } from "../../support/simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;
@@ -119,3 +119,20 @@ for (const [cause, written, fails, named] of PLANTED) {
       assert.equal(lookUp(id, history).length, 1, id);
   });
 }
+
+test("blames a fault only for the slots of a gap in which its nodes were down", async () => {
+  const written = scenario("pay")
+    .topologyWith((t) => t.networkFull().validators(5))
+    .wallets(30)
+    .transactionsWith((txs) => txs.rate(3).users(30))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "15s", every: "25s", for: "5s", targets: minority() }).maxUnavailable(2))
+    .expectConsensusLiveness()
+    .expect("transaction-inclusion", { max: "8s" })
+    .withRunDuration("90s");
+  const { report } = await simulate(written.build(), { seed: "night-4" });
+  assert.equal(
+    report.expectations.find(({ outcome }) => outcome === "failed")?.findings[0],
+    "transaction 27479a0614 (transactions 78) took 10.15s to reach a block; slots 31 to 34 had no block: chance explains 3 of them, and stake was missing in 1, since validator-1 was down and validator-4 was down during chaos 3 (kill of validator-1, validator-4)",
+  );
+});
