@@ -24,6 +24,7 @@ import { inputDigest } from "./scripts/build/inputs.mjs";
 import { withLock } from "./scripts/build/lock.mjs";
 import { makePackage } from "./scripts/build/npm-package.mjs";
 import { makeRelease } from "./scripts/build/release.mjs";
+import { PAGE_SCRIPT, pageScript } from "./scripts/build/report-page.mjs";
 import { buildStamp } from "./scripts/build/stamp.mjs";
 import { hostTarget } from "./scripts/build/targets.mjs";
 
@@ -81,6 +82,9 @@ async function makeForThisMachine(folder, { inputs, stamp }) {
 async function make(wanted) {
   const folder = mkdtempSync(join(dist, ".build-"));
   try {
+    // The program looks for it here when it runs from source.
+    writeFileSync(join(folder, PAGE_SCRIPT), (await pageScript(root)).text);
+    renameSync(join(folder, PAGE_SCRIPT), join(dist, PAGE_SCRIPT));
     if (wants.all) {
       const [program, types] = await Promise.all([bundle({ root, stamp: wanted.stamp }), packDeclarations(folder)]);
       await makeRelease({ root, dist, ...wanted, program, types });

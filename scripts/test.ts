@@ -91,6 +91,7 @@ async function staticChecks(): Promise<void> {
     check("format", "node_modules/.bin/biome", ["check", "."]),
     check("lint", "node_modules/.bin/oxlint", ["--type-aware", "-f", "unix"]),
     check("types", "node_modules/.bin/tsc", ["-p", "."]),
+    check("types of the page", "node_modules/.bin/tsc", ["-p", "lib/report/browser"]),
     check("unused code", "node_modules/.bin/knip", ["--no-config-hints"]),
   ]);
 }

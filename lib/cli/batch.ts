@@ -13,6 +13,8 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
     summary: "Run once per value of a plan field: wallets.count=10,50; several flags give all combinations",
     repeatable: true,
   },
+  { flags: "--jobs <n>", summary: "Make up to n runs at once, but at most one for each processor" },
+  { flags: "--last-failed", summary: "Instead of files: repeat the runs of the last call that didn't pass" },
 ];
 
 /** The runs to make of each plan. */
@@ -22,6 +24,8 @@ export interface Batch {
   /** Number of runs per combination; infinite for `--until-failure` without `--repeat`. */
   readonly times: number;
   readonly untilFailure: boolean;
+  /** Most runs at the same time. */
+  readonly jobs: number;
 }
 
 /** A larger number is a typo: nobody would wait that long. */
@@ -30,7 +34,7 @@ const MOST_RUNS = 100_000;
 /** @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
 export function readBatch(args: Arguments): Batch {
   const untilFailure = args.has("until-failure");
-  const times = readTimes(args.value("repeat")) ?? (untilFailure ? Number.POSITIVE_INFINITY : 1);
+  const times = readCount(args, "repeat") ?? (untilFailure ? Number.POSITIVE_INFINITY : 1);
   const axes = args.values("matrix").map(readAxis);
   const twice = axes.find(([first], i) => axes.slice(0, i).some(([other]) => other?.path === first?.path));
   if (twice) {
@@ -48,14 +52,15 @@ export function readBatch(args: Arguments): Batch {
     (found, axis) => found.flatMap((cell) => axis.map((field) => [...cell, field])),
     [[]],
   );
-  return { cells, times, untilFailure };
+  return { cells, times, untilFailure, jobs: readCount(args, "jobs") ?? 1 };
 }
 
-function readTimes(written: string | undefined): number | undefined {
+function readCount(args: Arguments, flag: string): number | undefined {
+  const written = args.value(flag);
   if (written === undefined) return undefined;
   const times = /^\d{1,6}$/.test(written) ? Number(written) : 0;
   if (times >= 1 && times <= MOST_RUNS) return times;
-  throw new CodedError("NR-CLI-VALUE", `--repeat can't be ${JSON.stringify(written)}`, {
+  throw new CodedError("NR-CLI-VALUE", `--${flag} can't be ${JSON.stringify(written)}`, {
     hint: `It must be a whole number from 1 to ${MOST_RUNS}.`,
   });
 }

@@ -4,7 +4,7 @@ import type { ListedCommand } from "./command.ts";
 export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "run",
-    parameters: "<...files>",
+    parameters: "[...files]",
     summary: "Run scenarios: boot, drive, judge, take down (`run` is optional)",
     load: async () => (await import("./commands/run.ts")).runCommand,
   },
@@ -67,6 +67,12 @@ export const COMMANDS: readonly ListedCommand[] = [
     parameters: "<run> [...id]",
     summary: "Name the culprits of a verdict, or tell the life of a transaction, blob, block, node or fault",
     load: async () => (await import("./commands/why.ts")).whyCommand,
+  },
+  {
+    name: "report",
+    parameters: "<run> [other]",
+    summary: "Make the HTML report of a recorded run, or of two side by side",
+    load: async () => (await import("./commands/report.ts")).reportCommand,
   },
   {
     name: "export",

@@ -1,60 +1,94 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { CodedError } from "../core/errors.ts";
+import { type KeptSources, sourcesOf } from "../host/scenario-files/kept-sources.ts";
+import { readTarget } from "../host/scenario-files/loader.ts";
 import type { PlanLock } from "../plan/lock.ts";
 import type { Customs } from "../plan/written.ts";
+import { printable } from "../report/printable.ts";
 import type { OptionSpec } from "./command.ts";
-import { loadPlan } from "./load-plans.ts";
+import { type LoadedPlan, loadPlan } from "./load-plans.ts";
 import type { World } from "./world.ts";
 
 /** The flag of commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
   flags: "--scenario <file>",
-  summary: "The run's scenario file, if it has moved; custom expectations, workloads and tasks need it",
+  summary: "Take custom expectations, workloads and tasks from this file; for recheck, it may have changed",
 };
 
-/** The unchanged scenario file of a recorded run. */
+/** The scenario file of a recorded run. */
 export interface RecordedScenario {
   /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
   readonly scenario: string;
   readonly customs: Customs;
+  readonly sources: KeptSources;
+  /** True if it differs from the file that ran. */
+  readonly isChanged: boolean;
+}
+
+/** The run whose scenario is wanted. */
+interface Wanted {
+  readonly folder: string;
+  readonly lock: PlanLock;
+  /** Set if the file of `--scenario` may differ from the one that ran. */
+  readonly allowsChanges?: true;
 }
 
 /**
- * Loads a run's custom workloads, expectations and tasks from its scenario file, which must be unchanged.
+ * Loads a run's custom workloads, expectations and tasks: from the given file, else from the original if it is unchanged,
+ * else from the copy in the run folder.
  * @param of the ones needed, with a verb: `the expectation own is`
  * @param place the value of `--scenario`
  * @throws CodedError NR-EVIDENCE-SCENARIO
  */
 export async function recordedScenario(
-  { plan, environment }: PlanLock,
+  wanted: Wanted,
   of: string,
   place: string | undefined,
   world: World,
 ): Promise<RecordedScenario> {
-  const { scenario, scenarioDigest } = environment;
+  const { plan, environment } = wanted.lock;
+  const loaded = await loadOriginal(wanted, of, place, world).catch(async (thrown: unknown) => {
+    const copy = environment.sources && join(wanted.folder, environment.sources);
+    if (place !== undefined || !copy || !existsSync(readTarget(copy, wanted.folder).path)) throw thrown;
+    world.errors.write(`${printable(`the scenario file is gone or has changed, so its copy runs: ${copy}`)}\n`);
+    return await loadPlan(copy, world);
+  });
+  const { customs } = loaded.plan;
+  const missing = (["expectations", "workloads"] as const)
+    .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
+    .at(0);
+  if (missing) {
+    throw new CodedError("NR-EVIDENCE-SCENARIO", `the plan in ${place ?? loaded.scenario} has no ${missing.name}`, {
+      hint: "Name the plan of the run: --scenario FILE#NAME.",
+    });
+  }
+  const isChanged = loaded.digest !== environment.scenarioDigest;
+  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };
+}
+
+async function loadOriginal(
+  { lock, allowsChanges }: Wanted,
+  of: string,
+  place: string | undefined,
+  world: World,
+): Promise<LoadedPlan> {
+  const { scenario, scenarioDigest } = lock.environment;
   const file = place ?? scenario;
+  const mayDiffer = allowsChanges && place !== undefined;
   const refused = (why: string, hint: string, cause?: unknown) =>
     new CodedError("NR-EVIDENCE-SCENARIO", `${of} defined in the scenario file, but ${why}`, { hint, cause });
-  if (file === undefined || scenarioDigest === null) {
+  if (file === undefined || (scenarioDigest === null && !mayDiffer)) {
     throw refused("the run doesn't name that file", "Name the file with --scenario FILE.");
   }
   const loaded = await loadPlan(file, world).catch((cause: unknown) => {
     if (!(cause instanceof CodedError) || cause.code !== "NR-HOST-SCENARIO-FILE") throw cause;
     throw refused(cause.message, "Name the original file with --scenario FILE.", cause);
   });
-  if (loaded.digest !== scenarioDigest) {
-    throw refused(
-      `${file} has changed since the run`,
-      `The run used ${scenarioDigest}; the file is now ${loaded.digest}. Restore the original file.`,
-    );
-  }
-  const { customs } = loaded.plan;
-  const missing = (["expectations", "workloads"] as const)
-    .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
-    .at(0);
-  if (missing) {
-    throw new CodedError("NR-EVIDENCE-SCENARIO", `the plan in ${file} has no ${missing.name}`, {
-      hint: "Name the plan of the run: --scenario FILE#NAME.",
-    });
-  }
-  return { scenario: loaded.scenario, customs };
+  if (loaded.digest === scenarioDigest || mayDiffer) return loaded;
+  const other = allowsChanges ? ", or judge with the changed one: --scenario FILE" : "";
+  throw refused(
+    `${file} has changed since the run`,
+    `The run used ${scenarioDigest}; the file is now ${loaded.digest}. Restore the original file${other}.`,
+  );
 }

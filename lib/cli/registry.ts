@@ -1,3 +1,4 @@
+import { errorText } from "../core/errors.ts";
 import { createComposeDeployer } from "../deployers/compose/compose.ts";
 import { createLocalDeployer } from "../deployers/local/local.ts";
 import { createSimulationDeployer } from "../deployers/simulation/simulation.ts";
@@ -32,8 +33,18 @@ export function builtIn(nodeBinary?: string): Parts {
   ];
   const realKinds = [createLogosKind(process.env, nodeBinary), createNomosKind(process.env, nodeBinary)];
   const deployers = new Map(backends.map((deployer) => [deployer.name, deployer]));
-  return {
+  const parts: Parts = {
     deployers,
+    async writePage(record) {
+      try {
+        const { writePage } = await import("../report/page/write.ts");
+        await writePage(record, parts.registry);
+      } catch (thrown) {
+        // The page only shows the evidence, so the verdict stands without it.
+        const { notes } = await import("./notes.ts");
+        notes.warn(`the report's page wasn't written: ${errorText(thrown)}`);
+      }
+    },
     place: () => ({
       folder: process.cwd(),
       env: process.env,
@@ -47,4 +58,5 @@ export function builtIn(nodeBinary?: string): Parts {
       tasks: BUILT_IN_TASKS,
     },
   };
+  return parts;
 }

@@ -122,7 +122,8 @@ function summary({ env, errors }: World): ((markdown: string) => void) | null {
   };
 }
 
-function together(reporters: readonly Reporter[]): Reporter {
+/** Returns a reporter that passes everything on to all of these. */
+export function together(reporters: readonly Reporter[]): Reporter {
   const each = (act: (reporter: Reporter) => void) => {
     for (const reporter of reporters) act(reporter);
   };

@@ -1,89 +1,164 @@
-import { CodedError, must } from "../core/errors.ts";
+import { once } from "node:events";
+import { availableParallelism } from "node:os";
+import { join } from "node:path";
+import { CodedError, errorText, must } from "../core/errors.ts";
+import { writeFileAtomically } from "../host/files/atomic-files.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { cleanRun } from "../host/processes/runs.ts";
-import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../model/verdict.ts";
-import type { ResolvedPlan } from "../plan/resolve.ts";
+import { logLines } from "../host/run-folder/log-lines.ts";
+import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import { renderError } from "../report/error-text.ts";
-import type { Reporter } from "../report/reporter.ts";
-import { tableText } from "../report/screen.ts";
+import type { PageServer } from "../report/page/server.ts";
+import { printable } from "../report/printable.ts";
+import type { Reporter, RunHeader } from "../report/reporter.ts";
+import { type Ended, type Fields, fieldsText, headlinesOf, summaryHtml, summaryText } from "../report/summary.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Parts, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
+import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import { verdictExit } from "./exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
+import { runAsJob } from "./job.ts";
+import { type FailedRun, writeLastFailed } from "./last-call.ts";
 import { notes } from "./notes.ts";
-import { openReporting, type Reporting } from "./reporting.ts";
+import { openReporting, type Reporting, together } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
 
 /** A plan that is ready to run. */
-export interface PreparedRun extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets"> {
-  /** Fields that a matrix replaced, for the summary. */
-  readonly fields?: string;
+export interface PreparedRun
+  extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources"> {
+  /** The arguments of this program that make this run alone. */
+  readonly again: readonly string[];
+  readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */
-  withSeed?(seed: string): ResolvedPlan;
+  withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;
 }
 
-/** The number of times to run the plans. */
-type Rounds = Pick<Batch, "times" | "untilFailure">;
-const ONCE: Rounds = { times: 1, untilFailure: false };
+/** How often to run the plans, and how many at once. */
+type Rounds = Omit<Batch, "cells">;
+const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
 
-/** A finished run, for the summary. */
-interface Ended {
-  readonly name: string;
-  readonly fields: string;
-  readonly verdict: Verdict;
-  readonly seed: string;
-  readonly runId: string;
+/** Everything that the runs of one call share. */
+interface Call {
+  readonly settings: RunSettings;
+  readonly parts: Parts;
+  readonly world: World;
+  readonly interrupts: Interrupts;
+  readonly reporting: Reporting;
+  readonly server: PageServer | null;
+  /** The reporter of the run that this process is making. */
+  watched: Reporter | null;
 }
+
+type Finished = Ended & FailedRun;
 
 /** Time for a run to write its report after a second signal. It needs a second or two, and longer on a busy machine. */
 const FORCED_MS = 10_000;
 
 /**
- * Runs plans one after the other, round by round. Stops when one is interrupted or, with `untilFailure`, doesn't pass.
- * Resolves with the exit code of the worst verdict.
+ * Runs plans round by round. Stops when one is interrupted or, with `untilFailure`, doesn't pass. Resolves with the exit
+ * code of the worst verdict.
+ * @param batch absent for commands that make a single run, which `--last-failed` doesn't repeat
  */
 export async function runAll(
   prepared: readonly PreparedRun[],
   settings: RunSettings,
   parts: Parts,
   world: World,
-  rounds: Rounds = ONCE,
+  batch?: Rounds,
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
+  const rounds = batch ?? ONCE;
+  const planned = prepared.length * rounds.times;
+  const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
   const reporting = openReporting(settings.reporters, world);
-  const watched: { reporter: Reporter | null } = { reporter: null };
+  const server = settings.ui ? await serve(parts, world) : null;
   const interrupts = listenForInterrupts(world, (signal) => {
     const text = `${signal}: taking everything down; a second signal ends at once`;
-    if (watched.reporter && !reporting.isDocument) watched.reporter.note(text);
+    if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);
   });
+  const call: Call = { settings, parts, world, interrupts, reporting, server, watched: null };
+  const { ended, verdict } = await runRounds(prepared, { ...rounds, jobs }, call).finally(interrupts.release);
+  reporting.close();
+  if (batch && ended.length > 0) await sumUp(ended, planned, call);
+  if (planned > 1 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
+  server?.finish();
+  if (server && !interrupts.first.aborted) await untilSignal(`the report stays at ${server.url} until Ctrl-C`, world);
+  server?.close();
+  return verdictExit(verdict, interrupts.signal);
+}
+
+/** @throws CodedError NR-CLI-OPTION */
+function jobsFor(wanted: number, { ui }: RunSettings): number {
+  if (wanted === 1) return 1;
+  if (ui) throw new CodedError("NR-CLI-OPTION", "--ui shows one run at a time", { hint: "Leave out --jobs or --ui." });
+  const most = availableParallelism();
+  if (wanted > most) notes.warn(`--jobs is lowered to ${most}, the number of this machine's processors`);
+  return Math.min(wanted, most);
+}
+
+async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
+  const { servePage } = await import("../report/page/server.ts");
+  const server = await servePage(registry, systemClock);
+  errors.write(`watch the run at ${server.url}\n`);
+  return server;
+}
+
+async function untilSignal(text: string, world: World): Promise<void> {
+  const { first, release } = listenForInterrupts(world, () => undefined);
+  world.errors.write(`${text}\n`);
+  await once(first, "abort").finally(release);
+}
+
+async function runRounds(
+  prepared: readonly PreparedRun[],
+  rounds: Rounds,
+  call: Call,
+): Promise<{ readonly ended: readonly Finished[]; readonly verdict: Verdict }> {
+  const { interrupts, world } = call;
   const verdicts: Verdict[] = [];
-  const ended: Ended[] = [];
-  try {
-    for (const run of inRounds(prepared, rounds)) {
+  const started: Promise<Finished>[] = [];
+  // The first worker that leaves its loop closes the generator, which stops the others too.
+  const waiting = inRounds(prepared, rounds);
+  const work = async () => {
+    for (const run of waiting) {
       if (interrupts.first.aborted) {
         verdicts.push(interrupts.signal ? "interrupted" : "error");
         break;
       }
-      const report = await runOne(run, settings, parts, interrupts, reporting, watched);
-      verdicts.push(report.verdict);
-      const { name, verdict, seed, runId } = report;
-      ended.push({ name, fields: run.fields ?? "", verdict, seed, runId });
+      const running = rounds.jobs > 1 ? runBeside(run, call) : runHere(run, call);
+      started.push(running);
+      const { verdict } = await running;
+      verdicts.push(verdict);
       if (rounds.untilFailure && verdict !== "passed") break;
     }
-  } catch (thrown) {
-    if (!interrupts.signal) throw thrown;
-    world.errors.write(renderError(thrown, { debug: false }));
+  };
+  for (const worker of await Promise.allSettled(Array.from({ length: rounds.jobs }, work))) {
+    if (worker.status === "fulfilled") continue;
+    if (!interrupts.signal) throw worker.reason;
+    world.errors.write(renderError(worker.reason, { debug: false }));
     verdicts.push("interrupted");
-  } finally {
-    interrupts.release();
   }
-  reporting.close();
-  const planned = prepared.length * rounds.times;
-  if (planned > 1 && !reporting.isDocument) world.output.write(overview(ended, planned));
-  return verdictExit(worstVerdict(verdicts), interrupts.signal);
+  const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
+  return { ended, verdict: worstVerdict(verdicts) };
+}
+
+/** Writes the files about the call as a whole. The verdicts stand without them. */
+async function sumUp(ended: readonly Finished[], planned: number, { settings, reporting, world }: Call): Promise<void> {
+  try {
+    await writeLastFailed(
+      settings.out,
+      ended.filter(({ verdict }) => verdict !== "passed"),
+    );
+    if (planned === 1 || !settings.page) return;
+    const path = join(settings.out, "summary.html");
+    await writeFileAtomically(path, summaryHtml(ended, planned));
+    if (!reporting.isDocument) world.output.write(`\nsummary: ${printable(path)}\n`);
+  } catch (thrown) {
+    notes.warn(errorText(thrown));
+  }
 }
 
 /**
@@ -105,50 +180,73 @@ function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings,
 function* inRounds(prepared: readonly PreparedRun[], { times }: Rounds): Generator<PreparedRun> {
   for (let round = 1; round <= times; round++) {
     for (const run of prepared) {
-      yield times > 1 && run.withSeed ? { ...run, resolved: run.withSeed(`${run.resolved.plan.seed}-${round}`) } : run;
+      const seed = `${run.resolved.plan.seed}-${round}`;
+      const others = (run.fields ?? []).filter(([name]) => name !== "seed");
+      yield times > 1 && run.withSeed ? { ...run, ...run.withSeed(seed), fields: [...others, ["seed", seed]] } : run;
     }
   }
 }
 
-/** Formats a line for each run, and the number of runs per verdict. */
-function overview(ended: readonly Ended[], planned: number): string {
-  const rows = ended.map(({ verdict, name, fields, seed, runId }) => [verdict, name, fields, `--seed ${seed}`, runId]);
-  const columns = ended.some(({ fields }) => fields !== "") ? rows : rows.map((row) => row.toSpliced(2, 1));
-  const counts = VERDICTS_WORST_FIRST.map(
-    (each) => [ended.filter(({ verdict }) => verdict === each).length, each] as const,
-  );
-  const notRun = Number.isFinite(planned) ? planned - ended.length : 0;
-  const tally = [...counts, [notRun, "not run"] as const].filter(([count]) => count > 0).map((each) => each.join(" "));
-  return `${tableText(columns)}${tally.join(", ")}\n`;
+/** Opens the reporters of a run. They name it with the settings that tell it from the others. */
+function reporterOf(
+  { resolved: { plan, sources }, again, fields = [] }: PreparedRun,
+  place: Pick<RunHeader, "runId" | "folder">,
+  { reporting, server, world }: Call,
+): Reporter {
+  const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
+  const header = { ...place, plan, siteOf, command: commandLine(again, world.env) };
+  const reporter = together([reporting.open(header), ...(server ? [server.open(header)] : [])]);
+  const label = fields.length === 0 ? "" : ` [${fieldsText(fields)}]`;
+  return { ...reporter, end: (report) => reporter.end({ ...report, name: report.name + label }) };
 }
 
-async function runOne(
-  run: PreparedRun,
-  { out, keep }: RunSettings,
-  parts: Parts,
-  interrupts: Interrupts,
-  reporting: Reporting,
-  watched: { reporter: Reporter | null },
-): Promise<RunReport> {
-  const { plan, sources } = run.resolved;
-  const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
-  const onStart: StartOptions["onStart"] = ({ runId, folder }) => {
-    const reporter = reporting.open({ runId, plan, folder, siteOf });
-    watched.reporter = reporter;
-    return (event) => reporter.event(event);
+function finished({ again, fields = [] }: PreparedRun, report: RunReport, folder: string, { env }: World): Finished {
+  const { name, verdict, why, seed } = report;
+  return {
+    name,
+    verdict,
+    why,
+    seed,
+    folder,
+    fields,
+    again,
+    command: commandLine(again, env),
+    headlines: headlinesOf(report),
   };
-  const started = await startInterruptible({ ...run, parts, out, keep, onStart }, interrupts);
-  const reporter = must(watched.reporter, "the reporter of a run");
+}
+
+async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
+  const { settings, parts, world } = call;
+  const onStart: StartOptions["onStart"] = (place) => {
+    call.watched = reporterOf(run, place, call);
+    return call.watched.event;
+  };
+  const started = await startInterruptible(
+    { ...run, ...settings, parts, command: commandLine(run.again, world.env), onStart },
+    call.interrupts,
+  );
+  const reporter = must(call.watched, "the reporter of a run");
   try {
     const report = await started.report;
     reporter.end(report);
-    return report;
+    return finished(run, report, started.folder, world);
   } catch (thrown) {
     reporter.abandon();
     throw thrown;
   } finally {
-    watched.reporter = null;
+    call.watched = null;
   }
+}
+
+/** Makes a run beside others. It is reported when it has ended, so that the lines of different runs don't mix. */
+async function runBeside(run: PreparedRun, call: Call): Promise<Finished> {
+  const { settings, interrupts, world } = call;
+  world.errors.write(`started: ${printable(commandLine(run.again, world.env))}\n`);
+  const { report, folder } = await runAsJob(run.again, settings, interrupts, world);
+  const reporter = reporterOf(run, { runId: report.runId, folder }, call);
+  for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
+  reporter.end(report);
+  return finished(run, report, folder, world);
 }
 
 /** Starts a run that a signal ends. After a second signal, its report rejects with NR-RUN-FORCED. */

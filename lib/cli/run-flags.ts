@@ -19,12 +19,17 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
     summary: "tty, plain, json, junit or github; by default tty on a terminal, else plain. To a file: junit=report.xml",
     repeatable: true,
   },
+  { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
+  { flags: "--ui", summary: "Show the report in a browser while the run goes on, and afterwards until Ctrl-C" },
 ];
 
 export interface RunSettings {
   /** Absolute. */
   readonly out: string;
   readonly keep: Keep;
+  /** True if each run gets the report's page. */
+  readonly page: boolean;
+  readonly ui: boolean;
   readonly reporters: readonly ReporterRequest[];
 }
 
@@ -37,6 +42,8 @@ export function runSettings(args: Arguments, environment: Environment, world: Wo
   return {
     out: outFolder(args, world),
     keep: keepOf(args, environment),
+    page: !args.has("no-report"),
+    ui: args.has("ui"),
     reporters: readReporters(args.values("reporter"), world),
   };
 }
@@ -71,7 +78,9 @@ function readReporters(written: readonly string[], world: World): readonly Repor
       hint: `Write the document to a file: --reporter ${first.name}=FILE.`,
     });
   }
-  return first ? asked : [{ name: world.output.isTerminal ? "tty" : "plain", file: null }, ...asked];
+  // Build servers often give a terminal, but their logs can't redraw the panel.
+  const isWatched = world.output.isTerminal && ["", "0", "false"].includes(world.env["CI"] ?? "");
+  return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null }, ...asked];
 }
 
 function readReporter(text: string, { folder }: World): ReporterRequest {

@@ -63,7 +63,11 @@ function step(t: number | null | undefined, text: string): readonly Step[] {
 }
 
 function sending({ intended, sentAt, askedOf }: Scheduled): readonly Step[] {
-  return [...step(intended, "was due"), ...step(sentAt, `was sent to ${few(askedOf.slice(0, 1))}`)];
+  // Timers can fire a fraction of a millisecond early.
+  return [
+    ...step(Math.min(intended, sentAt ?? intended), "was due"),
+    ...step(sentAt, `was sent to ${few(askedOf.slice(0, 1))}`),
+  ];
 }
 
 function inclusion(one: Scheduled, history: History): readonly Step[] {

@@ -11,6 +11,10 @@ export const lockEnvironment = v.object({
   scenarioDigest: v.nullable(v.string()),
   /** Path of that file: `/absolute/path.scenario.ts#name`, without `#name` for the default export. */
   scenario: v.optional(v.string()),
+  /** The same for its copy in the run folder, relative to that folder. */
+  sources: v.optional(v.string()),
+  /** The command line that repeats the run, in the folder where it was started. */
+  command: v.optional(v.string()),
   /** Digests of container images, by the requested name. */
   images: v.optional(v.record(v.string(), v.string())),
 });

@@ -50,7 +50,8 @@ const STATUS_EVERY_MS = 10_000;
  * Creates a reporter for pipes and logs: one line for each event that matters, after the time on the run's clock in
  * seconds.
  */
-function createPlainReporter({ plan, folder }: RunHeader, screen: Screen, clock: Clock): Reporter {
+function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
+  const { plan } = header;
   const run = new LiveRun(plan, clock);
   const line = (t: number, text: string) => screen.write(`[${(t / 1_000).toFixed(3).padStart(8)}s] ${text}\n`);
   const stop = every(clock, STATUS_EVERY_MS, () => {
@@ -67,7 +68,7 @@ function createPlainReporter({ plan, folder }: RunHeader, screen: Screen, clock:
     abandon: stop,
     end(report) {
       stop();
-      screen.write(verdictBlock(report, folder, screen));
+      screen.write(verdictBlock(report, header, screen));
     },
   };
 }

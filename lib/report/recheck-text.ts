@@ -95,6 +95,8 @@ type Expectation = RunReport["expectations"][number];
 export interface Given {
   /** Limits given with `--set`, as written, each with its expectation. */
   readonly sets: readonly { readonly expectation: string; readonly written: string }[];
+  /** The custom expectations, if their file differs from the one that ran. */
+  readonly otherCode?: { readonly file: string; readonly expectations: readonly string[] } | undefined;
   /** Returns true if `--set` can replace this limit of an expectation. */
   isSettable(expectation: Expectation, limit: string): boolean;
 }
@@ -123,6 +125,12 @@ function causeOf(before: Expectation, after: Expectation, given: Given, by: stri
   const found = `${expectation} changed from ${before.outcome} to ${after.outcome}`;
   const sets = given.sets.filter((set) => set.expectation === expectation).map(({ written }) => written);
   if (sets.length > 0) return { by: "set", text: `${found} because of ${sets.join(" ")}: ${summary}` };
+  if (given.otherCode?.expectations.includes(expectation)) {
+    return {
+      by: "rule",
+      text: `${found} with the code of ${given.otherCode.file}: ${summary}; recorded: ${before.summary}`,
+    };
+  }
   const limits = Object.entries(after.limits).filter(([name, value]) => before.limits[name] !== value);
   if (limits.length > 0) {
     const each = limits.map(([name, value]) => {

@@ -2,12 +2,17 @@ import type { RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { RunReport } from "../run/run-report.ts";
 
+/** Name of the report's page in a run folder. */
+export const PAGE_FILE = "report.html";
+
 /** Facts that a reporter has before the first event. */
 export interface RunHeader {
   readonly runId: string;
   readonly plan: Plan;
   /** Absolute path of the run folder. */
   readonly folder: string;
+  /** The command line that repeats the run. */
+  readonly command?: string | undefined;
   /** Returns what asked for an expectation: `file:line` of the scenario, a flag or a variable; undefined if unknown. */
   siteOf?(expectation: string): string | undefined;
 }

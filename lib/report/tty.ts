@@ -25,7 +25,8 @@ const STYLES = {
 /**
  * Creates a reporter for terminals: a panel with the run's progress, and above it a line for each event that matters.
  */
-export function createTtyReporter({ plan, folder }: RunHeader, screen: Screen, clock: Clock): Reporter {
+export function createTtyReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
+  const { plan } = header;
   const paint = paintFor(screen);
   const run = new LiveRun(plan, clock);
   const nodes = plan.topology.nodes.length;
@@ -86,7 +87,7 @@ export function createTtyReporter({ plan, folder }: RunHeader, screen: Screen, c
       if (shown) above(event.t, shown.weight, shown.text);
     },
     note: (text) => above(run.time(), "warning", text),
-    end: (report) => leave(verdictBlock(report, folder, screen)),
+    end: (report) => leave(verdictBlock(report, header, screen)),
     abandon: () => leave(""),
   };
 }

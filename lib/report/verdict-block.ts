@@ -1,10 +1,14 @@
-import { basename } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
 import { formatDuration } from "../core/duration.ts";
+import { marginText, tight } from "../diagnosis/margin.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { Figure, Outcome, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { messageLines } from "./error-text.ts";
+import { marginsIn } from "./explanation.ts";
 import { printable } from "./printable.ts";
+import { PAGE_FILE, type RunHeader } from "./reporter.ts";
 import { paintFor, type Screen, wrap } from "./screen.ts";
 
 const MARKS = { passed: "+", failed: "x", inconclusive: "?" } as const satisfies Record<Outcome, string>;
@@ -23,7 +27,7 @@ const FINDINGS_SHOWN = 5;
  * Renders the end of a report for people: the verdict, each expectation with its figures, the errors, and where to
  * look.
  */
-export function verdictBlock(written: RunReport, folder: string, screen: Screen): string {
+export function verdictBlock(written: RunReport, { folder, command }: RunHeader, screen: Screen): string {
   const report = { ...printable(written), errors: written.errors };
   const paint = paintFor(screen);
   const columns = screen.columns();
@@ -47,12 +51,19 @@ export function verdictBlock(written: RunReport, folder: string, screen: Screen)
   lines.push(`  resources   ${created} created, ${removed} removed`);
   if (report.kept) lines.push(`  kept        the nodes are up; end them with: nomos-run down ${report.runId}`);
   lines.push(`  evidence    ${printable(folder)}`);
-  if (report.verdict !== "passed") {
-    lines.push(
-      `  look closer nomos-run logs ${quoteWord(basename(printable(folder)))} [NODE]; events.ndjson and run.json in that folder`,
-    );
+  const page = join(folder, PAGE_FILE);
+  if (existsSync(page)) lines.push(`  report      ${printable(page)}`);
+  const near = report.expectations.flatMap((judged) =>
+    judged.outcome === "passed"
+      ? tight(marginsIn(judged)).map((margin) => `${judged.expectation}: ${marginText(margin)}`)
+      : [],
+  );
+  lines.push(...near.map((text) => `  near limit  ${text}`));
+  if (report.verdict !== "passed" || near.length > 0) {
+    const run = quoteWord(basename(printable(folder)));
+    lines.push(`  look closer nomos-run why ${run} [ID]; nomos-run logs ${run} [NODE]`);
   }
-  lines.push(`  again       --seed ${quoteWord(report.seed)}`, "");
+  lines.push(`  again       ${printable(command) ?? `--seed ${quoteWord(report.seed)}`}`, "");
   return lines.join("\n");
 }
 

@@ -10,9 +10,11 @@ import { openShell } from "../host/programs/shell.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
 import { createRunFolder, newRunId, reserveSpace } from "../host/run-folder/run-folder.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
+import { type KeptSources, writeSources } from "../host/scenario-files/kept-sources.ts";
 import { startSigningAhead } from "../host/sign-ahead/sign-ahead.ts";
 import type { Deployer } from "../model/deployer.ts";
 import type { RunEvent } from "../model/events.ts";
+import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { lockPlan } from "../plan/lock.ts";
@@ -28,6 +30,20 @@ export interface Parts {
   readonly deployers: ReadonlyMap<string, Deployer>;
   /** Returns where tasks and the commands of custom code run. */
   place(): TaskPlace;
+  /** Writes the page of a run that has ended. Never rejects. */
+  writePage?(record: RunRecord): Promise<void>;
+}
+
+/** Everything that a run has recorded. */
+export interface RunRecord {
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  readonly plan: Plan;
+  /** The command line that repeats it, if it came from one. */
+  readonly command?: string | undefined;
+  readonly events: readonly RunEvent[];
+  /** Null while the run goes on. */
+  readonly report: RunReport | null;
 }
 
 /** A run that is about to start. */
@@ -37,6 +53,11 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   readonly scenarioDigest: string | null;
   /** File that defined the plan; absent if there was none. */
   readonly scenario?: string;
+  /** The command line that repeats the run. */
+  readonly command?: string | undefined;
+  readonly sources?: KeptSources | undefined;
+  /** False to leave out the report's page. */
+  readonly page?: boolean | undefined;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
   /** Called before the run's first event. Returns a listener for its events. */
@@ -57,7 +78,7 @@ export interface StartedRun {
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE when its evidence can't be written
  */
 export async function startRun(options: StartOptions): Promise<StartedRun> {
-  const { parts, resolved, scenarioDigest, scenario } = options;
+  const { parts, resolved, scenarioDigest, scenario, command, sources } = options;
   const { plan, digest, customs } = resolved;
   const { setup } = plan;
   const registry = withCustomNodeKind(parts.registry, customs);
@@ -69,11 +90,13 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const runId = simulated ?? folder.runId;
   await folder.writeJson(
     "plan.lock.json",
-    lockPlan(plan, { build: BUILD, scenarioDigest, ...(scenario !== undefined && { scenario }) }),
+    lockPlan(plan, { build: BUILD, scenarioDigest, scenario, command, sources: sources?.scenario }),
   );
+  if (sources) await writeSources(path, sources);
   const events = await openLineWriter(join(path, "events.ndjson"), { atOnce: simulated !== null });
   const freeReserve = deployer.simulate ? () => undefined : reserveSpace(path);
-  const report = executeRun({
+  const recorded: RunEvent[] = [];
+  const ending = executeRun({
     ...resolved,
     runId,
     registry,
@@ -84,7 +107,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: () => startGuardian({ runId, clock: systemClock, logFile: join(path, "guardian.log"), cwd: path }),
-    listeners: [options.onStart({ runId, folder: path })],
+    listeners: [options.onStart({ runId, folder: path }), (event) => void recorded.push(event)],
     interrupt: options.interrupt,
     keep: options.keep,
     shell: (signal) => {
@@ -105,6 +128,12 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     }),
     ...(options.act && { act: options.act }),
     ...(options.secrets && { secrets: options.secrets }),
+  });
+  const report = ending.then(async (ended) => {
+    // A network that is only deployed has no verdict to explain.
+    if (options.page !== false && !options.act)
+      await parts.writePage?.({ folder: path, plan, command, events: recorded, report: ended });
+    return ended;
   });
   return { runId, folder: path, report };
 }

@@ -2,6 +2,7 @@ import { basename, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
 import { lazyParts } from "./lazy-parts.mjs";
+import { pageScript } from "./report-page.mjs";
 
 /**
  * Parts that are a single file each. A run starts many nodes; once loaded, a node changes V8's flags, after which V8
@@ -130,6 +131,7 @@ const PART_URL = "__nomos_run_url";
 /**
  * @typedef {object} Bundle
  * @property {string} main source that Node starts; it loads the entry
+ * @property {string} page script of the report's page
  * @property {string} entry name of the part that starts the program
  * @property {string} commandLine name of the part that exports the command line's `main`
  * @property {Map<string, string>} texts source of each part, a function expression
@@ -174,7 +176,9 @@ export async function bundle({ root, stamp }) {
   for (const [name, module] of modules) texts.set(name, await asFunction(module));
   const contents = `import { loader } from ${JSON.stringify(LOADER)}; loader(${JSON.stringify(together)})("${ENTRY}");`;
   const main = await build({ ...common, format: "cjs", stdin: { contents, resolveDir: root } });
+  const page = await pageScript(root);
   return {
+    page: page.text,
     main: main.outputFiles[0].text,
     entry: ENTRY,
     commandLine: basename(started(COMMAND_LINE)[0][0]),
@@ -189,7 +193,7 @@ export async function bundle({ root, stamp }) {
         ]),
       ),
     },
-    inputs: [...new Set([...built.values()].flatMap(({ metafile }) => Object.keys(metafile.inputs)))],
+    inputs: [...new Set([...built.values()].flatMap(({ metafile }) => Object.keys(metafile.inputs))), ...page.inputs],
   };
 }
 

@@ -2,6 +2,7 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { PAGE_SCRIPT } from "./report-page.mjs";
 
 /** Marks the place in Node's binary where it looks for its application. Node defines this value. */
 const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
@@ -46,8 +47,9 @@ export function compileTexts(folder, { entry, commandLine, together, texts }, sc
  */
 export function makeExecutable({ folder, target, node, program, scenario, files }) {
   const run = (...args) => execFileSync(process.execPath, args, { cwd: folder, stdio: "pipe" });
-  const { main, texts } = program;
-  const assets = [...files, ...[...texts.keys()].map((name) => [name, name])];
+  const { main, texts, page } = program;
+  writeFileSync(join(folder, PAGE_SCRIPT), page);
+  const assets = [...files, ...[PAGE_SCRIPT, ...texts.keys()].map((name) => [name, name])];
   if (target.isHost) {
     // Compiled code works only with one version of V8 on one kind of processor.
     compileTexts(folder, program, scenario);

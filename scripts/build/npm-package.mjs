@@ -5,6 +5,7 @@ import { promisify } from "node:util";
 import { transform } from "esbuild";
 import { stampDefines } from "./bundle.mjs";
 import { filesBelow } from "./files.mjs";
+import { PAGE_SCRIPT, pageScript } from "./report-page.mjs";
 
 /** Oldest Node that the package is tested with. undici requires it. */
 const OLDEST_NODE = "22.19";
@@ -49,6 +50,7 @@ export async function makePackage({ root, folder, stamp, types }) {
   rewrite("cli.js", (text) => `#!/usr/bin/env -S node --disable-warning=ExperimentalWarning\n${text}`);
   mkdirSync(join(out, "dist"));
   writeFileSync(join(out, "dist/declarations.br"), types);
+  writeFileSync(join(out, "dist", PAGE_SCRIPT), (await pageScript(root)).text);
   const texts = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "docs", "scenarios"];
   for (const path of texts) cpSync(join(root, path), join(out, path), { recursive: true });
   writeFileSync(join(out, "package.json"), `${JSON.stringify(manifest(root), null, 2)}\n`);

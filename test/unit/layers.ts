@@ -67,6 +67,6 @@ export const LAYERS: readonly Layer[] = [
   { name: "deployers", content: "the backends: processes, containers, simulation, attached nodes", packages: ["yaml"] },
   { name: "tasks", content: "the tasks that `setup` and `nomos-run task` run", packages: ["valibot"] },
   { name: "run", content: "the stages of a run, the recording of its events, the library", packages: ["valibot"] },
-  { name: "report", content: "the reporters, and the text of errors", packages: [] },
+  { name: "report", content: "the reporters, the report's page, and the text of errors", packages: ["uplot"] },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

@@ -2,6 +2,7 @@ import { resolve as resolvePath } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
 import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attached.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
+import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachFindings } from "../../plan/checks/expectations.ts";
 import type { Settings } from "../../plan/choose.ts";
@@ -9,6 +10,7 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
 import { walletsOf } from "../../run/wallets.ts";
+import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
 import { readKeys } from "../attach-keys.ts";
 import { checkSameNetwork, readUpRun, type UpRun } from "../attach-run.ts";
@@ -66,7 +68,8 @@ export const attachCommand: CommandDetail = {
       });
     const deployers = new Map([[ATTACHED, deployerFor(keys)]]);
     const registry = { ...parts.registry, deployers };
-    const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", world);
+    const loaded = await loadPlan(args.positionals[0] ?? "", world);
+    const { scenario, plan: written, digest } = loaded;
     const resolved = resolve(written, { ...settings, ...givenBy(up), deployer: ATTACHED }, registry);
     const { plan, forecast } = resolved;
     if (resolved.customs.nodeKind) {
@@ -95,8 +98,9 @@ export const attachCommand: CommandDetail = {
     deployers.set(ATTACHED, deployerFor(wallets));
 
     const secrets = keys.map(({ secret }) => secret);
+    const again = ["attach", ...args.positionals, ...decidingWords(args, attachCommand.options, plan.seed)];
     return runAll(
-      [{ resolved, scenarioDigest: digest, scenario, secrets }],
+      [{ resolved, scenarioDigest: digest, scenario, secrets, again, sources: sourcesOf(loaded, world.env, secrets) }],
       how,
       { ...parts, registry, deployers },
       world,

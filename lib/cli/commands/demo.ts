@@ -7,6 +7,7 @@ import { RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { scenario } from "../../scenario/scenario.ts";
+import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
@@ -67,7 +68,8 @@ export const demoCommand: CommandDetail = {
         `${formatDuration(wanted)} is too short to tell this network from one at half speed, so it runs for ${formatDuration(shortest)}`,
       );
     }
-    return runAll([{ resolved, scenarioDigest: null }], how, parts, world);
+    const again = ["demo", ...args.positionals, ...decidingWords(args, demoCommand.options, resolved.plan.seed)];
+    return runAll([{ resolved, scenarioDigest: null, again }], how, parts, world);
   },
 };
 

@@ -12,13 +12,12 @@ import {
   recheckReasons,
   recheckText,
 } from "../../report/recheck-text.ts";
-import type { CustomPieces } from "../../run/pieces.ts";
 import { recheck } from "../../run/recheck.ts";
 import type { CommandDetail } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { readSet } from "../plan-flags.ts";
 import { readRecordedRun } from "../recorded-run.ts";
-import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { type RecordedScenario, recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
 import { builtIn } from "../registry.ts";
 import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
 import type { World } from "../world.ts";
@@ -47,7 +46,11 @@ export const recheckCommand: CommandDetail = {
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
     const plan = withOtherLimits(withLaterOptions(lock.plan, registry), sets, registry);
-    const customs = await ownExpectations(lock, args.value("scenario"), world);
+    const own = await ownExpectations(folder, lock, args.value("scenario"), world);
+    const customs = own?.customs ?? { workloads: new Map(), expectations: new Map() };
+    const otherCode = own?.isChanged
+      ? { file: own.scenario, expectations: [...customs.expectations.keys()] }
+      : undefined;
     const judged = recheck({ plan, events, registry, customs });
     const result: RecheckReport = {
       runId: report.runId,
@@ -55,8 +58,11 @@ export const recheckCommand: CommandDetail = {
       ...judged,
       build: BUILD,
       recorded: { verdict: report.verdict, why: report.why, build: report.build },
-      reasons: recheckReasons(report, { ...judged, build: BUILD }, givenBy(sets, plan)),
-      changed: judgementChanges(report.expectations, judged.expectations),
+      reasons: recheckReasons(report, { ...judged, build: BUILD }, { ...givenBy(sets, plan), otherCode }),
+      changed: [
+        ...(otherCode ? [`custom expectations come from ${otherCode.file}, which differs from the file that ran`] : []),
+        ...judgementChanges(report.expectations, judged.expectations),
+      ],
     };
     world.output.write(
       args.has("json") ? `${printableJson({ v: 1, ...result }, 2)}\n` : recheckText(result, world.output),
@@ -65,12 +71,17 @@ export const recheckCommand: CommandDetail = {
   },
 };
 
-/** Loads the custom expectations of a run from its scenario file, which must be unchanged. */
-async function ownExpectations(lock: PlanLock, written: string | undefined, world: World): Promise<CustomPieces> {
+/** Loads the custom expectations of a run; null if it has none. */
+async function ownExpectations(
+  folder: string,
+  lock: PlanLock,
+  written: string | undefined,
+  world: World,
+): Promise<RecordedScenario | null> {
   const own = lock.plan.expectations.filter(({ custom }) => custom).map(({ name }) => name);
-  if (own.length === 0) return { workloads: new Map(), expectations: new Map() };
+  if (own.length === 0) return null;
   const of = own.length === 1 ? `the expectation ${own[0]} is` : `the expectations ${own.join(", ")} are`;
-  return (await recordedScenario(lock, of, written, world)).customs;
+  return await recordedScenario({ folder, lock, allowsChanges: true }, of, written, world);
 }
 
 /** Tells which limits `--set` changed, and which it can change. */

@@ -35,7 +35,7 @@ export const replayCommand: CommandDetail = {
     const parts = builtIn();
     const { registry, deployers } = parts;
     const plan = withLaterOptions(lock.plan, registry);
-    const own = await ownPieces(lock, args.value("scenario"), world);
+    const own = await ownPieces(folder, lock, args.value("scenario"), world);
     const customs: Customs = own?.customs ?? { workloads: new Map(), expectations: new Map(), tasks: new Map() };
     const nodeKind = withCustomNodeKind(registry, customs).nodeKinds.get(plan.nodeKind);
     if (!nodeKind || !deployers.has(plan.deployer)) {
@@ -62,17 +62,28 @@ export const replayCommand: CommandDetail = {
     }
     const { scenarioDigest } = environment;
     const scenario = own?.scenario ?? environment.scenario;
-    const run = { resolved, scenarioDigest, ...(scenario === undefined ? {} : { scenario }) };
+    const run = {
+      resolved,
+      scenarioDigest,
+      sources: own?.sources,
+      again: ["replay", folder],
+      ...(scenario === undefined ? {} : { scenario }),
+    };
     return runAll([run], settings, parts, world);
   },
 };
 
 /** Loads the custom workloads, expectations, tasks and node kind of a run; null if its plan has none. */
-async function ownPieces(lock: PlanLock, written: string | undefined, world: World): Promise<RecordedScenario | null> {
+async function ownPieces(
+  folder: string,
+  lock: PlanLock,
+  written: string | undefined,
+  world: World,
+): Promise<RecordedScenario | null> {
   const { plan } = lock;
   const pieces = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
   const tasks = (plan.setup ?? []).filter(({ custom }) => custom).map(({ task }) => `the task ${task}`);
   const own = [...pieces, ...tasks, ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : [])];
   if (own.length === 0) return null;
-  return recordedScenario(lock, `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`, written, world);
+  return recordedScenario({ folder, lock }, `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`, written, world);
 }

@@ -1,4 +1,4 @@
-import { statSync } from "node:fs";
+import { existsSync, readFileSync, statSync } from "node:fs";
 import { extname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CodedError } from "../../core/errors.ts";
@@ -57,4 +57,11 @@ export function selfCommand(args: readonly string[]): SelfCommand {
 export function embeddedFile(name: string): Uint8Array | null {
   const sea = process.getBuiltinModule("node:sea");
   return sea?.isSea() ? new Uint8Array(sea.getRawAsset(name)) : null;
+}
+
+/** Returns a file that the build made, also to a program that runs from source or as a package; null before a build. */
+export function builtFile(name: string): Uint8Array | null {
+  if (insideExecutable()) return embeddedFile(name);
+  const path = fileURLToPath(new URL(`../../../dist/${name}`, import.meta.url));
+  return existsSync(path) ? readFileSync(path) : null;
 }

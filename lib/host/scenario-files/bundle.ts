@@ -19,11 +19,9 @@ import { packTar, unpackTar } from "../files/archive.ts";
 import { isPrivateFolder } from "../files/private-folder.ts";
 import { firstNotPlainUtf8 } from "../files/text-file.ts";
 import { esbuildBinaries } from "./esbuild-binary.ts";
+import { commonFolder, settingsAbove } from "./layout.ts";
 
 const MANIFEST = "nomos-bundle.json";
-
-/** Files with settings for the files in their folder and below. */
-const SETTINGS = ["package.json", "tsconfig.json"];
 
 interface Manifest {
   readonly v: 1;
@@ -162,23 +160,6 @@ function importsOf({ path, files, cacheFolder }: PackOptions): string[] {
   throw new CodedError("NR-HOST-BUNDLE", `the imports of ${path} can't be found: ${problems.join("; ")}`, {
     hint: "Run nomos-run plan to see what is wrong with the file.",
   });
-}
-
-function commonFolder(paths: readonly string[]): string {
-  const folders = paths.map((path) => dirname(path).split(sep));
-  const [first = []] = folders;
-  let length = first.length;
-  for (const parts of folders)
-    while (parts.slice(0, length).join(sep) !== first.slice(0, length).join(sep)) length -= 1;
-  return first.slice(0, length).join(sep) || sep;
-}
-
-function settingsAbove(path: string, root: string): string[] {
-  const found: string[] = [];
-  for (let folder = dirname(path); ; folder = dirname(folder)) {
-    found.push(...SETTINGS.map((name) => join(folder, name)).filter((each) => existsSync(each)));
-    if (folder === root) return found;
-  }
 }
 
 function isFile(folder: string, place: string): boolean {

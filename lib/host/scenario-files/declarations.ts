@@ -1,12 +1,10 @@
-import { existsSync, readFileSync } from "node:fs";
 import { lstat, mkdir, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { brotliDecompressSync } from "node:zlib";
 import { CodedError } from "../../core/errors.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { ifExists, makeFolder } from "../files/paths.ts";
-import { embeddedFile } from "../runtime/self.ts";
+import { builtFile } from "../runtime/self.ts";
 
 const ASSET = "declarations.br";
 
@@ -22,14 +20,9 @@ export const DECLARATIONS_FOLDER = ".nomos/node_modules";
  * @throws CodedError NR-HOST-DECLARATIONS if they haven't been built yet
  */
 function declarationFiles(): ReadonlyMap<string, string> {
-  const embedded = embeddedFile(ASSET) ?? builtFile();
-  return new Map(Object.entries(JSON.parse(brotliDecompressSync(embedded).toString()) as Record<string, string>));
-}
-
-/** Reads the declarations when the program runs from source or as a package. */
-function builtFile(): Uint8Array {
-  const path = fileURLToPath(new URL(`../../../dist/${ASSET}`, import.meta.url));
-  if (existsSync(path)) return readFileSync(path);
+  const packed = builtFile(ASSET);
+  if (packed)
+    return new Map(Object.entries(JSON.parse(brotliDecompressSync(packed).toString()) as Record<string, string>));
   throw new CodedError("NR-HOST-DECLARATIONS", "the type declarations have not been built", {
     hint: "Build them: node build.mjs.",
   });

@@ -42,6 +42,8 @@ export interface LoadedScenario {
   readonly digest: string;
   /** Paths of all files read to load it: its imports, and the tsconfig.json files that apply to them. */
   readonly files: readonly string[];
+  /** The text of the file and of each import as it was loaded, by path. */
+  readonly texts: ReadonlyMap<string, string>;
   /** Other plans in the file that `build()` refused. */
   readonly refused: readonly RefusedPlan[];
 }
@@ -75,6 +77,7 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
       return modules.digest(dirname(path));
     },
     files: [...modules.sources.keys(), ...modules.settings.files],
+    texts: modules.sources,
     refused: [
       ...new Set(Object.values(exports).flatMap((value) => (isWrittenPlan(value) ? (refusalOf(value) ?? []) : []))),
     ],

@@ -53,7 +53,9 @@ describe("run", { concurrency: 2 }, () => {
         "logs",
         "nodes",
         "plan.lock.json",
+        "report.html",
         "run.json",
+        "sources",
       ]);
       const report = readReport(folder);
       assert.ok(stdout.includes(folder));

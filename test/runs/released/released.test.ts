@@ -9,6 +9,7 @@ import type { Outcome, Verdict } from "../../../lib/model/verdict.ts";
 import { withLaterOptions } from "../../../lib/plan/later-options.ts";
 import type { PlanLock } from "../../../lib/plan/lock.ts";
 import type { RecheckReport } from "../../../lib/report/recheck-text.ts";
+import { ask } from "../../support/ask.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
 const BUILD = "5ceec8b";
@@ -208,3 +209,30 @@ test("a recorded plan keeps its digest unless its pieces have new options", () =
     assert.equal(digestOf(plan), digest);
   }
 });
+
+for (const { run, name, verdict } of RUNS) {
+  test(`why, report and export open ${BUILD}/${run}`, async (t) => {
+    const cwd = stored(t);
+    const answer = async (...args: string[]) => {
+      const { code, stdout, stderr } = await ask(args, { cwd });
+      assert.deepEqual([code, stderr], [0, ""]);
+      return stdout;
+    };
+    assert.ok((await answer("why", run)).startsWith(`${verdict.toUpperCase()}  ${name}, run `));
+    assert.ok(
+      readFileSync((await answer("report", run)).trim(), "utf8").includes(`<title>${name}: ${verdict}</title>`),
+    );
+    const events = readEvents(join(RELEASED, run));
+    const { blocks, transactions, blobs, faults } = JSON.parse(await answer("export", run, "--json"));
+    assert.deepEqual(
+      [transactions.length, blobs.length, faults.length],
+      ["tx", "blob", "fault"].map((thing) => events.filter(({ type }) => type === `${thing}.planned`).length),
+    );
+    assert.equal((await answer("export", run, "blocks", "--csv")).split("\r\n").length, blocks.length + 2);
+    assert.ok((await answer("why", run, blocks[0].id.slice(0, 8))).startsWith(`block ${blocks[0].id}\n`));
+    assert.match(
+      (await ask(["why", run, "validatr-1"], { cwd })).stderr,
+      /nothing with the name or id "validatr-1"[^]*validator-1/,
+    );
+  });
+}

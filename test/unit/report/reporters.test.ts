@@ -56,7 +56,7 @@ FAILED  conformance, 90s
 
   resources   6 created, 6 removed
   evidence    /tmp/runs/run-1-2
-  look closer nomos-run logs run-1-2 [NODE]; events.ndjson and run.json in that folder
+  look closer nomos-run why run-1-2 [ID]; nomos-run logs run-1-2 [NODE]
   again       --seed s33d
 `,
   );

@@ -1,0 +1,30 @@
+import { withoutUrlPasswords } from "../core/redaction.ts";
+import { quoteWord } from "../host/programs/command-words.ts";
+import { readEnvironment } from "../plan/environment.ts";
+import { type Arguments, readFlag } from "./arguments.ts";
+import type { OptionSpec } from "./command.ts";
+import { RUN_OPTIONS } from "./run-flags.ts";
+import type { World } from "./world.ts";
+
+/** Returns a flag with its value. A value that begins with a dash needs the equals sign. */
+export function flagWords(name: string, value: string): readonly string[] {
+  if (value.startsWith("-")) return [`--${name}=${value}`];
+  return value === "" ? [`--${name}`] : [`--${name}`, value];
+}
+
+/** Returns the given flags among these that decide what a run does, with the seed that it got. */
+export function decidingWords(args: Arguments, options: readonly OptionSpec[], seed: string): readonly string[] {
+  const names = options.filter((option) => !RUN_OPTIONS.includes(option)).map((option) => readFlag(option).long);
+  const given = names
+    .filter((name) => name !== "seed")
+    .flatMap((name) => args.values(name).flatMap((value) => flagWords(name, value)));
+  return [...given, ...flagWords("seed", seed)];
+}
+
+/** Returns a whole command line for a shell, with the variables that decide what a run does. */
+export function commandLine(words: readonly string[], env: World["env"]): string {
+  const { seed: _seed, out: _out, keep: _keep, ...from } = readEnvironment(env).from;
+  const quoted = (word = "") => quoteWord(withoutUrlPasswords(word));
+  const variables = Object.values(from).map((name) => `${name}=${quoted(env[name])}`);
+  return [...variables, "nomos-run", ...words.map((word) => quoted(word))].join(" ");
+}

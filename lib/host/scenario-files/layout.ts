@@ -1,0 +1,24 @@
+import { existsSync } from "node:fs";
+import { dirname, join, sep } from "node:path";
+
+/** Files with settings for the files in their folder and below. */
+const SETTINGS = ["package.json", "tsconfig.json"];
+
+/** Returns the deepest folder that contains all these files. */
+export function commonFolder(paths: readonly string[]): string {
+  const folders = paths.map((path) => dirname(path).split(sep));
+  const [first = []] = folders;
+  let length = first.length;
+  for (const parts of folders)
+    while (parts.slice(0, length).join(sep) !== first.slice(0, length).join(sep)) length -= 1;
+  return first.slice(0, length).join(sep) || sep;
+}
+
+/** Returns the files with settings for a file, up to the folder `root`. */
+export function settingsAbove(path: string, root: string): string[] {
+  const found: string[] = [];
+  for (let folder = dirname(path); ; folder = dirname(folder)) {
+    found.push(...SETTINGS.map((name) => join(folder, name)).filter((each) => existsSync(each)));
+    if (folder === root) return found;
+  }
+}

@@ -1,0 +1,50 @@
+import type { History } from "../../diagnosis/history.ts";
+import type { Judgement, Margin, Verdict } from "../../model/verdict.ts";
+
+/** Everything that the report's page shows. Times are in ms on the run's clock. */
+export interface PageData {
+  /** One run, or two side by side. */
+  readonly runs: readonly RunData[];
+  /** The fields in which two plans differ, with both values. */
+  readonly differences: readonly (readonly string[])[];
+  /** Set while the page should ask its server for news. */
+  readonly isLive?: boolean;
+}
+
+export interface RunData {
+  readonly name: string;
+  readonly verdict: Verdict | "running";
+  readonly why: string;
+  readonly facts: readonly (readonly [name: string, value: string])[];
+  readonly reasons: readonly { readonly title: string; readonly culprits: readonly string[] }[];
+  readonly expectations: readonly (Judgement & { readonly expectation: string; readonly margins: readonly Margin[] })[];
+  readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
+  readonly plan: string;
+  /** Has only the worst transactions of a very large run. */
+  readonly history: History;
+  readonly omittedTransactions: number;
+  readonly series: Series;
+  readonly logs: readonly (readonly [t: number, node: string, text: string])[];
+  /** Nodes whose oldest lines are missing from `logs`. */
+  readonly shortenedLogs: readonly string[];
+}
+
+/** Lines of a chart by their names. Each has a value, or none, for every time. */
+export interface Lines {
+  readonly times: readonly number[];
+  readonly values: Readonly<Record<string, readonly (number | null)[]>>;
+}
+
+export interface Series {
+  /** Counts up to each time. */
+  readonly transactions: Lines;
+  readonly blobs: Lines;
+  /** Percentiles of the time until inclusion, among the transactions that were due since the time before. */
+  readonly latency: Lines;
+  /** The same percentiles of all transactions. */
+  readonly percentiles: Readonly<Record<string, number | null>>;
+  /** Numbers of transactions by their time until inclusion, in bins of equal width from 0 on. */
+  readonly histogram: { readonly widthMs: number; readonly counts: readonly number[] };
+  /** Percent of the time in which nodes waited for a processor. */
+  readonly waits: Lines;
+}

@@ -1,0 +1,92 @@
+import { basename } from "node:path";
+import { foldHistory } from "../../diagnosis/fold-history.ts";
+import { type History, latencyOf, type TxHistory } from "../../diagnosis/history.ts";
+import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { quoteWord } from "../../host/programs/command-words.ts";
+import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts";
+import type { Registry } from "../../model/registry.ts";
+import { evidenceOf } from "../../run/recheck.ts";
+import type { RunRecord } from "../../run/start.ts";
+import { marginsIn, reasonsFor } from "../explanation.ts";
+import { printable, printableOutput } from "../printable.ts";
+import type { RunData } from "./data.ts";
+import { seriesOf } from "./series.ts";
+
+/** These two keep the page of a large run small enough to open within a second. */
+const MOST_TRANSACTIONS = 30_000;
+const MOST_LOG_BYTES = 4_000_000;
+
+/** Collects what the page shows of a run. */
+export function runData(record: RunRecord, registry: Registry): RunData {
+  const { plan, events, report } = record;
+  const history = foldHistory(evidenceOf(plan, events, registry));
+  const transactions = worstTransactions(history);
+  const judged = report ?? { errors: [], expectations: [] };
+  return {
+    ...printable({
+      name: plan.name,
+      why: report?.why ?? `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`,
+      facts: factsOf(record),
+      // Transactions that are still on their way would count as lost.
+      reasons: report ? reasonsFor(report, foldMachineTrouble(events), history) : [],
+      expectations: judged.expectations.map((one) => ({ ...one, margins: marginsIn(one) })),
+    }),
+    verdict: report?.verdict ?? "running",
+    stages: events.filter((event) => event.type === "stage.ended"),
+    plan: JSON.stringify(plan, null, 1),
+    history: { ...history, transactions },
+    omittedTransactions: history.transactions.length - transactions.length,
+    series: seriesOf(history, events),
+    ...logsOf(record),
+  };
+}
+
+function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"] {
+  const started = events.find((event) => event.type === "run.started");
+  const load = events.find((event) => event.type === "machine.load");
+  const facts = {
+    Again: command ?? `nomos-run replay ${quoteWord(basename(folder))}`,
+    Run: started?.runId,
+    Started: started?.wallTime,
+    Seed: plan.seed,
+    Backend: plan.deployer,
+    "Node kind": plan.nodeKind,
+    Profile: plan.profile,
+    Build: started?.build,
+    Machine: load && `${load.cores} processors, ${load.busyPercent} % busy; their host took ${load.stolenPercent} %`,
+  };
+  return Object.entries(facts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
+}
+
+function worstTransactions(history: History): readonly TxHistory[] {
+  const { transactions } = history;
+  if (transactions.length <= MOST_TRANSACTIONS) return transactions;
+  const slowness = (tx: TxHistory) => (tx.sentAt === null ? 0 : (latencyOf(tx, history) ?? history.end));
+  return transactions.toSorted((a, b) => slowness(b) - slowness(a)).slice(0, MOST_TRANSACTIONS);
+}
+
+/** Bytes that the page needs for a line besides its text. */
+const LINE_BYTES = 32;
+
+function logsOf({ folder, events }: RunRecord): Pick<RunData, "logs" | "shortenedLogs"> {
+  const started = events.find((event) => event.type === "run.started");
+  // Virtual time begins in 1970.
+  const origin = started?.wallTime ? Date.parse(started.wallTime) : 0;
+  const names = logNames(folder);
+  const bytes = Math.floor(MOST_LOG_BYTES / names.length);
+  const logs = names.map((name) => {
+    const reader = new LogReader(folder, name);
+    const isCut = reader.keepLast(bytes);
+    const all = [...reader.lines(true)];
+    const lines = all.slice(-Math.ceil(bytes / LINE_BYTES));
+    return { name, lines, isShortened: isCut || lines.length < all.length };
+  });
+  return {
+    logs: Array.from(byTime(logs.map(({ lines }) => lines)), ({ time, node, text }) => [
+      Math.max(0, Math.round(time - origin)),
+      node,
+      printableOutput(text),
+    ]),
+    shortenedLogs: logs.filter(({ isShortened }) => isShortened).map(({ name }) => name),
+  };
+}

@@ -1,0 +1,80 @@
+import { blockOf, type History, latencyOf, type Scheduled } from "../../diagnosis/history.ts";
+import type { RunEvent } from "../../model/events.ts";
+import type { Lines, Series } from "./data.ts";
+
+/** Points of a line: about one for every third pixel. */
+const POINTS = 400;
+/** Points of a percentile, which needs many samples for each. */
+const COARSE_POINTS = 40;
+const BINS = 30;
+const PERCENTILES = { p50: 50, p95: 95, p99: 99, max: 100 };
+
+/** Computes the lines of a run's charts. */
+export function seriesOf(history: History, events: readonly RunEvent[]): Series {
+  const { blobs } = history;
+  const end = Math.max(1, history.end);
+  const valid = history.transactions.filter(({ invalid }) => invalid === null);
+  const includedAt = (one: Scheduled) => blockOf(one, history)?.seenAt;
+  const sorted = (list: readonly Scheduled[]) =>
+    Float64Array.from(list.flatMap((one) => latencyOf(one, history) ?? [])).sort();
+  const latencies = sorted(valid);
+  const byPoint = Map.groupBy(valid, ({ intended }) => pointOf(intended, end, COARSE_POINTS));
+  const coarse = timesUpTo(end, COARSE_POINTS);
+  const samples = coarse.map((_, point) => sorted(byPoint.get(point) ?? []));
+  const waits = events.filter((event) => event.type === "machine.waits");
+  return {
+    transactions: countsUpTo(end, {
+      offered: valid.map(({ sentAt }) => sentAt),
+      // A block proves that a node accepted it, even if the answer was lost.
+      accepted: valid.map((tx) => tx.acceptances[0]?.t ?? includedAt(tx)),
+      included: valid.map(includedAt),
+    }),
+    blobs: countsUpTo(end, {
+      offered: blobs.map(({ sentAt }) => sentAt),
+      dispersed: blobs.map(({ dispersedAt }) => dispersedAt),
+      included: blobs.map(includedAt),
+    }),
+    latency: {
+      times: coarse,
+      values: mapValues(PERCENTILES, (percent) => samples.map((each) => percentile(each, percent))),
+    },
+    percentiles: mapValues(PERCENTILES, (percent) => percentile(latencies, percent)),
+    histogram: histogramOf(latencies),
+    waits: { times: waits.map(({ t }) => t), values: { waiting: waits.map(({ percent }) => percent) } },
+  };
+}
+
+function mapValues<From, To>(record: Readonly<Record<string, From>>, change: (value: From) => To): Record<string, To> {
+  return Object.fromEntries(Object.entries(record).map(([name, value]) => [name, change(value)]));
+}
+
+function timesUpTo(end: number, points: number): readonly number[] {
+  return Array.from({ length: points + 1 }, (_, point) => Math.round((point * end) / points));
+}
+
+/** Returns the first point at or after a time. */
+function pointOf(t: number, end: number, points: number): number {
+  return Math.max(0, Math.min(points, Math.ceil((t * points) / end)));
+}
+
+function countsUpTo(end: number, moments: Readonly<Record<string, readonly (number | null | undefined)[]>>): Lines {
+  const times = timesUpTo(end, POINTS);
+  const values = mapValues(moments, (list) => {
+    const byPoint = Map.groupBy(list, (t) => (typeof t === "number" ? pointOf(t, end, POINTS) : null));
+    let sum = 0;
+    return times.map((_, point) => (sum += byPoint.get(point)?.length ?? 0));
+  });
+  return { times, values };
+}
+
+/** Uses the nearest rank, so a percentile is always a sample. */
+function percentile(sorted: Float64Array, percent: number): number | null {
+  const value = sorted[Math.ceil((percent * sorted.length) / 100) - 1];
+  return value === undefined ? null : Math.round(value);
+}
+
+function histogramOf(sorted: Float64Array): Series["histogram"] {
+  const widthMs = Math.floor(Math.max(0, sorted.at(-1) ?? 0) / BINS) + 1;
+  const byBin = Map.groupBy(sorted, (ms) => Math.max(0, Math.floor(ms / widthMs)));
+  return { widthMs, counts: Array.from({ length: BINS }, (_, bin) => byBin.get(bin)?.length ?? 0) };
+}

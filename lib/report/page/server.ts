@@ -1,0 +1,102 @@
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type ServerResponse } from "node:http";
+import type { AddressInfo } from "node:net";
+import type { Clock } from "../../core/clock.ts";
+import { errorText } from "../../core/errors.ts";
+import type { RunEvent } from "../../model/events.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { RunRecord } from "../../run/start.ts";
+import type { Reporter, RunHeader } from "../reporter.ts";
+import { every } from "../screen.ts";
+import type { PageData } from "./data.ts";
+import { htmlDocument, pageHtml } from "./html.ts";
+import { runData } from "./run-data.ts";
+
+const NEWS_EVERY_MS = 2_000;
+/** Most share of this thread's time for news. The run needs the thread to keep its pace. */
+const MOST_BUSY = 0.02;
+
+/** A server for the page of the current run. */
+export interface PageServer {
+  /** Contains a token, because other users of this machine can reach the port too. */
+  readonly url: string;
+  /** Shows this run from now on. */
+  open(header: RunHeader): Reporter;
+  /** Tells viewers that no more news will come. */
+  finish(): void;
+  close(): void;
+}
+
+/** Starts to serve on a free port of the loopback interface. */
+export async function servePage(registry: Registry, clock: Clock): Promise<PageServer> {
+  const path = `/${randomUUID()}/`;
+  const viewers = new Set<ServerResponse>();
+  let record: RunRecord | undefined;
+  let isLive = true;
+  let restsUntil = 0;
+  const dataOf = (run: RunRecord): PageData => ({ runs: [runData(run, registry)], differences: [], isLive });
+
+  const tell = () => {
+    const ready = [...viewers].filter((viewer) => !isLive || !viewer.writableNeedDrain);
+    if (!record || ready.length === 0) return;
+    const began = clock.now();
+    try {
+      const news = `data: ${JSON.stringify(dataOf(record))}\n\n`;
+      for (const viewer of ready) viewer.write(news);
+    } catch {
+      // The run must go on. Viewers see that the connection is lost, and a reload shows them the error.
+      for (const viewer of ready) viewer.destroy();
+    }
+    restsUntil = began + (clock.now() - began) / MOST_BUSY;
+  };
+
+  const server = createServer(({ url }, response) => {
+    const begin = (status: number, type: string) =>
+      response.writeHead(status, { "content-type": `text/${type}; charset=utf-8`, "cache-control": "no-store" });
+    if (url === `${path}news`) {
+      begin(200, "event-stream").flushHeaders();
+      viewers.add(response.once("close", () => viewers.delete(response)));
+      if (!isLive) tell();
+    } else if (url !== path) begin(404, "plain").end("Use the whole address that nomos-run has printed.\n");
+    else if (!record)
+      begin(200, "html").end(htmlDocument("starting", '<meta http-equiv="refresh" content="1">The run is starting.'));
+    else {
+      try {
+        const page = pageHtml(dataOf(record));
+        begin(200, "html").end(page);
+      } catch (thrown) {
+        begin(500, "plain").end(errorText(thrown));
+      }
+    }
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const stop = every(clock, NEWS_EVERY_MS, () => {
+    if (clock.now() >= restsUntil) tell();
+  });
+
+  return {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}${path}`,
+    open(header) {
+      const events: RunEvent[] = [];
+      record = { ...header, events, report: null };
+      return {
+        event: (event) => void events.push(event),
+        note: () => undefined,
+        abandon: () => undefined,
+        end(report) {
+          record = { ...header, events, report };
+        },
+      };
+    },
+    finish() {
+      stop();
+      isLive = false;
+      tell();
+    },
+    close() {
+      stop();
+      server.close().closeAllConnections();
+    },
+  };
+}

@@ -1,0 +1,12 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { csvOf } from "../../../lib/report/tables.ts";
+
+test("keeps texts from becoming formulas, cells or rows of a spreadsheet", () => {
+  const rows = [
+    ["=1+1", " @A1", "-2", -2],
+    ['a,"b"', "c;=d", "e\r\n\x1bf", null],
+  ];
+  const expected = `a,b,c,d\r\n'=1+1,' @A1,'-2,-2\r\n"a,""b""","c;=d",e \\x1bf,\r\n`;
+  assert.equal(csvOf({ columns: ["a", "b", "c", "d"], rows }), expected);
+});
