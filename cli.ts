@@ -1,3 +1,5 @@
+import { finishCompiling } from "./lib/host/runtime/before-exit.ts";
+
 /** Exit code for an internal error of a node or guardian (EX_SOFTWARE). A node uses 3 for a taken port. */
 const EXIT_FAULT = 70;
 
@@ -74,10 +76,15 @@ function terminationOf(self: typeof process, exitCode: number): AbortSignal {
   return controller.signal;
 }
 
-dispatch(process.argv.slice(2)).then(
-  (code) => process.exit(process.exitCode ?? code),
-  (error: unknown) => {
-    console.error(error);
-    process.exit(3);
-  },
-);
+/** These commands end long before their heap is full, and each millisecond counts for them. */
+const QUICK = ["--version", "--help", "plan"];
+
+function exit(code: number): never {
+  if (!QUICK.includes(process.argv[2] ?? "")) finishCompiling();
+  process.exit(process.exitCode ?? code);
+}
+
+dispatch(process.argv.slice(2)).then(exit, (error: unknown) => {
+  console.error(error);
+  process.exit(3);
+});

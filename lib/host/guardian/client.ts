@@ -11,6 +11,8 @@ import { type GuardianMessage, type GuardianReport, type GuardianRequest, lineSp
 
 /** Time limit for the guardian's start and for each answer. */
 const ANSWER_TIMEOUT_MS = 15_000;
+/** Time limit from its last answer to its end. */
+const EXIT_TIMEOUT_MS = 5_000;
 
 /** A process that the guardian started. */
 export interface GuardedProcess extends SpawnedProcess, ProcessIdentity {
@@ -180,6 +182,10 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
         child.kill("SIGKILL");
         failure = error;
       }
+      // It has done its work, so nothing is lost if it has to be killed.
+      await withDeadline({ clock, what: "the guardian's exit", timeoutMs: EXIT_TIMEOUT_MS }, () => gone.promise).catch(
+        () => child.kill("SIGKILL"),
+      );
       await gone.promise;
       // From here on, nothing can start another process of the run.
       const sweep = await sweepProcesses({ runId, clock });

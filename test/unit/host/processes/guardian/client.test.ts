@@ -4,11 +4,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, type TestContext } from "node:test";
 import { CodedError } from "../../../../../lib/core/errors.ts";
-import { waitFor } from "../../../../../lib/core/wait.ts";
+import { waitFor, withDeadline } from "../../../../../lib/core/wait.ts";
 import { type Guardian, startGuardian } from "../../../../../lib/host/guardian/client.ts";
 import { systemClock, wallNow } from "../../../../../lib/host/machine/system-clock.ts";
-import { lookAt, processesOf } from "../../../../../lib/host/processes/processes.ts";
+import { lookAt, processesOf, signalProcess } from "../../../../../lib/host/processes/processes.ts";
 import { newRunId } from "../../../../../lib/host/run-folder/run-folder.ts";
+import { selfCommand } from "../../../../../lib/host/runtime/self.ts";
 import { cutNote, MOST_LOG_BYTES } from "../../../../../lib/model/log-limit.ts";
 import { pause } from "../../../../support/pause.ts";
 
@@ -225,4 +226,21 @@ test("a guardian that can't start is a coded error", async () => {
       return true;
     },
   );
+});
+
+test("kills a guardian that has done its work, but hangs at its exit", async (t) => {
+  const hang =
+    'data:text/javascript,process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))';
+  const hanging = await startGuardian({
+    runId: `${runId}-hanging`,
+    clock: systemClock,
+    logFile: join(folder, "hanging.log"),
+    cwd: folder,
+    self: (args) => ({ command: process.execPath, args: ["--import", hang, ...selfCommand(args).args] }),
+  });
+  t.after(() => signalProcess(hanging, "SIGKILL"));
+  const { left } = await withDeadline({ clock: systemClock, what: "the guardian's end", timeoutMs: 30_000 }, () =>
+    hanging.stop(),
+  );
+  assert.deepEqual([left, lookAt(hanging)], [[], null]);
 });
