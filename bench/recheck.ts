@@ -205,18 +205,27 @@ try {
   writeRun(folder);
   const bare = await measure(process.execPath, ["-e", BARE, join(folder, "events.ndjson")]);
   const recheck = await measure(EXECUTABLE, ["recheck", folder, "--json"]);
+  const page = await measure(EXECUTABLE, ["report", folder]);
   const { verdict, expectations } = JSON.parse(recheck.output) as RunReport;
   const judged = Object.fromEntries(expectations.map(({ expectation, summary }) => [expectation, summary]));
   const figures = ({ seconds, megabytes }: Measured) => ({ seconds, megabytes });
   console.log(
     JSON.stringify(
-      { events: EVENTS, recheck: figures(recheck), bare: figures(bare), limits: LIMITS, verdict, judged },
+      {
+        events: EVENTS,
+        recheck: figures(recheck),
+        report: figures(page),
+        bare: figures(bare),
+        limits: LIMITS,
+        verdict,
+        judged,
+      },
       null,
       2,
     ),
   );
   const within = recheck.seconds <= LIMITS.seconds && recheck.megabytes <= LIMITS.megabytes;
-  process.exitCode = within && verdict === "passed" && recheck.code === 0 ? 0 : 1;
+  process.exitCode = within && verdict === "passed" && recheck.code === 0 && page.code === 0 ? 0 : 1;
 } finally {
   rmSync(root, { recursive: true });
 }

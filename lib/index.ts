@@ -25,6 +25,7 @@ export type { Evidence } from "./model/expectation.ts";
 export type { BlockFeed, HeadChange, SeenBlock } from "./model/feed.ts";
 export type { CallOptions, NodeClient, NodeResponse, Transport } from "./model/node-client.ts";
 export type { Json, Plan } from "./model/plan.ts";
+export type { Prometheus, PrometheusSample } from "./model/prometheus.ts";
 export type { RunContext } from "./model/run-context.ts";
 export type { Wallet } from "./model/sign-ahead.ts";
 export type { Task, TaskContext, TaskGiven, TaskOption } from "./model/task.ts";
@@ -35,6 +36,7 @@ export type { CustomExpectation, CustomWorkload, WrittenPlan } from "./plan/writ
 export type { DeployedCluster, Within } from "./run/library/deployed-cluster.ts";
 export type { LibraryOptions } from "./run/library/options.ts";
 export type { RunReport } from "./run/run-report.ts";
+export type { BenchBuilder } from "./scenario/bench.ts";
 export type * from "./scenario/chaos.ts";
 export type { DataAvailabilityBuilder } from "./scenario/data-availability.ts";
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/expectations.ts";

@@ -8,8 +8,8 @@ import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 
 const HELP = `scripts/test: runs every check and test that needs only this machine's processes
 
-usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,vitest,release] [--only TEXT]
-                    [--checks-only]
+usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release]
+                    [--only TEXT] [--checks-only]
 
   --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
                    processors
@@ -27,6 +27,7 @@ const COMPONENTS = {
   k8s: { there: () => existsSync("/run/nomos-run-k8s/kubeconfig"), get: "scripts/ci-provision" },
   browser: { there: () => existsSync("/usr/bin/chromium"), get: "apt-get install chromium" },
   etcd: { there: () => existsSync("/usr/bin/etcd"), get: "apt-get install etcd-server" },
+  prometheus: { there: () => existsSync("/usr/bin/prometheus"), get: "apt-get install prometheus" },
   chroot: {
     there: () => process.getuid?.() === 0 && existsSync("/usr/sbin/chroot"),
     get: "run the tests as root on Linux, with chroot, mount and mknod",
@@ -162,7 +163,7 @@ const LONG = /\/(simulated|long)\//;
 /** Tests of whole runs, which compare the machine before and after. No other test of processes runs beside them. */
 const ALONE = /^test\/runs\/alone\//;
 /** Tests of whole runs that must keep their pace. Nothing runs beside them. */
-const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|compose\/run))\//;
+const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
 
 /** Splits files into those that match and the others. */
 function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {

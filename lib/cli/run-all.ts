@@ -10,7 +10,7 @@ import { type Verdict, worstVerdict } from "../model/verdict.ts";
 import { renderError } from "../report/error-text.ts";
 import type { PageServer } from "../report/page/server.ts";
 import { printable } from "../report/printable.ts";
-import type { Reporter, RunHeader } from "../report/reporter.ts";
+import type { Outlet, Reporter, RunHeader } from "../report/reporter.ts";
 import { type Ended, type Fields, fieldsText, headlinesOf, summaryHtml, summaryText } from "../report/summary.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Parts, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
@@ -21,6 +21,7 @@ import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import { type FailedRun, writeLastFailed } from "./last-call.ts";
 import { notes } from "./notes.ts";
+import { openOutlets } from "./outlets.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
@@ -46,7 +47,7 @@ interface Call {
   readonly world: World;
   readonly interrupts: Interrupts;
   readonly reporting: Reporting;
-  readonly server: PageServer | null;
+  readonly outlets: readonly Outlet[];
   /** The reporter of the run that this process is making. */
   watched: Reporter | null;
 }
@@ -73,27 +74,33 @@ export async function runAll(
   const planned = prepared.length * rounds.times;
   const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
   const reporting = openReporting(settings.reporters, world);
+  // Jobs send their own traces.
+  const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;
+  const outlets = server ? [...others, server] : others;
   const interrupts = listenForInterrupts(world, (signal) => {
     const text = `${signal}: taking everything down; a second signal ends at once`;
     if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);
   });
-  const call: Call = { settings, parts, world, interrupts, reporting, server, watched: null };
+  const call: Call = { settings, parts, world, interrupts, reporting, outlets, watched: null };
   const { ended, verdict } = await runRounds(prepared, { ...rounds, jobs }, call).finally(interrupts.release);
   reporting.close();
   if (batch && ended.length > 0) await sumUp(ended, planned, call);
   if (planned > 1 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
   server?.finish();
   if (server && !interrupts.first.aborted) await untilSignal(`the report stays at ${server.url} until Ctrl-C`, world);
-  server?.close();
+  for (const outlet of outlets) await outlet.close();
   return verdictExit(verdict, interrupts.signal);
 }
 
 /** @throws CodedError NR-CLI-OPTION */
-function jobsFor(wanted: number, { ui }: RunSettings): number {
+function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
   if (wanted === 1) return 1;
-  if (ui) throw new CodedError("NR-CLI-OPTION", "--ui shows one run at a time", { hint: "Leave out --jobs or --ui." });
+  if (ui || metrics) {
+    const flag = ui ? "--ui" : "--metrics-port";
+    throw new CodedError("NR-CLI-OPTION", `${flag} shows one run at a time`, { hint: `Leave out --jobs or ${flag}.` });
+  }
   const most = availableParallelism();
   if (wanted > most) notes.warn(`--jobs is lowered to ${most}, the number of this machine's processors`);
   return Math.min(wanted, most);
@@ -191,11 +198,11 @@ function* inRounds(prepared: readonly PreparedRun[], { times }: Rounds): Generat
 function reporterOf(
   { resolved: { plan, sources }, again, fields = [] }: PreparedRun,
   place: Pick<RunHeader, "runId" | "folder">,
-  { reporting, server, world }: Call,
+  { reporting, outlets, world }: Call,
 ): Reporter {
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
   const header = { ...place, plan, siteOf, command: commandLine(again, world.env) };
-  const reporter = together([reporting.open(header), ...(server ? [server.open(header)] : [])]);
+  const reporter = together([reporting, ...outlets].map((each) => each.open(header)));
   const label = fields.length === 0 ? "" : ` [${fieldsText(fields)}]`;
   return { ...reporter, end: (report) => reporter.end({ ...report, name: report.name + label }) };
 }

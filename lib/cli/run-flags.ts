@@ -21,6 +21,7 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
   },
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
   { flags: "--ui", summary: "Show the report in a browser while the run goes on, and afterwards until Ctrl-C" },
+  { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
 ];
 
 export interface RunSettings {
@@ -30,6 +31,8 @@ export interface RunSettings {
   /** True if each run gets the report's page. */
   readonly page: boolean;
   readonly ui: boolean;
+  /** The address of this program's own metrics. */
+  readonly metrics: { readonly host: string; readonly port: number } | null;
   readonly reporters: readonly ReporterRequest[];
 }
 
@@ -44,8 +47,18 @@ export function runSettings(args: Arguments, environment: Environment, world: Wo
     keep: keepOf(args, environment),
     page: !args.has("no-report"),
     ui: args.has("ui"),
+    metrics: readMetricsPort(args.value("metrics-port")),
     reporters: readReporters(args.values("reporter"), world),
   };
+}
+
+function readMetricsPort(written: string | undefined): RunSettings["metrics"] {
+  if (written === undefined) return null;
+  const [, host = "127.0.0.1", port] = /^(?:([\w.-]+):)?(\d+)$/.exec(written) ?? [];
+  if (Number(port) <= 65_535) return { host, port: Number(port) };
+  throw new CodedError("NR-CLI-VALUE", `--metrics-port can't be ${JSON.stringify(written)}`, {
+    hint: "Write a port up to 65535, such as 9464 or 0.0.0.0:9464.",
+  });
 }
 
 function keepOf(args: Arguments, environment: Environment): Keep {

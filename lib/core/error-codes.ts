@@ -204,6 +204,7 @@ export const ERROR_CODES = {
   "NR-RUN-JOB": { class: "error", title: "One of several runs at once ended without a verdict" },
   "NR-RUN-MEMORY": { class: "error", title: "The machine ran out of memory" },
   "NR-RUN-NODE-DIED": { class: "error", title: "A node ended before the network was ready" },
+  "NR-RUN-PROMETHEUS": { class: "error", title: "Prometheus doesn't answer a query" },
   "NR-RUN-READY": { class: "error", title: "The network didn't become ready in time" },
   "NR-RUN-RECORD": { class: "error", title: "The event stream can't be written" },
   "NR-RUN-STAGE": { class: "error", title: "A stage of the run failed or timed out" },

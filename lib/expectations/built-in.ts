@@ -2,6 +2,7 @@ import type * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
 import type { ExpectationKind, OptionsSchema } from "../model/expectation.ts";
 import { agreement } from "./agreement.ts";
+import { bench } from "./bench.ts";
 import { conservation } from "./conservation.ts";
 import { convergence } from "./convergence.ts";
 import { coverage } from "./coverage.ts";
@@ -14,6 +15,7 @@ import { liveness } from "./liveness.ts";
 import { logs } from "./logs.ts";
 import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
+import { promql } from "./promql.ts";
 import { resources } from "./resources.ts";
 import { sometimes } from "./sometimes.ts";
 import { createThresholds } from "./thresholds.ts";
@@ -39,6 +41,8 @@ const WITH_FIGURES = {
   resources,
   sometimes,
   "transaction-throughput": transactionThroughput,
+  bench,
+  promql,
 } as const;
 
 const thresholds = createThresholds(

@@ -197,6 +197,7 @@ export function blobLatencies({ events }: Evidence, window: Window): readonly Sa
     .filter(({ startedAt, failed, block }) => (startedAt !== null || failed !== null) && block !== null)
     .map((life) => ({
       value: latencyOf(life),
+      node: life.dispersed?.node,
       of: `blob ${life.dispersed?.blob} (${life.workload} ${life.n})${life.dispersed ? `, dispersed by ${life.dispersed.node}` : ""}`,
     }));
 }

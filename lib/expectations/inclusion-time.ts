@@ -81,7 +81,7 @@ export function inclusionSamples(included: readonly TxLife[]): readonly Sample[]
   return included.map((life) => {
     const takers = names(life.acceptances.map(({ node }) => node));
     const of = `transaction ${life.tx} (${life.workload} ${life.n})${takers === "" ? "" : `, accepted by ${takers}`}`;
-    return { value: latencyOf(life), of };
+    return { value: latencyOf(life), of, node: life.acceptances[0]?.node };
   });
 }
 

@@ -10,3 +10,15 @@ export function marginsOf({ figures, limits }: Judgement, bounds: readonly Bound
     return typeof value === "number" && typeof limit === "number" ? [{ figure, value, side, limit, topic }] : [];
   });
 }
+
+/** Returns the margins of limits that are named `FIGURE OP`; none for `==`, which nothing comes near to. */
+export function comparisonMargins(
+  judgement: Judgement,
+  topicOf?: (figure: string) => Topic | undefined,
+): readonly Margin[] {
+  const bounds = Object.keys(judgement.limits).flatMap((name): Bound[] => {
+    const [, figure, op] = /^(.*) ([<>])=?$/s.exec(name) ?? [];
+    return figure === undefined ? [] : [[figure, op === "<" ? "at most" : "at least", name, topicOf?.(figure)]];
+  });
+  return marginsOf(judgement, bounds);
+}

@@ -16,6 +16,8 @@ export interface Sample {
   readonly value: number;
   /** Its source and time, for a finding. */
   readonly of: string;
+  /** The node that took the transaction or blob first. */
+  readonly node?: string | undefined;
 }
 
 /** Maximum number of samples in a finding. */

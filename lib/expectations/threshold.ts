@@ -48,8 +48,28 @@ interface ThresholdRefusal {
   readonly hint: string;
 }
 
+export const COMPARISONS = ["<", "<=", ">", ">=", "=="] as const;
+
+/** The end of a subject that is about one node. Other figures may end in the same words, as part of their names. */
+const ON_NODE = /(?<=\)|\.inclusion\w+Ms) +on +(\S+)$/;
+
+/** Returns the only node that a subject is about; undefined if it is about all. */
+export function nodeOf(subject: string): string | undefined {
+  return ON_NODE.exec(subject)?.[1];
+}
+
+/** Refuses a subject that names a node that the plan doesn't have. */
+export function whyNotOnNode(subject: string, { topology }: Plan): ThresholdRefusal | undefined {
+  const node = nodeOf(subject);
+  const names = topology.nodes.map(({ name }) => name);
+  return node === undefined || names.includes(node)
+    ? undefined
+    : none(`can't be checked: there is no node ${node}`, node, names);
+}
+
 /** Reads the part before the comparison. */
-export function readSubject(text: string): ThresholdSubject | ThresholdRefusal {
+export function readSubject(written: string): ThresholdSubject | ThresholdRefusal {
+  const text = written.replace(ON_NODE, "");
   const [, over = "", argument = ""] = CALL.exec(text) ?? [];
   if (over === "") {
     const [, expectation = "", figure = ""] = FIGURE.exec(text) ?? [];
@@ -75,7 +95,7 @@ function unknown(message: string, name: string, known: readonly string[]): Thres
 /** One threshold as the plan holds it. */
 export type ThresholdLimit = {
   readonly subject: string;
-  readonly op: "<" | "<=" | ">" | ">=" | "==";
+  readonly op: (typeof COMPARISONS)[number];
 } & ({ readonly limit: number } | { readonly limitMs: number });
 
 /** Reads `SUBJECT OP NUMBER[UNIT]`. A later check verifies that the plan has the subject. */

@@ -5,12 +5,12 @@ import { aggregate, metricSamples, recordedSamples, usageSamples } from "../evid
 import type { Window } from "../evidence/folds/window.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
-import type { Figure, Outcome } from "../model/verdict.ts";
+import type { Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { atTime, inWindow, listed } from "./findings.ts";
 import { recordMetrics, recordUsage } from "./look-at-nodes.ts";
-import { type Bound, marginsOf } from "./margins.ts";
+import { comparisonMargins } from "./margins.ts";
 import {
   judgePercentile,
   minSamples,
@@ -20,17 +20,20 @@ import {
   worstText,
 } from "./percentiles.ts";
 import {
+  COMPARISONS,
   type Known,
   latencyPercent,
+  nodeOf,
   percentOf,
   readSubject,
   type ThresholdLimit,
   type ThresholdSubject,
+  whyNotOnNode,
   whyUnknown,
 } from "./threshold.ts";
 
 const subject = v.pipe(v.string(), v.minLength(1));
-const op = v.picklist(["<", "<=", ">", ">=", "=="]);
+const op = v.picklist(COMPARISONS);
 
 /** Limits on figures of other expectations and on metrics. */
 const schema = v.strictObject({
@@ -79,7 +82,7 @@ export function createThresholds(
     isMachineTime: ({ limits }, path) => !isOfChain(limits, Number(path.split(".")[1]), factories),
     figures: () => [],
 
-    margins: (judgement) => marginsOf(judgement, Object.keys(judgement.limits).flatMap(boundOf)),
+    margins: (judgement) => comparisonMargins(judgement, topicOf),
 
     describe: ({ limits }) => limits.map(limitText),
 
@@ -89,7 +92,9 @@ export function createThresholds(
         return [{ code: "NR-PLAN-VALUE", path: "options.limits", message: "thresholds has no limits", hint }];
       }
       return limits.flatMap((limit, i) => {
-        const why = whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.metrics);
+        const why =
+          whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.metrics) ??
+          whyNotOnNode(limit.subject, plan);
         if (!why) return [];
         const message = `${limitText(limit)} ${why.message}`;
         return [{ code: "NR-PLAN-EXPECTATION", path: `options.limits.${i}`, message, hint: why.hint }];
@@ -131,11 +136,9 @@ const TOPICS = [
   ["convergence.", "lag"],
 ] as const;
 
-/** Returns the bound of a limit named `SUBJECT OP`; none for `==`, which nothing comes near to. */
-function boundOf(name: string): Bound[] {
-  const [, figure, op] = /^(.*) ([<>])=?$/.exec(name) ?? [];
-  if (figure === undefined) return [];
-  return [[figure, op === "<" ? "at most" : "at least", name, TOPICS.find(([start]) => figure.startsWith(start))?.[1]]];
+/** A limit for one node has no topic, because the run's culprits may be on other nodes. */
+function topicOf(subject: string): Topic | undefined {
+  return nodeOf(subject) === undefined ? TOPICS.find(([start]) => subject.startsWith(start))?.[1] : undefined;
 }
 
 /**
@@ -162,7 +165,9 @@ function check(
   if (subject.kind === "metric" || subject.kind === "usage")
     return checkNodes(limit, subject, minSamples, evidence, window);
   if (subject.kind === "sample") {
-    const samples = recordedSamples(evidence.events, subject.piece, subject.metric);
+    const samples = recordedSamples(evidence.events, subject.piece, subject.metric).filter(({ node }) =>
+      appliesTo(limit, node),
+    );
     const value = aggregate(
       subject.over,
       samples.map((one) => one.value),
@@ -177,10 +182,16 @@ function check(
   const judged = evidence.judgementOf(subject.expectation);
   if (!judged) return undecided(limit, "the plan has no such expectation");
   const percent = latencyPercent(subject.figure);
-  const samples = percent === undefined ? undefined : latencies.get(subject.expectation)?.(evidence, window);
+  const samples =
+    percent === undefined
+      ? undefined
+      : latencies
+          .get(subject.expectation)?.(evidence, window)
+          .filter(({ node }) => appliesTo(limit, node));
   const figure = judged.figures[subject.figure];
   const values = samples?.map(({ value }) => value);
-  const value = figure === undefined && values && percent ? aggregate(`p${percent}`, values) : figure;
+  const isRecorded = figure !== undefined && nodeOf(limit.subject) === undefined;
+  const value = isRecorded || !values ? figure : aggregate(`p${percent ?? 100}`, values);
   const known = Object.keys(judged.figures).join(", ") || "none";
   if (value === undefined) return undecided(limit, `the known figures are ${known}`);
   if (typeof value !== "number") return undecided(limit, `the figure is ${value}`);
@@ -226,7 +237,7 @@ function checkNodes(
   const found: { readonly node: string; readonly value: number; readonly shown: Shown }[] = [];
   const missing: string[] = [];
   const judgedBy = percentileLimit(limit, minSamples);
-  for (const { name: node } of evidence.plan.topology.nodes) {
+  for (const { name: node } of evidence.plan.topology.nodes.filter(({ name }) => appliesTo(limit, name))) {
     const own = samples.get(node) ?? [];
     const value = aggregate(subject.over, own);
     if (value === null) missing.push(node);
@@ -250,6 +261,10 @@ function checkNodes(
   const [few] = open;
   if (few) return undecided(limit, `it was ${told(open)} ${few.shown.few}`, value);
   return { outcome: "passed", text: `${limitText(limit)}: it was ${told(found)}`, value };
+}
+
+function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boolean {
+  return (nodeOf(subject) ?? node) === node;
 }
 
 function valueText(limit: ThresholdLimit, value: number): string {

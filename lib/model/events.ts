@@ -96,7 +96,7 @@ export const EVENT_SCHEMAS = {
     residentBytes: v.number(),
     privateBytes: v.number(),
   }),
-  /** Metrics from a node's `/metrics` that thresholds limit: for each metric, the sum of its samples. */
+  /** Metrics that a node pushed, or those of its `/metrics` that thresholds limit: for each metric, the sum of its samples. */
   "node.metrics": v.object({ node: id, values: v.record(v.string(), v.number()) }),
   /**
    * Result of searching a node's log at the end of the settle stage. `rule` is the rule's position in the plan; `first`
@@ -271,6 +271,20 @@ export const EVENT_SCHEMAS = {
   "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
   /** A sample of a metric that a custom workload or expectation declares. */
   "metric.recorded": v.object({ by: v.string(), name: v.string(), value: v.number(), node: v.optional(id) }),
+  /** The answer to a PromQL query: the value of each series by its labels, or the reason why there is none. */
+  "promql.answered": v.object({
+    query: v.string(),
+    values: v.record(v.string(), v.number()),
+    error: v.nullable(v.string()),
+  }),
+  /** Times of a round of requests to one of a node's endpoints, or the failure that ended the round. */
+  "bench.measured": v.object({
+    node: id,
+    endpoint: v.string(),
+    phase: v.picklist(["load", "idle"]),
+    samplesMs: v.array(ms),
+    failure: v.nullable(v.string()),
+  }),
   /** Free-form data that a custom workload or expectation records. */
   observation: v.object({ by: v.string(), data: v.record(v.string(), v.unknown()) }),
   "workload.ended": v.object({

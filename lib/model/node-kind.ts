@@ -24,12 +24,17 @@ export interface NodeProgram {
   readonly extras?: Readonly<Record<string, string>>;
 }
 
-/** Facts about a run that its binding lacks. */
+/** Returns the URL to which a node pushes its metrics. */
+export type MetricsUrlOf = (node: string) => string;
+
+/** Facts and services of a run that its binding lacks. */
 export interface BindContext {
   /** The address at which nodes reach the machine that they run on. */
   readonly gateway: string;
   /** Capabilities that the plan's workloads need. */
   readonly needs: readonly Capability[];
+  /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
+  receiveMetrics(): Promise<MetricsUrlOf | null>;
 }
 
 /** Files and command of a node's process. */
@@ -115,6 +120,8 @@ export interface NodeKind {
   readonly predictableMessageIds: boolean;
   /** Names of its nodes' metrics; absent when only a running node can tell. */
   readonly metrics?: readonly string[];
+  /** Set if its nodes can push metrics by OTLP. */
+  readonly pushesMetrics?: true;
   /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
   readonly slotStepMs: number;
   /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */

@@ -6,6 +6,7 @@ import type { BlockFeed } from "./feed.ts";
 import type { Health } from "./health.ts";
 import type { NodeKind } from "./node-kind.ts";
 import type { Plan } from "./plan.ts";
+import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
 import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 
@@ -44,6 +45,8 @@ export interface RunContext {
    * with the run at the latest. Absent in simulations.
    */
   readonly signAhead?: (rows: readonly SigningRow[]) => SignAhead;
+  /** `prometheus` is the server at the plan's query URL. It is null without one, and in simulations. */
+  readonly telemetry: { readonly prometheus: Prometheus | null };
   /** Returns a stream of random values, derived from the seed, the name of the workload or expectation, and `name`. */
   random(name: string): Random;
 }

@@ -79,6 +79,12 @@ const VARIABLES = {
     form: "anything; empty, 0 and false mean off",
     parse: () => true,
   },
+  printEndpoints: {
+    name: "TESTNET_PRINT_ENDPOINTS",
+    meaning: "print the URLs of Prometheus, Grafana and each node's profiler (off)",
+    form: "anything; empty, 0 and false mean off",
+    parse: () => true,
+  },
   metricsQueryUrl: url("NOMOS_METRICS_QUERY_URL", "base URL of a Prometheus query API (none)"),
   metricsOtlpIngestUrl: url(
     "NOMOS_METRICS_OTLP_INGEST_URL",
@@ -93,17 +99,17 @@ const VARIABLES = {
   tracesUrl: text(
     "NOMOS_OTLP_ENDPOINT",
     "an http or https URL",
-    "URL to which real nodes push traces over gRPC (none)",
+    "URL to which this program and real nodes push traces (none)",
   ),
   metricsUrl: text(
     "NOMOS_OTLP_METRICS_ENDPOINT",
     "an http or https URL",
-    "URL to which real nodes push metrics over HTTP (that of the plan)",
+    "URL to which real nodes push metrics over HTTP (that of the plan, else this program)",
   ),
   metricsInterval: text(
     "OTEL_METRIC_EXPORT_INTERVAL",
     "a whole number of milliseconds",
-    "time between two pushes of a real node's metrics (60000)",
+    "time between two pushes of a real node's metrics (5000)",
   ),
   grafanaUrl: url("NOMOS_GRAFANA_URL", "URL of Grafana, shown by plan (none)"),
   circuitsVersion: text(

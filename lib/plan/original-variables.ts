@@ -32,7 +32,6 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     "RUST_LOG",
   ),
   ...all("dropped", "There is no tracing preset; events.ndjson has every event of a run.", "NOMOS_TESTS_TRACING"),
-  ...all("replaced", "binding.json in the run folder has every address.", "TESTNET_PRINT_ENDPOINTS"),
   // the network
   ...all(
     "dropped",

@@ -4,7 +4,13 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { Observability, Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast } from "../model/workload.ts";
-import { type CapabilityRow, capabilityMatrix, checkCapabilities, limitsWithoutEffect } from "./checks/capabilities.ts";
+import {
+  type CapabilityRow,
+  capabilityMatrix,
+  checkCapabilities,
+  ingestWithoutEffect,
+  limitsWithoutEffect,
+} from "./checks/capabilities.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./checks/expectations.ts";
 import { checkBackendSize } from "./checks/network.ts";
 import { checkPlan, checkUrlPasswords } from "./checks/resolved.ts";
@@ -113,6 +119,7 @@ function examine(
   const warnings = [
     ...consensus.warnings,
     ...planWarnings(plan, outlook, nodeKind, writtenMs, registry),
+    ...ingestWithoutEffect(plan, nodeKind),
     ...limitsWithoutEffect(plan, deployer, registry),
   ];
   const resolved = {

@@ -31,3 +31,18 @@ export interface Reporter {
   /** Called instead of `end` when there will be no report. */
   abandon(): void;
 }
+
+/** Something that shows all runs of a call to other programs. */
+export interface Outlet {
+  open(header: RunHeader): Reporter;
+  /** Never rejects. */
+  close(): Promise<void> | void;
+}
+
+/** The parts of a reporter that doesn't need them. */
+export const SILENT: Reporter = {
+  event: () => undefined,
+  note: () => undefined,
+  end: () => undefined,
+  abandon: () => undefined,
+};

@@ -9,6 +9,7 @@ import { nearestOrAll } from "../plan/nearest.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import type { Network, Run } from "./run.ts";
+import { prometheusAt } from "./telemetry/prometheus.ts";
 
 /** Creates the context of one workload or expectation, with its own random streams and metrics. */
 export function contextFor(
@@ -18,11 +19,12 @@ export function contextFor(
   piece: string,
   signal: AbortSignal,
 ): RunContext {
-  const { clock, nodeKind, plan, recorder } = run;
+  const { clock, fetch, nodeKind, plan, recorder } = run;
   const { chainStart, cluster, feed, health, wallets } = network;
   const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
   const custom = own.every((each) => each.custom);
+  const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;
   return {
     // Custom code may change what it gets, but every judgement must use the same plan.
@@ -52,6 +54,7 @@ export function contextFor(
       shell ??= run.shell(signal);
       return shell;
     },
+    telemetry: { prometheus: fetch && queryUrl ? prometheusAt(queryUrl, { fetch, clock, signal }) : null },
     ...signingAhead(run),
     metric: (name, value, node) => {
       if (!declared.includes(name))

@@ -61,6 +61,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly setup?: (events: EventSink | null, signal: AbortSignal) => Promise<void>;
   /** zx's `$` for the user's own pieces; its commands end with the signal. */
   shell(signal: AbortSignal): RunContext["$"];
+  /** Reaches servers other than nodes; absent in a simulation. */
+  readonly fetch?: typeof fetch;
   /** Signs transfers in a separate thread; absent in a simulation. */
   readonly signAhead?: NonNullable<RunContext["signAhead"]>;
   /** Starts watching the machine for trouble that affects the run; absent in a simulation. */

@@ -16,6 +16,7 @@ import type { Deployer } from "../model/deployer.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { lockPlan } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -116,6 +117,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       return openShell({ folder: cwd, env: marked, clock: systemClock, signal }).$;
     },
     watchMachine: (options) => watchMachine({ ...options, folder: path }),
+    ...(plan.observability?.metricsQueryUrl && { fetch: proxiedFetch(parts.place().env) }),
     signAhead: (rows) => startSigningAhead(rows),
     ...(setup && {
       setup: async (events, signal) => {

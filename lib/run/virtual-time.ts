@@ -13,7 +13,7 @@ export async function inVirtualTime(
   execute: (options: RunOptions) => Promise<RunReport>,
 ): Promise<RunReport> {
   // Threads and the machine run in real time, which would make simulated runs differ.
-  const { setup, signAhead: _, watchMachine: __, ...inTime } = options;
+  const { setup, signAhead: _, watchMachine: __, fetch: ___, ...inTime } = options;
   const outside = new AbortController();
   const watch = new OutsideWatch((error) => outside.abort(error));
   time.onStandstill(() => watch.standstill());

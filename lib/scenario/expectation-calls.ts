@@ -1,11 +1,15 @@
+import type { Duration } from "../core/duration.ts";
 import type { ExpectationName, ExpectationOptions } from "../expectations/built-in.ts";
+import type { ThresholdLimit } from "../expectations/threshold.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { callSite } from "../plan/call-site.ts";
 import type { CustomExpectation } from "../plan/written.ts";
+import { BenchBuilder } from "./bench.ts";
 import { addExpectation } from "./custom-pieces.ts";
 import type { Draft } from "./draft.ts";
 import {
   addLogRules,
+  addPromql,
   addSometimes,
   addThreshold,
   type ConvergenceLimit,
@@ -15,6 +19,7 @@ import {
   setExpectation,
   switchOff,
 } from "./expectations.ts";
+import { configure } from "./workload-builder.ts";
 
 /** The calls of a scenario that determine how its runs are judged. */
 export class ExpectationCalls {
@@ -85,10 +90,37 @@ export class ExpectationCalls {
    * @example .expectThreshold("transaction-inclusion.inclusionP99Ms < 10s")
    * @example .expectThreshold("max(mempool_transactions_pending) <= 100")
    * @example .expectThreshold("max(resources.residentMiB) < 300")
+   * @example .expectThreshold("max(resources.cpuPercent) on validator-1 < 50")
    * @example .expectThreshold("p99(reads.readMs) < 200ms")
    */
   expectThreshold(text: string): this {
     addThreshold(this.draft, text, callSite(this.expectThreshold));
+    return this;
+  }
+
+  /**
+   * Limits every series of a PromQL query, which is asked once a second. Needs `withMetricsQueryUrl` or
+   * NOMOS_METRICS_QUERY_URL.
+   * @param options `for`: the time that a series must stay beyond the limit to fail; 0 by default
+   * @example .expectPromql("max(nomos_run_node_height) - min(nomos_run_node_height)", "<", 4, { for: "30s" })
+   */
+  expectPromql(
+    query: string,
+    op: ThresholdLimit["op"],
+    limit: number,
+    options: { readonly for?: Duration } = {},
+  ): this {
+    addPromql(this.draft, { query, op, limit }, options, callSite(this.expectPromql));
+    return this;
+  }
+
+  /**
+   * Measures how fast the endpoints of nodes answer, under load and idle.
+   * @example .benchWith((bench) => bench.endpoints("info", "block").p95("50ms"))
+   */
+  benchWith(closure: (bench: BenchBuilder) => BenchBuilder | void): this {
+    const at = callSite(this.benchWith);
+    configure(this.draft, "expectations.bench", "benchWith", at, new BenchBuilder(this.draft, at), closure);
     return this;
   }
 

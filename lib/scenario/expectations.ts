@@ -87,6 +87,15 @@ export function addThreshold(draft: Draft, text: string, at: Site): void {
   draft.wrote(`${path}.options.limits.${limits.length}`, at);
 }
 
+/** Adds one more rule to the expectation `promql`. */
+export function addPromql(draft: Draft, rule: object, options: { readonly for?: Duration }, at: Site): void {
+  const path = "expectations.promql.options";
+  const given = readOptions(draft, path, "expectPromql", at, options, ["for"]);
+  draft.take(path, at, readDuration("expectPromql for", given.for ?? 0), (forMs) =>
+    setExpectation(draft, "promql", { rules: [...present(draft, "promql", "rules"), { ...rule, forMs }] }, at),
+  );
+}
+
 /** Switches off an expectation by name. A later check verifies that it exists. */
 export function switchOff(draft: Draft, name: string, at: Site): void {
   if (typeof name !== "string") {

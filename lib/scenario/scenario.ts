@@ -227,7 +227,7 @@ export class ScenarioBuilder extends ExpectationCalls {
     return this;
   }
 
-  /** Sets the base URL of a Prometheus-compatible query API. Custom workloads and expectations find it in `ctx.plan`. */
+  /** Sets the base URL of a Prometheus-compatible query API, for `expectPromql` and `ctx.telemetry.prometheus`. */
   withMetricsQueryUrl(url: string): this {
     return this.#observe("metricsQueryUrl", "withMetricsQueryUrl", url, callSite(this.withMetricsQueryUrl));
   }

@@ -37,6 +37,9 @@ const LAZY_PACKAGES = {
   tar: "tar",
   tsconfig: "get-tsconfig",
   cac: "cac",
+  tinybench: "tinybench",
+  // This also chooses its CommonJS build. The other one would look for gRPC on the disk.
+  "grpc-exporter": "@opentelemetry/exporter-trace-otlp-grpc",
 };
 const LAZY_MODULES = {
   "event-reader": "lib/evidence/stream/event-reader.ts",

@@ -3,7 +3,7 @@ import { pageWithTables } from "./marked-tables.ts";
 import { optionTable } from "./options.ts";
 
 /** Expectations whose options have their own methods in scenarios. */
-const WITH_METHODS = ["logs", "sometimes", "thresholds"];
+const WITH_METHODS = ["logs", "promql", "sometimes", "thresholds"];
 
 /** Returns `docs/expectations.md` with the options of each expectation. */
 export function expectationsPage() {

@@ -44,6 +44,26 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.stalledEarly, says: /final blocks were seen on 0 of 3 nodes/ },
     tighter: "it has no limit",
   },
+  bench: {
+    passes: { run: runs.benched, says: /of (validator-1) under load has a p95 of \d/ },
+    fails: { run: runs.benched, options: { p95Ms: 0.001 }, says: /of (validator-1) when idle has a p95 of \d/ },
+    inconclusive: { run: runs.quiet, says: /info of (validator-0) under load has 0 samples/ },
+    tighter: { set: "p95Ms", value: "0.001", to: "failed" },
+  },
+  promql: {
+    passes: { run: runs.queried, says: /it was 5 at worst/ },
+    fails: {
+      run: runs.queried,
+      options: { rules: [{ query: "lag", op: "<", limit: 4, forMs: 3_000 }] },
+      says: /lag{node="(validator-2)"} was 5 at \S+, after \S+ beyond the limit/,
+    },
+    inconclusive: {
+      run: runs.queried,
+      options: { rules: [{ query: "lag", op: "<", limit: 0, forMs: 600_000 }] },
+      says: /it was observed for only/,
+    },
+    tighter: { set: "rules.0.forMs", value: "1", to: "failed" },
+  },
   conservation: {
     passes: { run: runs.healthy, says: /balances/ },
     fails: { run: runs.spentTwice, says: /transaction ([0-9a-f]{64}) in block ([0-9a-f]{64})/ },

@@ -225,23 +225,25 @@ describe("recheck", { concurrency: 2 }, () => {
     }
   });
 
-  it("loads custom expectations only from the unchanged scenario file", async (t) => {
+  it("says when custom expectations come from a changed file, which replay refuses", async (t) => {
     const folder = copy(t);
     const elsewhere = join(scratch(t), "moved.scenario.ts");
     writeFileSync(elsewhere, SCENARIO);
-    const moved = await recheck(t, folder, "--scenario", elsewhere);
+    const moved = await nomosRun(t, ["replay", folder, "--scenario", elsewhere], { cwd: scratch(t) });
     assert.equal(moved.code, 64);
-    assert.match(
-      moved.stderr,
-      /^error NR-EVIDENCE-SCENARIO: the expectation own is defined in the scenario file, but .* has changed/,
-    );
+    assert.match(moved.stderr, /^error NR-EVIDENCE-SCENARIO: own is defined in the scenario file, but .* has changed/);
 
     const same = join(scratch(t), "r.scenario.ts");
     writeFileSync(same, SCENARIO);
-    assert.equal((await recheck(t, folder, "--scenario", same)).code, 0);
+    const unchanged = await recheck(t, folder, "--scenario", same);
+    assert.deepEqual([unchanged.code, unchanged.stdout.includes("differs")], [0, false]);
 
     writeFileSync(same, `${SCENARIO}// and a remark\n`);
-    assert.equal((await recheck(t, folder, "--scenario", same)).code, 64);
+    const changed = await recheck(t, folder, "--scenario", same, "--json");
+    assert.equal(changed.code, 0);
+    assert.deepEqual(JSON.parse(changed.stdout).changed, [
+      `custom expectations come from ${same}, which differs from the file that ran`,
+    ]);
 
     const gone = await recheck(t, folder, "--scenario", "gone.scenario.ts");
     assert.match(gone.stderr, /own is defined in the scenario file, but there is no file gone\.scenario\.ts\n/);

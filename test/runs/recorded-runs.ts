@@ -64,6 +64,41 @@ export const quiet = simulated("quiet", (written) =>
   written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("20s"),
 );
 
+/** A network whose endpoints are measured. */
+export const benched = simulated("benched", (written) =>
+  written
+    .topologyWith((t) => t.networkFull().validators(2))
+    .benchWith((bench) =>
+      bench.endpoints("info", "headers", "block", "network", "mempool").nodes("validator-1").samples(100),
+    )
+    .withRunDuration("20s"),
+);
+
+/** The quiet network, with answers of a Prometheus in the place of its looks at one node. They are 5 from 10 s to 20 s, else 1. */
+export const queried = once(async () => {
+  const { plan, events } = await quiet();
+  const promql = {
+    kind: "promql",
+    name: "promql",
+    custom: false,
+    options: { rules: [{ query: "lag", op: "<", limit: 4, forMs: 15_000 }] },
+  };
+  const answered = (event: RunEvent): RunEvent => {
+    if (event.type !== "chain.view" || event.node !== "validator-2") return event;
+    const { v, seq, t } = event;
+    return {
+      v,
+      seq,
+      t,
+      type: "promql.answered",
+      query: "lag",
+      values: { 'lag{node="validator-2"}': t > 10_000 && t < 20_000 ? 5 : 1 },
+      error: null,
+    };
+  };
+  return { plan: { ...plan, expectations: [promql] }, events: events.map(answered) };
+});
+
 /** A run that was interrupted before it had a node. */
 export const cutShort = simulated(
   "cut-short",

@@ -39,7 +39,9 @@ test("simulated runs with the same seed write the same bytes in different proces
     "events.ndjson",
     "logs",
     "plan.lock.json",
+    "report.html",
     "run.json",
+    "sources",
   ]);
   const report = readReport(one);
   assert.match(report.runId, /^sim-[0-9a-f]{12}$/);

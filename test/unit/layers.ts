@@ -36,7 +36,7 @@ export const LAYERS: readonly Layer[] = [
     packages: ["hdr-histogram-js", "valibot"],
     pure: [],
   },
-  { name: "telemetry", content: "the text format of Prometheus metrics", pure: [] },
+  { name: "telemetry", content: "the formats of metrics: Prometheus and OTLP", packages: ["protobufjs"], pure: [] },
   {
     name: "plan",
     content: "resolves a plan from scenario, flags and variables, and checks it",
@@ -50,7 +50,12 @@ export const LAYERS: readonly Layer[] = [
     packages: ["valibot"],
     pure: [],
   },
-  { name: "expectations", content: "the checks of a run, with a file for each", packages: ["valibot"], pure: [] },
+  {
+    name: "expectations",
+    content: "the checks of a run, with a file for each",
+    packages: ["tinybench", "valibot"],
+    pure: [],
+  },
   { name: "diagnosis", content: "the history of a run, and the culprits of its figures", pure: [] },
   { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
   {
@@ -67,6 +72,18 @@ export const LAYERS: readonly Layer[] = [
   { name: "deployers", content: "the backends: processes, containers, simulation, attached nodes", packages: ["yaml"] },
   { name: "tasks", content: "the tasks that `setup` and `nomos-run task` run", packages: ["valibot"] },
   { name: "run", content: "the stages of a run, the recording of its events, the library", packages: ["valibot"] },
-  { name: "report", content: "the reporters, the report's page, and the text of errors", packages: ["uplot"] },
+  {
+    name: "report",
+    content: "the reporters, the report's page, and the text of errors",
+    packages: [
+      "@opentelemetry/api",
+      "@opentelemetry/exporter-trace-otlp-grpc",
+      "@opentelemetry/exporter-trace-otlp-proto",
+      "@opentelemetry/resources",
+      "@opentelemetry/sdk-trace",
+      "prom-client",
+      "uplot",
+    ],
+  },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

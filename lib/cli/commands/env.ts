@@ -72,6 +72,10 @@ export const OTHER_VARIABLES: readonly { readonly name: string; readonly meaning
   { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
   { name: "CI", meaning: "makes plain the default reporter, even on a terminal" },
   { name: "BROWSER", meaning: "program with which report --open shows its page (the system's)" },
+  {
+    name: "OTEL_EXPORTER_OTLP_PROTOCOL",
+    meaning: "`grpc` or `http/protobuf`, for this program's traces (grpc at port 4317)",
+  },
   { name: "XDG_CACHE_HOME", meaning: "cache folder; compiled scenarios are in its nomos-run subfolder ($HOME/.cache)" },
   { name: "HOME", meaning: "home folder; compiled scenarios are in its .cache/nomos-run" },
   { name: "GITHUB_STEP_SUMMARY", meaning: "file to which --reporter github appends its table" },

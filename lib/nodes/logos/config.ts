@@ -92,7 +92,12 @@ export function machineConfig({ name, host }: BoundNode, server: string | null, 
           sample_ratio: SAMPLE_RATIO,
         }),
       }),
-      ...(metricsUrl && { metrics: tagged("Otlp", { endpoint: metricsUrl, service_name: name, protocol: "Http" }) }),
+      ...(metricsUrl && metricsConfig(metricsUrl, name)),
     },
   };
+}
+
+/** Returns the setting in `tracing` with which a node pushes its metrics. */
+export function metricsConfig(endpoint: string, node: string): { readonly metrics: Json } {
+  return { metrics: tagged("Otlp", { endpoint, service_name: node, protocol: "Http" }) };
 }

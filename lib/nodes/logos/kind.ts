@@ -2,7 +2,7 @@ import { NO_GENESIS } from "../../chain/genesis.ts";
 import { winProbability } from "../../chain/lottery.ts";
 import { must } from "../../core/errors.ts";
 import { type BoundNode, boundNode } from "../../model/binding.ts";
-import type { NodeKind, NodeProgram } from "../../model/node-kind.ts";
+import type { MetricsUrlOf, NodeKind, NodeProgram } from "../../model/node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
@@ -30,6 +30,7 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
   const found = () => must(prepared, "the program of the nodes");
   const dialect = (): Dialect => found().program.dialect;
   let timeServer: string | null = null;
+  let receiver: MetricsUrlOf | null = null;
   /** The peer ids of the nodes that were rendered. */
   const peers = new WeakMap<BoundNode, string>();
   return {
@@ -47,7 +48,7 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
     ],
     hasTestingApi: false,
     predictableMessageIds: false,
-    metrics: [],
+    pushesMetrics: true,
     slotStepMs: 1_000,
     // With more blocks per slot, or fewer until finality, healthy nodes soon end on different chains.
     consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
@@ -63,6 +64,10 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
 
     async bind(_plan, _binding, context) {
       timeServer = await timeServerFor(context);
+      receiver =
+        found().tracing.metricsUrl === undefined && found().program.acceptsMetrics
+          ? await context.receiveMetrics()
+          : null;
     },
 
     occupancy: ({ f }, alive, total) => winProbability(f, BigInt(sum(alive)), BigInt(total)),
@@ -79,7 +84,10 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
     render({ plan, binding, node }) {
       const { program, tracing } = found();
       const bound = boundNode(binding, node.name);
-      const patch = merge(machineConfig(bound, timeServer, tracing), node.configPatch);
+      const patch = merge(
+        machineConfig(bound, timeServer, { ...tracing, ...(receiver && { metricsUrl: receiver(node.name) }) }),
+        node.configPatch,
+      );
       peers.set(bound, peerId(nodeKeys(plan.seed, node.name).peer.public));
       return {
         files: filesOf(plan, binding, dialect(), node.name, patch),

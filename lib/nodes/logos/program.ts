@@ -6,8 +6,10 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { Binding } from "../../model/binding.ts";
+import type { Json } from "../../model/plan.ts";
 import { inImage, type NodeImage, onThisMachine } from "../real/ask-program.ts";
 import { refusalOf, versionOf } from "../real/program.ts";
+import { metricsConfig } from "./config.ts";
 import { type Dialect, dialectsOf, VERSIONS } from "./dialect.ts";
 import { filesOf, START } from "./files.ts";
 import type { LogosPlan } from "./wallets.ts";
@@ -32,6 +34,8 @@ export interface LogosProgram {
   readonly image?: string;
   readonly version: string;
   readonly dialect: Dialect;
+  /** False if its release has another setting for metrics than the known one. It can still run without them. */
+  readonly acceptsMetrics: boolean;
 }
 
 /** Place of the program in images that its makers publish. */
@@ -54,8 +58,13 @@ export async function findProgram(
   if (!dialects) throw unknownVersion(path, settings.version, version);
   const refusals: string[] = [];
   for (const dialect of dialects) {
-    const refusal = await refusalOf(ask, START, filesOf(SAMPLE, SAMPLE_BINDING, dialect, "validator-0"));
-    if (refusal === null) return { path, version, dialect, ...(image && { image: image.name }) };
+    const check = (patch?: Json) =>
+      refusalOf(ask, START, filesOf(SAMPLE, SAMPLE_BINDING, dialect, "validator-0", patch));
+    const refusal = await check();
+    if (refusal === null) {
+      const acceptsMetrics = (await check({ tracing: metricsConfig("http://127.0.0.1:1", "validator-0") })) === null;
+      return { path, version, dialect, acceptsMetrics, ...(image && { image: image.name }) };
+    }
     refusals.push(refusal);
   }
   throw new CodedError("NR-NODE-VERSION", `${path} (${version}) refuses its configuration: ${refusals.at(-1)}`, {

@@ -2,7 +2,7 @@ import { readFile } from "node:fs/promises";
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
-import type { BlobCode, NodeKind } from "../../model/node-kind.ts";
+import type { BlobCode, MetricsUrlOf, NodeKind } from "../../model/node-kind.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { merge } from "../merge.ts";
@@ -40,13 +40,14 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
   let common: Common | undefined;
   let blobCode: BlobCode | undefined;
   let timeServer: string | null = null;
+  let receiver: MetricsUrlOf | null = null;
   return {
     name: "nomos",
     capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join", "link.partition"],
     // Peers drop a connection that is silent for ten seconds, and nobody dials again.
     longestSilenceMs: 8_000,
     predictableMessageIds: false,
-    metrics: [],
+    pushesMetrics: true,
     slotStepMs: 1_000,
     blobStep: CHUNK,
     consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
@@ -73,6 +74,7 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
 
     async bind(plan, binding, context) {
       timeServer = await timeServerFor(context);
+      receiver = found().tracing.metricsUrl === undefined ? await context.receiveMetrics() : null;
       const { genesis, nodes } = networkOf(plan, binding);
       const made: ZkSignature[] = [];
       // One after the other, because the prover uses all processors.
@@ -106,7 +108,10 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
       const { tracing } = found();
       const { circuits, kzgFile } = plan.deployer === "local" ? found() : IN_IMAGES;
       const supplies = { kzgFile, proofs: must(proofs.get(binding), "the proofs of the genesis") };
-      const ofMachine = machineConfig(boundNode(binding, node.name), timeServer, tracing);
+      const ofMachine = machineConfig(boundNode(binding, node.name), timeServer, {
+        ...tracing,
+        ...(receiver && { metricsUrl: receiver(node.name) }),
+      });
       const start = { name: node.name, patch: merge(ofMachine, node.configPatch) };
       return {
         files: filesOf(plan, binding, supplies, start),

@@ -7,7 +7,10 @@ import type { BindContext } from "../../model/node-kind.ts";
  * stood still stays as many slots behind.
  * @throws CodedError NR-NODE-KIND if the plan pauses nodes that have none
  */
-export async function timeServerFor({ gateway, needs }: BindContext): Promise<string | null> {
+export async function timeServerFor({
+  gateway,
+  needs,
+}: Pick<BindContext, "gateway" | "needs">): Promise<string | null> {
   const server = await timeServer(gateway);
   if (server !== null || !needs.includes("node.pause")) return server;
   throw new CodedError(

@@ -10,6 +10,9 @@ type Level = (typeof LEVELS)[number];
 /** Share of traces that a node sends, as in the Rust framework. */
 export const SAMPLE_RATIO = 0.5;
 
+/** Time between two pushes of metrics. The nodes' own default, a minute, is too long for a test. */
+const INTERVAL_MS = "5000";
+
 /** The logs, traces and metrics of real nodes. */
 export interface Tracing {
   readonly level: Level;
@@ -47,7 +50,7 @@ export function tracingOf({ values, from }: Environment, { observability }: Pick
     filters,
     tracesUrl: read("tracesUrl", httpUrl, url),
     metricsUrl: read("metricsUrl", httpUrl, url) ?? observability?.metricsOtlpIngestUrl,
-    env: interval === undefined ? {} : { OTEL_METRIC_EXPORT_INTERVAL: interval },
+    env: { OTEL_METRIC_EXPORT_INTERVAL: interval ?? INTERVAL_MS },
   };
 }
 

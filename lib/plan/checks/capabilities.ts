@@ -145,3 +145,20 @@ export function limitsWithoutEffect(
     },
   ];
 }
+
+/** Warns of a URL for metrics that the plan's nodes never push to. */
+export function ingestWithoutEffect(
+  { observability }: Plan,
+  { name, pushesMetrics }: Pick<NodeKind, "name" | "pushesMetrics">,
+): Finding[] {
+  if (observability?.metricsOtlpIngestUrl === undefined || pushesMetrics) return [];
+  const message = `nodes of the kind ${name} push no metrics, so the OTLP ingest URL has no effect`;
+  return [
+    {
+      code: "NR-PLAN-NODE-KIND",
+      path: "observability.metricsOtlpIngestUrl",
+      message,
+      hint: "Let Prometheus scrape them, or use real nodes.",
+    },
+  ];
+}

@@ -2,12 +2,12 @@ import uPlot from "uplot";
 import type { History } from "../../diagnosis/history.ts";
 import type { Lines, RunData } from "../page/data.ts";
 
-/** The content of one chart. Its x values are seconds. */
+/** The content of one chart. Its x values are seconds of the run. */
 export interface Chart {
   readonly title: string;
   readonly data: uPlot.AlignedData;
   readonly series: readonly uPlot.Series[];
-  /** Set if x is a duration, and not the run's time. */
+  /** Set if x is a duration in ms instead. */
   readonly isHistogram?: true;
 }
 
@@ -28,11 +28,11 @@ const colour = (i: number) => COLOURS[i % COLOURS.length] as string;
 
 const STEPS = { paths: uPlot.paths.stepped?.({ align: 1 }), points: { show: false }, width: 1.5 } as uPlot.Series;
 const DOTS: uPlot.Series = { paths: () => null, points: { show: true, size: 7, width: 3 } };
-const BARS = { paths: uPlot.paths.bars?.({ size: [0.9] }), points: { show: false }, fill: colour(0) } as uPlot.Series;
+const BARS = { paths: uPlot.paths.bars?.({ size: [0.9] }), points: { show: false } } as uPlot.Series;
 
 /** Returns the charts for which a run has data. */
 export function chartsOf({ history, series }: RunData): readonly Chart[] {
-  const { transactions, blobs, latency, percentiles, histogram, waits } = series;
+  const { transactions, blobs, latency, percentiles, histograms, waits } = series;
   const totals = ({ values }: Lines) =>
     Object.entries(values)
       .map(([name, counts]) => `${counts.at(-1)} ${name}`)
@@ -40,17 +40,13 @@ export function chartsOf({ history, series }: RunData): readonly Chart[] {
   const overall = Object.entries(percentiles)
     .map(([name, ms]) => `${name} ${ms}`)
     .join(", ");
-  const bins = {
-    times: histogram.counts.map((_, bin) => (bin + 0.5) * histogram.widthMs),
-    values: { transactions: histogram.counts },
-  };
   const charts: readonly Chart[] = [
     heights(history),
     chartOf(`Transactions: ${totals(transactions)}`, transactions, STEPS),
     chartOf(`Time until inclusion in ms: ${overall}`, latency, { width: 1.5 }),
     chartOf(`Blobs: ${totals(blobs)}`, blobs, STEPS),
     chartOf("Time that nodes waited for a processor, in percent, from 25 on", waits, DOTS),
-    { ...chartOf("Transactions by their time until inclusion", bins, BARS), isHistogram: true },
+    ...Object.entries(histograms).map(([title, bins]) => histogram(title, bins)),
   ];
   return charts.filter(({ data: [, ...lines] }) => lines.some((line) => line.some(Boolean)));
 }
@@ -60,6 +56,16 @@ function chartOf(title: string, { times, values }: Lines, look: uPlot.Series): C
     title,
     data: [times.map((t) => t / 1_000), ...Object.values(values).map((line) => [...line])],
     series: Object.keys(values).map((label, i) => ({ label, stroke: colour(i), ...look })),
+  };
+}
+
+function histogram(title: string, { times, values }: Lines): Chart {
+  return {
+    title,
+    isHistogram: true,
+    data: [[...times], ...Object.values(values).map((counts) => [...counts])],
+    // Translucent, because the bars of several series overlap.
+    series: Object.keys(values).map((label, i) => ({ label, stroke: colour(i), fill: `${colour(i)}a0`, ...BARS })),
   };
 }
 

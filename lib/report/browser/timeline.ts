@@ -100,7 +100,8 @@ export function timelineView(onSelect: (t: number) => void): View & { select(t: 
   };
 }
 
-function optionsOf({ series }: Chart, width: number): uPlot.Options {
+function optionsOf({ series, isHistogram }: Chart, width: number): uPlot.Options {
+  const unit = isHistogram ? "ms" : "s";
   return {
     width,
     height: HEIGHT,
@@ -108,9 +109,9 @@ function optionsOf({ series }: Chart, width: number): uPlot.Options {
     // Leaves room for the outer halves of the first and the last bar.
     scales: { x: { time: false, range: (_plot, first, last) => [0, last + first] } },
     axes: [
-      { ...AXIS, size: 28, values: (_plot, ticks) => ticks.map((tick) => `${tick}s`) },
+      { ...AXIS, size: 28, space: 70, values: (_plot, ticks) => ticks.map((tick) => `${tick}${unit}`) },
       { ...AXIS, size: 56 },
     ],
-    series: [{ label: "seconds" }, ...series],
+    series: [{ label: `time in ${unit}` }, ...series],
   };
 }

@@ -43,8 +43,8 @@ export interface Series {
   readonly latency: Lines;
   /** The same percentiles of all transactions. */
   readonly percentiles: Readonly<Record<string, number | null>>;
-  /** Numbers of transactions by their time until inclusion, in bins of equal width from 0 on. */
-  readonly histogram: { readonly widthMs: number; readonly counts: readonly number[] };
+  /** Numbers of samples by their duration, under a title each. The times are the middles of equal bins. */
+  readonly histograms: Readonly<Record<string, Lines>>;
   /** Percent of the time in which nodes waited for a processor. */
   readonly waits: Lines;
 }

@@ -1,4 +1,6 @@
+import { largest } from "../../core/statistics/extremes.ts";
 import { blockOf, type History, latencyOf, type Scheduled } from "../../diagnosis/history.ts";
+import { foldBench } from "../../evidence/folds/bench.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Lines, Series } from "./data.ts";
 
@@ -39,7 +41,10 @@ export function seriesOf(history: History, events: readonly RunEvent[]): Series 
       values: mapValues(PERCENTILES, (percent) => samples.map((each) => percentile(each, percent))),
     },
     percentiles: mapValues(PERCENTILES, (percent) => percentile(latencies, percent)),
-    histogram: histogramOf(latencies),
+    histograms: {
+      "Transactions by their time until inclusion": histogramOf({ transactions: [...latencies] }),
+      ...benchHistograms(events),
+    },
     waits: { times: waits.map(({ t }) => t), values: { waiting: waits.map(({ percent }) => percent) } },
   };
 }
@@ -73,8 +78,22 @@ function percentile(sorted: Float64Array, percent: number): number | null {
   return value === undefined ? null : Math.round(value);
 }
 
-function histogramOf(sorted: Float64Array): Series["histogram"] {
-  const widthMs = Math.floor(Math.max(0, sorted.at(-1) ?? 0) / BINS) + 1;
-  const byBin = Map.groupBy(sorted, (ms) => Math.max(0, Math.floor(ms / widthMs)));
-  return { widthMs, counts: Array.from({ length: BINS }, (_, bin) => byBin.get(bin)?.length ?? 0) };
+function benchHistograms(events: readonly RunEvent[]): Series["histograms"] {
+  const byTitle = Map.groupBy(
+    foldBench(events),
+    ({ node, endpoint }) => `Requests to ${endpoint} of ${node} by their time`,
+  );
+  return mapValues(Object.fromEntries(byTitle), (phases) =>
+    histogramOf(Object.fromEntries(phases.map(({ phase, samplesMs }) => [phase, samplesMs]))),
+  );
+}
+
+function histogramOf(samples: Readonly<Record<string, readonly number[]>>): Lines {
+  const widthMs = (largest(Object.values(samples).flat(), 0) || 1) / BINS;
+  const times = Array.from({ length: BINS }, (_, bin) => (bin + 0.5) * widthMs);
+  const values = mapValues(samples, (list) => {
+    const byBin = Map.groupBy(list, (ms) => Math.max(0, Math.min(BINS - 1, Math.floor(ms / widthMs))));
+    return times.map((_, bin) => byBin.get(bin)?.length ?? 0);
+  });
+  return { times, values };
 }

@@ -7,7 +7,7 @@ import { errorText } from "../../core/errors.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
-import type { Reporter, RunHeader } from "../reporter.ts";
+import { type Outlet, SILENT } from "../reporter.ts";
 import { every } from "../screen.ts";
 import type { PageData } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
@@ -18,14 +18,11 @@ const NEWS_EVERY_MS = 2_000;
 const MOST_BUSY = 0.02;
 
 /** A server for the page of the current run. */
-export interface PageServer {
+export interface PageServer extends Outlet {
   /** Contains a token, because other users of this machine can reach the port too. */
   readonly url: string;
-  /** Shows this run from now on. */
-  open(header: RunHeader): Reporter;
   /** Tells viewers that no more news will come. */
   finish(): void;
-  close(): void;
 }
 
 /** Starts to serve on a free port of the loopback interface. */
@@ -81,9 +78,8 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
       const events: RunEvent[] = [];
       record = { ...header, events, report: null };
       return {
+        ...SILENT,
         event: (event) => void events.push(event),
-        note: () => undefined,
-        abandon: () => undefined,
         end(report) {
           record = { ...header, events, report };
         },

@@ -5,6 +5,7 @@ import type { Capability } from "../../model/capability.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Deployment } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
+import type { MetricsUrlOf } from "../../model/node-kind.ts";
 import type { Spawner } from "../../model/spawner.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
@@ -89,7 +90,8 @@ export async function reserve(run: Run): Promise<Reserved> {
   const deployment = openDeployment(run, genesis, needs);
   const binding = await stages.run("reserve", async (inner) => {
     const reserved = await deployment.reserve(inner);
-    const context = { gateway: deployment.gateway?.() ?? "127.0.0.1", needs };
+    const gateway = deployment.gateway?.() ?? "127.0.0.1";
+    const context = { gateway, needs, receiveMetrics: () => receiverOf(run, gateway) };
     if (!run.deployer.attaches) await nodeKind.bind?.(plan, reserved, context);
     return reserved;
   });
@@ -97,6 +99,14 @@ export async function reserve(run: Run): Promise<Reserved> {
   const chainStart = binding.chainStartMs - run.wallAtStart;
   recorder.emit("chain.scheduled", { chainStart, slotMs: plan.consensus.slotMs });
   return { deployment, binding, genesis, chainStart };
+}
+
+async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {
+  // Nodes that outlive this process would log an error at each push.
+  if (keep === "on-success") return null;
+  // Only real nodes need it, and its decoder takes time to load.
+  const { receiveMetrics } = await import("../telemetry/metrics-receiver.ts");
+  return await receiveMetrics(gateway, recorder, teardown);
 }
 
 /** For runs without processes: simulated nodes run in this process, and attached runs start no nodes. */

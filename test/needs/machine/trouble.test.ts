@@ -97,6 +97,8 @@ test("the machine's trouble doesn't count as the network's failure", { concurren
         readReport(latestRun(cwd)).why,
         /the nodes had too little processor time: .* waited \d+ % .* a quota of 1\.5 processors held the run back for/,
       );
+      const { reasons } = JSON.parse((await start(t, ["why", "latest", "--json"], { cwd }).finished).stdout);
+      assert.match(reasons[0].culprits.join(), /the nodes had too little processor time/);
     }),
 
     t.test("a run ends with an error when the machine runs out of memory", async (t) => {

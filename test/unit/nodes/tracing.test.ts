@@ -38,9 +38,9 @@ test("prefers the variables to the defaults and to the plan", () => {
     LOGOS_BLOCKCHAIN_LOG_LEVEL: "warn",
     NOMOS_LOG_FILTER: "chain=trace",
     NOMOS_OTLP_METRICS_ENDPOINT: TRACES,
-    OTEL_METRIC_EXPORT_INTERVAL: "5000",
+    OTEL_METRIC_EXPORT_INTERVAL: "2000",
   });
-  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "5000" }]);
+  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "2000" }]);
 });
 
 for (const [name, value] of Object.entries({

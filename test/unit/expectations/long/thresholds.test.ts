@@ -221,3 +221,27 @@ test("the list of known metrics matches those of a running node", async () => {
   await simulate(written, { seed: "7", profile: "fast" });
   assert.deepEqual([...shown], [...METRIC_NAMES]);
 });
+
+test("limits a single node", async () => {
+  assert.equal(judge("max(pending) on validator-0", "<", 5).outcome, "passed");
+  assert.equal(
+    judge("max(pending) on validator-1", "<", 5).summary,
+    "max(pending) on validator-1 < 5: it was 9 on validator-1",
+  );
+  const slowest = "transaction-inclusion.inclusionMaxMs";
+  const written = (node: string) =>
+    scenario("single")
+      .topologyWith((t) => t.validators(2))
+      .wallets(20)
+      .transactionsWith((txs) => txs.rate(2))
+      .withRunDuration("20s")
+      .expectThreshold(`${slowest} < 60s`)
+      .expectThreshold(`${slowest} on validator-0 < 60s`)
+      .expectThreshold(`${slowest} on ${node} < 60s`)
+      .build();
+  const { report } = await simulate(written("validator-1"), { seed: "single" });
+  const [all, ...each] = Object.values(report.expectations.at(-1)?.figures ?? {}).map((ms) => Math.round(Number(ms)));
+  assert.equal(Math.max(...each), all);
+  assert.equal(new Set(each).size, 2);
+  await assert.rejects(simulate(written("validator-7"), { seed: "single" }), /there is no node validator-7/);
+});

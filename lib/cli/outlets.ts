@@ -1,0 +1,59 @@
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Binding } from "../model/binding.ts";
+import { httpUrl, readEnvironment } from "../plan/environment.ts";
+import { type Outlet, type RunHeader, SILENT } from "../report/reporter.ts";
+import { notes } from "./notes.ts";
+import type { Output } from "./output.ts";
+import type { RunSettings } from "./run-flags.ts";
+import type { World } from "./world.ts";
+
+/**
+ * Opens the outlets that flags and variables ask for. Their libraries are loaded only then.
+ * @param output gets lines for scripts
+ * @throws CodedError NR-CLI-VALUE
+ */
+export async function openOutlets(
+  { metrics }: RunSettings,
+  { env, errors }: World,
+  output: Output,
+): Promise<readonly Outlet[]> {
+  const { tracesUrl, printEndpoints } = readEnvironment(env).values;
+  const outlets = printEndpoints ? [endpointPrinter(output)] : [];
+  if (tracesUrl !== undefined && httpUrl(tracesUrl) === undefined) {
+    notes.warn("no traces are sent: NOMOS_OTLP_ENDPOINT must be an http or https URL without a password");
+  } else if (tracesUrl !== undefined) {
+    const { sendTraces } = await import("../report/traces.ts");
+    outlets.push(sendTraces(new URL(tracesUrl), env["OTEL_EXPORTER_OTLP_PROTOCOL"], (text) => notes.warn(text)));
+  }
+  if (metrics) {
+    const { serveMetrics } = await import("../report/metrics-server.ts");
+    const server = await serveMetrics(metrics);
+    errors.write(`metrics are at ${server.url}\n`);
+    outlets.push(server);
+  }
+  return outlets;
+}
+
+/** Prints the lines that scripts of the Rust framework look for, once the nodes have their addresses. */
+function endpointPrinter(output: Output): Outlet {
+  const print = ({ folder, plan }: RunHeader) => {
+    const { metricsQueryUrl = "<disabled>", grafanaUrl = "<disabled>" } = plan.observability ?? {};
+    output.write(`TESTNET_ENDPOINTS prometheus=${metricsQueryUrl} grafana=${grafanaUrl}\n`);
+    for (const node of (JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding).nodes) {
+      const { host, apiPort } = node.reach ?? node;
+      output.write(
+        `TESTNET_PPROF ${node.name.replace("-", "_")}=http://${host}:${apiPort}/debug/pprof/profile?seconds=15&format=proto\n`,
+      );
+    }
+  };
+  return {
+    open: (header) => ({
+      ...SILENT,
+      event({ type }) {
+        if (type === "chain.scheduled") print(header);
+      },
+    }),
+    close: () => undefined,
+  };
+}

@@ -1,0 +1,143 @@
+import * as v from "valibot";
+import { formatDuration } from "../core/duration.ts";
+import { foldBench } from "../evidence/folds/bench.ts";
+import { aggregate } from "../evidence/folds/samples.ts";
+import type { Plan } from "../model/plan.ts";
+import type { Outcome } from "../model/verdict.ts";
+import { positive } from "../plan/limits.ts";
+import { nearestOrAll } from "../plan/nearest.ts";
+import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./bench-measure.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { inWindow, listed, names } from "./findings.ts";
+import { marginsOf } from "./margins.ts";
+import { samplesFor } from "./percentiles.ts";
+
+/** The endpoints of nodes answer in time, under load and idle. */
+const schema = v.strictObject({
+  /** Any of `info`, `headers`, `block`, `network` and `mempool`. */
+  endpoints: v.optional(v.pipe(v.array(v.picklist(Object.keys(ENDPOINTS) as Endpoint[])), v.minLength(1)), ["info"]),
+  /** The nodes to measure; null means the first. */
+  nodes: v.optional(v.nullable(v.pipe(v.array(v.string()), v.minLength(1))), null),
+  /** Requests for each node, endpoint and phase, from 100 to 2,000. */
+  samples: v.optional(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(2_000)), 200),
+  /** Limit on the p95 of every node, endpoint and phase; null means none. */
+  p95Ms: v.optional(v.nullable(positive), null),
+});
+type Options = v.InferOutput<typeof schema>;
+
+const PHASES = { load: "Load", idle: "Idle" } as const;
+const PERCENTILES = { P50: "p50", P95: "p95", P99: "p99", Max: "max" };
+
+const nodesOf = ({ nodes }: Options, { topology }: Plan) => nodes ?? topology.nodes.slice(0, 1).map(({ name }) => name);
+const casesOf = ({ endpoints }: Options) =>
+  endpoints.flatMap((endpoint) => (Object.keys(PHASES) as Phase[]).map((phase) => ({ endpoint, phase })));
+const figuresOf = (options: Options) =>
+  casesOf(options).flatMap((one) =>
+    Object.entries(PERCENTILES).map(([word, over]) => ({
+      ...one,
+      over,
+      name: `${one.endpoint}${PHASES[one.phase]}${word}Ms`,
+    })),
+  );
+
+/** Measures how fast nodes answer while the workloads run, and after they have settled. */
+export const bench: BuiltInExpectation<typeof schema> = {
+  kind: "bench",
+  options: schema,
+  comes: "on-request",
+  isReplaceable: true,
+  needsChain: true,
+  dependsOnPace: true,
+  isMachineTime: () => true,
+  figures: (options) => figuresOf(options).map(({ name }) => name),
+  margins: (judgement) =>
+    marginsOf(
+      judgement,
+      Object.keys(judgement.figures)
+        .filter((name) => name.endsWith("P95Ms"))
+        .map((name) => [name, "at most", "p95Ms"]),
+    ),
+
+  describe: (options, plan) => [
+    `${options.samples} requests to ${names(options.endpoints)} of ${names(nodesOf(options, plan))}, under load and idle${limitText(options)}`,
+  ],
+
+  object({ nodes }, { topology }) {
+    const known = topology.nodes.map(({ name }) => name);
+    return (nodes ?? [])
+      .filter((name) => !known.includes(name))
+      .map((name) => ({
+        code: "NR-PLAN-EXPECTATION",
+        path: "options.nodes",
+        message: `there is no node ${name}`,
+        hint: nearestOrAll(name, known),
+      }));
+  },
+
+  async observe(ctx, options) {
+    const { clock, driveEnds, plan, signal } = ctx;
+    const random = ctx.random("rounds");
+    const start = clock.now();
+    // The last share of the drive stays free, so that the last round ends under load too.
+    const shareMs = (driveEnds - start) / (ROUNDS + 1);
+    for (let round = 0; round < ROUNDS && clock.now() < driveEnds; round++) {
+      await clock.sleep(Math.max(0, start + (round + random.float()) * shareMs - clock.now()), signal);
+      await measureRound(ctx, "load", { ...options, nodes: nodesOf(options, plan) });
+    }
+  },
+
+  async collect(ctx, options) {
+    for (let round = 0; round < ROUNDS; round++)
+      await measureRound(ctx, "idle", { ...options, nodes: nodesOf(options, ctx.plan) });
+  },
+
+  judge: inWindow(({ events, plan }, _window, options) => {
+    const measured = foldBench(events);
+    const of = (wanted: { endpoint: string; phase: Phase }) =>
+      measured.filter(({ endpoint, phase }) => endpoint === wanted.endpoint && phase === wanted.phase);
+    const checked = casesOf(options).flatMap((one) =>
+      nodesOf(options, plan).map((node): { outcome: Outcome; p95: number; text: string } => {
+        const { samplesMs = [], failure } = of(one).find((each) => each.node === node) ?? {};
+        const what = `${one.endpoint} of ${node} ${one.phase === "load" ? "under load" : "when idle"}`;
+        const p95 = aggregate("p95", samplesMs) ?? 0;
+        const failed = failure ? `; a request failed: ${failure}` : "";
+        if (samplesMs.length < samplesFor(99))
+          return {
+            outcome: "inconclusive",
+            p95,
+            text: `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`,
+          };
+        return {
+          outcome: p95 > (options.p95Ms ?? p95) ? "failed" : "passed",
+          p95,
+          text: `${what} has a p95 of ${formatDuration(p95)}${failed}`,
+        };
+      }),
+    );
+    const outcome =
+      (["failed", "inconclusive"] as const).find((bad) => checked.some((one) => one.outcome === bad)) ?? "passed";
+    const findings = checked
+      .filter((one) => one.outcome === outcome)
+      .sort((a, b) => b.p95 - a.p95)
+      .map(({ text }) => text);
+    // Each figure is that of the slowest node.
+    const figures = figuresOf(options).map((one) => [
+      one.name,
+      aggregate(
+        "max",
+        of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []),
+      ),
+    ]);
+    return {
+      outcome,
+      summary: `at worst, ${findings[0]}${limitText(options)}`,
+      figures: Object.fromEntries(figures),
+      limits: { p95Ms: options.p95Ms },
+      findings: listed(findings),
+    };
+  }),
+};
+
+function limitText({ p95Ms }: Options): string {
+  return p95Ms === null ? "" : `; a p95 of at most ${formatDuration(p95Ms)} is allowed`;
+}

@@ -1,0 +1,17 @@
+/** One value of a series. */
+export interface PrometheusSample {
+  readonly labels: Readonly<Record<string, string>>;
+  /** In ms since 1970. */
+  readonly time: number;
+  readonly value: number;
+}
+
+/** A server with the query API of Prometheus. */
+export interface Prometheus {
+  readonly baseUrl: string;
+  /**
+   * Evaluates a PromQL expression for the present moment.
+   * @throws CodedError NR-RUN-PROMETHEUS if the server refuses it, or doesn't answer within five seconds
+   */
+  query(promql: string): Promise<readonly PrometheusSample[]>;
+}

@@ -1,0 +1,55 @@
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { createServer, type IncomingMessage } from "node:http";
+import type { AddressInfo } from "node:net";
+import { errorText, systemCode } from "../../core/errors.ts";
+import type { EventSink } from "../../model/events.ts";
+import type { MetricsUrlOf } from "../../model/node-kind.ts";
+import { readOtlpMetrics } from "../../telemetry/otlp-metrics.ts";
+import type { TeardownStack } from "../teardown.ts";
+
+/** A node pushes a few kilobytes at a time. */
+const MOST_BYTES = 4 * 2 ** 20;
+
+/**
+ * Records the metrics that nodes push by OTLP over HTTP, until the teardown.
+ * @returns null if `host` is not an address of this machine
+ */
+export async function receiveMetrics(
+  host: string,
+  events: EventSink,
+  teardown: Pick<TeardownStack, "pushWork">,
+): Promise<MetricsUrlOf | null> {
+  // Nodes that an earlier run left up may still push to the same port.
+  const token = randomUUID();
+  const server = createServer((request, response) => {
+    const [, given, node] = request.url?.split("/") ?? [];
+    if (given !== token || !node) return void response.writeHead(404).end();
+    bodyOf(request)
+      .then((body) => {
+        events.emit("node.metrics", { node, values: readOtlpMetrics(body) });
+        response.writeHead(200, { "content-type": "application/x-protobuf" }).end();
+      })
+      .catch((thrown: unknown) => response.writeHead(400).end(errorText(thrown)));
+  });
+  teardown.pushWork("the receiver of metrics", async () => server.close().closeAllConnections());
+  try {
+    await once(server.listen(0, host), "listening");
+  } catch (error) {
+    if (systemCode(error) === "EADDRNOTAVAIL") return null;
+    throw error;
+  }
+  const { port } = server.address() as AddressInfo;
+  return (node) => `http://${host}:${port}/${token}/${node}/v1/metrics`;
+}
+
+async function bodyOf(request: IncomingMessage): Promise<Uint8Array> {
+  const chunks: Buffer[] = [];
+  let size = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    size += chunk.length;
+    if (size > MOST_BYTES) throw new Error(`the request has more than ${MOST_BYTES} bytes`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks);
+}

@@ -1,0 +1,59 @@
+import protobuf from "protobufjs";
+
+/** The fields of an export request that are read here, with their numbers in the OTLP specification. */
+const SCHEMA = `syntax = "proto2";
+message Request { repeated Resource resources = 1; }
+message Resource { repeated Scope scopes = 2; }
+message Scope { repeated Metric metrics = 2; }
+message Metric { optional string name = 1; optional Numbers gauge = 5; optional Numbers sum = 7; optional Histogram histogram = 9; }
+message Numbers { repeated NumberPoint points = 1; }
+message NumberPoint { optional double real = 4; optional sfixed64 whole = 6; repeated Label labels = 7; }
+message Histogram { repeated HistogramPoint points = 1; }
+message HistogramPoint { optional fixed64 count = 4; optional double sum = 5; repeated Label labels = 9; }
+message Label { optional string key = 1; optional Value value = 2; }
+message Value { optional string text = 1; optional bool flag = 2; optional int64 whole = 3; }`;
+
+const REQUEST = protobuf.parse(SCHEMA).root.lookupType("Request");
+
+interface Point extends Partial<Readonly<Record<"real" | "whole" | "count" | "sum", number>>> {
+  readonly labels: readonly { readonly key?: string; readonly value?: object }[];
+}
+interface Metric
+  extends Partial<Readonly<Record<"gauge" | "sum" | "histogram", { readonly points: readonly Point[] }>>> {
+  readonly name?: string;
+}
+interface Request {
+  readonly resources: readonly { readonly scopes: readonly { readonly metrics: readonly Metric[] }[] }[];
+}
+
+/**
+ * Reads the metrics that a program pushed as OTLP in protobuf. Returns the sum of each metric under `NAME`, and that for
+ * each value of a label under `NAME{LABEL="VALUE"}`. A histogram gives `NAME_count` and `NAME_sum`.
+ * @throws Error if the bytes are no such message
+ */
+export function readOtlpMetrics(bytes: Uint8Array): Record<string, number> {
+  const { resources } = REQUEST.toObject(REQUEST.decode(bytes), { arrays: true, longs: Number }) as Request;
+  const sums = new Map<string, number>();
+  const add = (name: string, { labels }: Point, amount = 0) => {
+    const selectors = labels.map(
+      ({ key = "", value = {} }) => `{${plain(key)}=${JSON.stringify(Object.values(value).join())}}`,
+    );
+    for (const key of ["", ...selectors].map((selector) => plain(name) + selector))
+      sums.set(key, (sums.get(key) ?? 0) + amount);
+  };
+  for (const { name = "", gauge, sum, histogram } of resources.flatMap(({ scopes }) =>
+    scopes.flatMap(({ metrics }) => metrics),
+  )) {
+    for (const point of (gauge ?? sum)?.points ?? []) add(name, point, point.real ?? point.whole);
+    for (const point of histogram?.points ?? []) {
+      add(`${name}_count`, point, point.count);
+      add(`${name}_sum`, point, point.sum);
+    }
+  }
+  return Object.fromEntries([...sums].filter(([, value]) => Number.isFinite(value)));
+}
+
+/** Writes a name as Prometheus does, so that thresholds can name it. */
+function plain(name: string): string {
+  return name.replaceAll(/[^\w:]/g, "_");
+}

@@ -1,0 +1,118 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { copyFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { createServer as createHttp2Server } from "node:http2";
+import type { AddressInfo, Server } from "node:net";
+import { join } from "node:path";
+import { buffer } from "node:stream/consumers";
+import test, { type TestContext } from "node:test";
+import protobuf from "protobufjs";
+import { EXECUTABLE, latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+
+const TRACES = protobuf
+  .parse(`syntax = "proto3";
+message Request { Resource resource = 1; } message Resource { Scope scope = 2; } message Scope { repeated Span spans = 2; }
+message Span { bytes id = 2; bytes parent = 4; string name = 5; }`)
+  .root.lookupType("Request");
+
+async function run(t: TestContext, env: Record<string, string>, ...flags: string[]) {
+  const cwd = scratch(t);
+  // Outside the checkout, the program finds no package that its build left out.
+  const program = join(cwd, "nomos-run");
+  copyFileSync(EXECUTABLE, program);
+  const source =
+    'import { scenario } from "nomos-run"; export default scenario("seen").topologyWith((t) => t.validators(2)).withRunDuration("20s").build();';
+  writeFileSync(join(cwd, "seen.scenario.ts"), source);
+  return {
+    cwd,
+    ...(await nomosRun(t, ["seen.scenario.ts", "--deployer", "sim", "--seed", "1", ...flags], {
+      cwd,
+      env,
+      program: [program],
+    })),
+  };
+}
+
+async function portOf(t: TestContext, server: Server): Promise<number> {
+  t.after(() => void server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
+
+/** Servers of both protocols, each with the path that it must be asked for. */
+const RECEIVERS: Readonly<
+  Record<string, readonly [string, (take: (path: unknown, message: Buffer) => void) => Server]>
+> = {
+  "http/protobuf": [
+    "/v1/traces",
+    (take) =>
+      createServer((request, response) => {
+        void buffer(request).then((body) => {
+          take(request.url, body);
+          response.end();
+        });
+      }),
+  ],
+  grpc: [
+    "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
+    (take) =>
+      createHttp2Server((request, response) => {
+        void buffer(request).then((body) => {
+          // Five bytes frame each message.
+          take(request.url, body.subarray(5));
+          response.addTrailers({ "grpc-status": "0" });
+          response.writeHead(200, { "content-type": "application/grpc" }).end(Buffer.alloc(5));
+        });
+      }),
+  ],
+};
+
+for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
+  test(`sends a span for each stage by ${protocol}`, async (t) => {
+    const received = new Map<unknown, Buffer>();
+    const port = await portOf(
+      t,
+      serve((to, message) => received.set(to, message)),
+    );
+    const { cwd, code, stderr } = await run(t, {
+      NOMOS_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+      OTEL_EXPORTER_OTLP_PROTOCOL: protocol,
+    });
+    assert.deepEqual([code, stderr, [...received.keys()]], [0, "", [path]]);
+    const spans: { id: string; parent: string; name: string }[] = TRACES.decode(received.get(path) as Buffer).toJSON()
+      .resource.scope.spans;
+    const root = spans.find(({ name }) => name === "seen");
+    assert.deepEqual(
+      spans.filter(({ parent }) => parent === root?.id).map(({ name }) => name),
+      readReport(latestRun(cwd)).stages.map(({ stage }) => stage),
+    );
+  });
+}
+
+test("warns of traces and metrics that go nowhere, and prints the endpoints", async (t) => {
+  const url = `http://127.0.0.1:${await portOf(
+    t,
+    createServer((_request, response) => response.writeHead(400).end()),
+  )}`;
+  const { code, stdout, stderr } = await run(t, {
+    NOMOS_OTLP_ENDPOINT: url,
+    NOMOS_METRICS_OTLP_INGEST_URL: url,
+    NOMOS_GRAFANA_URL: url,
+    TESTNET_PRINT_ENDPOINTS: "1",
+  });
+  assert.equal(code, 0);
+  assert.match(stderr, /the trace of sim-\w+ didn't reach http/);
+  assert.match(stdout, /nodes of the kind reference push no metrics/);
+  assert.ok(
+    stdout.includes(`\nTESTNET_ENDPOINTS prometheus=<disabled> grafana=${url}\nTESTNET_PPROF validator_0=http://`),
+  );
+});
+
+test("refuses a port for metrics that is taken or malformed", async (t) => {
+  for (const port of [String(await portOf(t, createServer())), "70000"]) {
+    const { code, stderr } = await run(t, {}, "--metrics-port", port);
+    assert.equal(code, 64);
+    assert.match(stderr, /--metrics-port can't/);
+  }
+});
