@@ -2,6 +2,7 @@ import type { Span } from "../evidence/folds/away.ts";
 import { atTime, counted } from "../expectations/findings.ts";
 import {
   type BlobHistory,
+  type BlockHistory,
   blockOf,
   faultsDuring,
   type History,
@@ -91,7 +92,7 @@ function chainDelays(
     const inForce = during(faultsDuring({ from: since, to: wait.to }, faults));
     delays.push({
       ms: without.length * slotMs,
-      text: `it was missing from ${blockName(next)}${more}${inForce}${abandoned}`,
+      text: `it was missing from ${blockName(next)}${more}${inForce}${refusing(next, history)}${abandoned}`,
     });
   }
   if (own) {
@@ -100,4 +101,14 @@ function chainDelays(
     delays.push({ ms, text: `its block was first seen ${duration(ms)} after the start of its slot${inForce}` });
   }
   return delays;
+}
+
+/** A refusal within this many slots of a block shows the state of the node that made it. */
+const NEAR_SLOTS = 2;
+
+/** Says why a block's leader refused valid transactions at about that time; nothing if it refused none. */
+function refusing({ leader, seenAt }: BlockHistory, { transactions, slotMs }: History): string {
+  const refusals = transactions.flatMap((tx) => (tx.invalid === null ? tx.refusals : []));
+  const near = refusals.find(({ node, t }) => node === leader && Math.abs(t - seenAt) <= NEAR_SLOTS * slotMs);
+  return near ? `, when ${leader} refused transactions (${near.reason})` : "";
 }

@@ -85,7 +85,7 @@ class NodeMachine implements Machine {
     const verifier = new Verifier(genesis, consensus, memo, rules);
     const tree = new BlockTree(genesis, verifier.origin.state, consensus);
     if (snapshot) restoreTree(tree, verifier, snapshot);
-    const mempool = new Mempool(verifier);
+    const mempool = new Mempool(verifier, config.mempoolCapacity);
     const node: DaNode = {
       config,
       outbox,

@@ -28,6 +28,7 @@ export interface Selection {
 /** Pending transactions, in order of arrival. */
 export class Mempool {
   readonly #verifier: Verifier;
+  readonly #capacity: number;
   /**
    * By hash. A hash doesn't cover the owner's proof, and nobody can tell who owns inputs that don't exist yet: keep one
    * version of the transaction for each claimed owner.
@@ -42,7 +43,8 @@ export class Mempool {
   added = 0;
   removed = 0;
 
-  constructor(verifier: Verifier) {
+  constructor(verifier: Verifier, capacity = CAPACITY) {
+    this.#capacity = capacity;
     this.#verifier = verifier;
   }
 
@@ -85,7 +87,7 @@ export class Mempool {
     if (bytes > MAX_BLOCK_BYTES) {
       return failed(`Invalid transaction: it has ${bytes} bytes; a block may have at most ${MAX_BLOCK_BYTES}`);
     }
-    if (this.#versions >= CAPACITY) return failed(`Mempool is full: ${CAPACITY} transactions are pending`);
+    if (this.#versions >= this.#capacity) return failed(`Mempool is full: ${this.#capacity} transactions are pending`);
     if (this.#bytes + bytes > CAPACITY_BYTES) return failed(`Mempool is full: ${this.#bytes} bytes are pending`);
     const check = this.#verifier.tx(signed);
     if (!check.ok) {
@@ -96,7 +98,7 @@ export class Mempool {
     if (gone !== undefined) return failed(`Invalid transaction: ${gone} is already taken by a final transaction`);
     const applied = this.#verifier.rules.apply(tip.ledger, tip.taken, signed);
     if (!applied.ok && applied.permanent) return failed(`Invalid transaction: ${applied.reason}`);
-    if (!applied.ok && (this.#versions >= CAPACITY / 2 || this.#bytes + bytes > CAPACITY_BYTES / 2)) {
+    if (!applied.ok && (this.#versions >= this.#capacity / 2 || this.#bytes + bytes > CAPACITY_BYTES / 2)) {
       return failed(`Mempool is half full: it refuses transactions that can't apply yet (${applied.reason})`);
     }
     this.#insert(signed);

@@ -32,6 +32,8 @@ export interface MachineConfig {
   readonly chainStart: number;
   /** Names of the nodes that this one exchanges gossip with. */
   readonly neighbours: readonly string[];
+  /** Most pending transactions, if fewer than usual. */
+  readonly mempoolCapacity?: number;
 }
 
 /** Messages between nodes. Gossip goes to neighbours; DA messages go directly to the node concerned. */

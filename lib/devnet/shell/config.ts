@@ -66,6 +66,7 @@ export const NodeConfigSchema = v.strictObject({
   imposed: v.optional(v.strictObject({ links: v.record(v.string(), linkConditionsSchema), clockOffsetMs: v.number() })),
   /** Misbehaviour, to test which expectations catch it. The node is honest by default. */
   misbehave: v.optional(MisbehaviourSchema),
+  mempoolCapacity: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(65_536))),
   /** Path of the node's state file, relative to this file. */
   store: name,
   logLevel: v.optional(v.picklist(["DEBUG", "INFO", "WARN", "ERROR"]), "INFO"),
@@ -129,6 +130,7 @@ export function machineConfig(config: NodeConfig, genesis: Genesis): NodeMachine
     da: config.da,
     chainStart: config.chainStartMs,
     neighbours: config.peers.neighbours,
+    ...(config.mempoolCapacity !== undefined && { mempoolCapacity: config.mempoolCapacity }),
     ...(config.misbehave ? { misbehave: config.misbehave } : {}),
   };
 }

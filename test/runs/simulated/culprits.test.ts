@@ -49,6 +49,15 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
     /^transaction \w+ \(transactions \d+\) took \S+ to reach a block; slots? [\d to]+ had no block: chance explains it/,
   ],
   [
+    "a full mempool at one node",
+    paying(
+      network().topologyWith((t) => t.nodeConfigPatch(1, { mempoolCapacity: 0 })),
+      "4s",
+    ),
+    "transaction-inclusion",
+    /missing from block .* when validator-1 refused transactions \(.*Mempool is full/,
+  ],
+  [
     "a paused node",
     paying(network(), "4s")
       .enableNodeControl()
