@@ -58,10 +58,13 @@ test("keeps a library beside the program that it came with", async (t) => {
   writeFileSync(join(folder, "own.c"), "int own(void) { return 0; }\n");
   writeFileSync(join(folder, "main.c"), "int own(void);\nint main(void) { return own(); }\n");
   compile("-shared", "-fPIC", "-o", "libown.so", "own.c");
-  compile("-o", "program", "main.c", "-L.", "-lown", "-Wl,-rpath,$ORIGIN");
-  const files = await rootFilesOf({ file: join(folder, "program"), path: "/usr/bin/program" }, systemClock);
-  const own = files.find(({ path }) => path.endsWith("libown.so"));
-  assert.deepEqual(own, { path: "/usr/bin/libown.so", mode: 0o755, content: { file: join(folder, "libown.so") } });
+  // An engine refuses an image with several spellings of one folder.
+  for (const place of ["$ORIGIN", "$ORIGIN/."]) {
+    compile("-o", "program", "main.c", "-L.", "-lown", `-Wl,-rpath,${place}`);
+    const files = await rootFilesOf({ file: join(folder, "program"), path: "/usr/bin/program" }, systemClock);
+    const own = files.find(({ path }) => path.endsWith("libown.so"));
+    assert.deepEqual(own, { path: "/usr/bin/libown.so", mode: 0o755, content: { file: join(folder, "libown.so") } });
+  }
 });
 
 test("adds the files that a node needs to its image, with the libraries of programs among them", async (t) => {

@@ -1,6 +1,6 @@
 import { createReadStream, existsSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
-import { basename, dirname, join } from "node:path";
+import { basename, dirname, join, normalize } from "node:path";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
 import { checkedDigest } from "../../files/file-digest.ts";
@@ -78,7 +78,7 @@ export function rootFiles(own: readonly RootFile[]): readonly RootFile[] {
  */
 export async function librariesOf(programs: readonly string[], clock: Clock): Promise<readonly RootFile[]> {
   const named = await Promise.all(programs.map((file) => libraryPaths(file, clock)));
-  const paths = [...new Set(named.flat())].toSorted();
+  const paths = [...new Set(named.flat().map(normalize))].toSorted();
   return paths.map((path) => ({ path, mode: 0o755, content: { file: path } }));
 }
 
