@@ -1,0 +1,55 @@
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { ValueType } from "@opentelemetry/api";
+import { OTLPMetricExporter } from "@opentelemetry/exporter-metrics-otlp-proto";
+import { MeterProvider, PeriodicExportingMetricReader } from "@opentelemetry/sdk-metrics";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { TeardownStack } from "../../../lib/run/teardown.ts";
+import { receiveMetrics } from "../../../lib/run/telemetry/metrics-receiver.ts";
+
+async function receiver(t: TestContext) {
+  const teardown = new TeardownStack(systemClock);
+  t.after(() => teardown.run(30_000));
+  const events: object[] = [];
+  const urlOf = await receiveMetrics("127.0.0.1", { emit: (type, data) => events.push({ type, ...data }) }, teardown);
+  assert.ok(urlOf);
+  return { events, url: urlOf("validator-1"), teardown };
+}
+
+test("records the counters, gauges and histograms that the OpenTelemetry SDK pushes", async (t) => {
+  const { events, url } = await receiver(t);
+  const provider = new MeterProvider({
+    readers: [new PeriodicExportingMetricReader({ exporter: new OTLPMetricExporter({ url }) })],
+  });
+  const meter = provider.getMeter("node");
+  const blocks = meter.createCounter("blocks.received", { valueType: ValueType.INT });
+  blocks.add(2, { "from.peer": 'a "b"' });
+  blocks.add(3, { "from.peer": 7 });
+  meter.createGauge("drift").record(-0.5);
+  for (const ms of [10, 15]) meter.createHistogram("apply_ms").record(ms);
+  await provider.shutdown();
+  assert.deepEqual(events, [
+    {
+      type: "node.metrics",
+      node: "validator-1",
+      values: {
+        blocks_received: 5,
+        'blocks_received{from_peer="a \\"b\\""}': 2,
+        'blocks_received{from_peer="7"}': 3,
+        drift: -0.5,
+        apply_ms_count: 2,
+        apply_ms_sum: 25,
+      },
+    },
+  ]);
+});
+
+test("refuses what isn't OTLP and what a node of another run pushes, and ends with the teardown", async (t) => {
+  const { events, url, teardown } = await receiver(t);
+  const post = async (to: string | URL, body: string) => (await fetch(to, { method: "POST", body })).status;
+  assert.equal(await post(url, "not protobuf"), 400);
+  assert.equal(await post(new URL("/other/validator-1/v1/metrics", url), ""), 404);
+  assert.deepEqual(events, []);
+  await teardown.run(30_000);
+  await assert.rejects(post(url, ""));
+});
