@@ -43,7 +43,8 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
   let receiver: MetricsUrlOf | null = null;
   return {
     name: "nomos",
-    capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join", "link.partition"],
+    // No faults of links: a node that was cut off for 8 s did not find back.
+    capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join"],
     // Peers drop a connection that is silent for ten seconds, and nobody dials again.
     longestSilenceMs: 8_000,
     predictableMessageIds: false,

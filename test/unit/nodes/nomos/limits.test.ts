@@ -30,28 +30,37 @@ const three = () =>
     .topologyWith((t) => t.networkFull().validators(3))
     .withRunDuration("5m");
 
-for (const fault of ["pause", "partition"] as const) {
-  test(`refuses a ${fault} after which the nodes would stay alone`, () => {
-    const plan = (length: "8s" | "9s") => {
-      const written = three()
-        .enableNodeControl()
-        .chaosWith((chaos) => chaos[fault]({ at: "10s", for: length, targets: "validator-1" }));
-      return resolve(written.build(), { drawnSeed: "1", deployer: "compose", nodeKind: "nomos" }, builtIn().registry);
-    };
-    assert.equal(plan("8s").plan.nodeKind, "nomos");
-    assert.throws(
-      () => plan("9s"),
-      (error) => {
-        assert.ok(error instanceof RefusedPlan);
-        assert.deepEqual(
-          error.problems.map(({ message }) => message),
-          [`the ${fault} lasts 9s, but nodes of the kind nomos can lose their peers for good after 8s`],
-        );
-        return true;
-      },
-    );
-  });
+function planWith(fault: "pause" | "partition", length: "8s" | "9s") {
+  const written = three()
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos[fault]({ at: "10s", for: length, targets: "validator-1" }));
+  return resolve(written.build(), { drawnSeed: "1", deployer: "compose", nodeKind: "nomos" }, builtIn().registry).plan;
 }
+
+function refusalOf(plan: () => unknown): string {
+  try {
+    plan();
+  } catch (error) {
+    assert.ok(error instanceof RefusedPlan);
+    return error.problems.map(({ message }) => message).join("\n");
+  }
+  assert.fail("the plan was accepted");
+}
+
+test("refuses a pause after which a node would stay alone", () => {
+  assert.equal(planWith("pause", "8s").nodeKind, "nomos");
+  assert.equal(
+    refusalOf(() => planWith("pause", "9s")),
+    "the pause lasts 9s, but nodes of the kind nomos can lose their peers for good after 8s",
+  );
+});
+
+test("refuses even a short partition", () => {
+  assert.match(
+    refusalOf(() => planWith("partition", "8s")),
+    /link[.]partition.*nomos/,
+  );
+});
 
 test("chooses the kind of nodes by the variable or flag that names their program", () => {
   const kindBy = (env: Record<string, string>, flags = {}) =>
