@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
     ],
     problems: [
       ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The nearest is logLevel. docs/embedded-node.md says what they mean.",
-      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 4 more. docs/embedded-node.md says what they mean.",
+      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. docs/embedded-node.md says what they mean.",
     ],
   },
   {
@@ -282,7 +282,7 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? There are agreement, no-contradiction, no-unexpected-exit, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput.",
+      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? There are agreement, no-contradiction, no-unexpected-exit, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql.",
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? There are naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
       `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 is about the metric mempool_pending, which no node shows | Did you mean tx_mempool_pending_items? There are ${METRIC_NAMES.join(", ")}.`,
       ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s is about the metric writeMs, which reads doesn't declare | There are readMs, failures.",
