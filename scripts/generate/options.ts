@@ -49,6 +49,7 @@ export function defaultText(key: string, schema: v.GenericSchema): string {
   if (schema.type !== "optional") return "required";
   const value: unknown = v.getDefault(schema);
   if (typeof value === "string") return `\`"${value}"\``;
+  if (Array.isArray(value) && value.length > 0) return `\`${JSON.stringify(value)}\``;
   if (typeof value === "boolean") return `${value}`;
   if (typeof value !== "number") return "none";
   if (key.endsWith("Ms")) return formatDuration(value).replaceAll(/(\d)([a-z])/g, "$1 $2");

@@ -18,7 +18,7 @@ figure { margin: 0; break-inside: avoid; overflow: hidden }
 .inconclusive, .interrupted, .skipped, .ineffective, .late { color: var(--unsure) }
 .dim, th, dt { color: var(--dim) }
 .scroll { overflow: auto; max-height: 80vh }
-.scroll table { border-collapse: collapse; width: 100%; overflow-wrap: normal; font-variant-numeric: tabular-nums }
+.scroll table { border-collapse: collapse; width: max-content; min-width: 100%; max-width: max(100%, 900px); overflow-wrap: normal; font-variant-numeric: tabular-nums }
 .scroll th, .scroll td { padding: 4px 14px 4px 0; border-bottom: 1px solid var(--line); text-align: left; vertical-align: top }
 .scroll td:first-child { white-space: nowrap }
 dl { display: grid; grid-template-columns: minmax(6em, max-content) minmax(6em, 1fr); gap: 2px 16px; margin: 8px 0 }
@@ -41,6 +41,7 @@ main .u-legend { font-size: 13px; overflow-wrap: normal }
   :root { color-scheme: light }
   .interactive { display: none }
   .scroll { max-height: none; overflow: visible }
+  .scroll table { width: 100% }
   .uplot, .u-wrap, .u-wrap canvas { max-width: 100% }
 }
 `;
