@@ -52,6 +52,8 @@ export class Senders {
   /** Transactions outside the canonical chain. */
   readonly #underWay = new Set<Sent>();
   readonly #byTx = new Map<TxHash, Sent>();
+  /** The start of each accepted transaction. Final ones stay, because a restarted node can be back at the genesis. */
+  readonly #numbers = new Map<TxHash, number>();
   /** Transactions in blocks that a reorganisation can still remove, in the order of inclusion. */
   readonly #included: { readonly sent: Sent; readonly height: number }[] = [];
   #attempts = 0;
@@ -64,7 +66,7 @@ export class Senders {
   /** Follows the schedule until the drive ends. @param what names a sender: `wallet` */
   async drive(ctx: RunContext, schedule: Schedule, what: string): Promise<void> {
     const { clock, driveEnds, events, plan } = ctx;
-    const offers = new Offers(ctx, this.#workload, this.#byTx);
+    const offers = new Offers(ctx, this.#workload, this.#numbers);
     const loop = new OpenLoop({
       clock,
       from: clock.now(),
@@ -94,7 +96,7 @@ export class Senders {
 
   /** Sends lost transactions again until the chain has all of them. */
   async settle(ctx: RunContext): Promise<void> {
-    const offers = new Offers(ctx, this.#workload, this.#byTx);
+    const offers = new Offers(ctx, this.#workload, this.#numbers);
     const { slotMs, k } = ctx.plan.consensus;
     const allIncluded = () =>
       waitFor({
@@ -185,6 +187,7 @@ export class Senders {
     if (tx !== null) {
       sent.txs.add(tx);
       this.#byTx.set(tx, sent);
+      this.#numbers.set(tx, sent.start.n);
       // Its block may have come before the node's answer.
       this.#place(sent, offers.ctx.feed);
     } else if (sent.txs.size === 0) this.#underWay.delete(sent);
@@ -201,15 +204,15 @@ class Offers {
   readonly ctx: RunContext;
   readonly tasks: TaskSet;
   readonly #workload: string;
-  readonly #byTx: ReadonlyMap<TxHash, Sent>;
+  readonly #numbers: ReadonlyMap<TxHash, number>;
   readonly #random: Random;
 
-  /** @param byTx the transactions that nodes have accepted so far */
-  constructor(ctx: RunContext, workload: string, byTx: ReadonlyMap<TxHash, Sent>) {
+  /** @param numbers the start of each transaction that nodes have accepted so far */
+  constructor(ctx: RunContext, workload: string, numbers: ReadonlyMap<TxHash, number>) {
     this.ctx = ctx;
     this.tasks = new TaskSet(ctx.signal);
     this.#workload = workload;
-    this.#byTx = byTx;
+    this.#numbers = numbers;
     this.#random = ctx.random("nodes");
   }
 
@@ -252,10 +255,10 @@ class Offers {
     const { signal } = this.ctx;
     try {
       const answer = await sent.sender.send(node, sent.start, signal);
-      const earlier = "tx" in answer ? this.#byTx.get(answer.tx) : undefined;
-      if (!earlier || earlier === sent) return answer;
+      const earlier = "tx" in answer ? this.#numbers.get(answer.tx) : undefined;
+      if (earlier === undefined || earlier === sent.start.n) return answer;
       // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
-      return { refused: `it lags behind the chain, and made transaction ${earlier.start.n} again` };
+      return { refused: `it lags behind the chain, and made transaction ${earlier} again` };
     } catch (thrown) {
       signal.throwIfAborted();
       if (thrown instanceof CodedError) return { refused: `${thrown.code}: ${thrown.message}` };

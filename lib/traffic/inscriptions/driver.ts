@@ -1,4 +1,6 @@
 import { type ChannelId, type MessageId, ZERO_ID } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { Random } from "../../core/random.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
@@ -36,10 +38,12 @@ export class InscriptionsWorkload implements Workload {
 }
 
 function channel(id: ChannelId, size: number, ctx: RunContext): TxSender {
+  // Each attempt gets new bytes: nodes of December 2025 never take a transaction of an abandoned block again.
+  const streams = new Map<number, Random>();
   return {
     async send(node, { n }, signal) {
       const parent = lastMessage(ctx.feed, id);
-      const inscription = ctx.random(`inscription ${n}`).bytes(size);
+      const inscription = getOrMake(streams, n, () => ctx.random(`inscription ${n}`)).bytes(size);
       const made = await inscribe(node, { channel: id, parent, inscription }, ctx, signal);
       return made.accepted ? { tx: made.tx } : { refused: `${made.status}: ${made.reason}` };
     },

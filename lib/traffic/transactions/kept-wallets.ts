@@ -11,6 +11,19 @@ import { groupedShares, type TransactionsOptions } from "./options.ts";
 /** Amount of each transfer, in units of the nodes' money. It exceeds a fee, so that the recipient can spend it. */
 const AMOUNT = 10_000n;
 
+/**
+ * Returns a function that gives the amount for each attempt of a start. The attempts differ, because nodes of December
+ * 2025 never take a transaction again that was in an abandoned block.
+ */
+export function amounts(): (start: number) => bigint {
+  const next = new Map<number, bigint>();
+  return (start) => {
+    const amount = next.get(start) ?? AMOUNT;
+    next.set(start, amount + 1n);
+    return amount;
+  };
+}
+
 /** Returns wallets that the nodes keep, as senders of transfers. */
 export function walletSenders(
   keys: readonly NotePublicKey[],
@@ -19,12 +32,13 @@ export function walletSenders(
 ): readonly TxSender[] {
   const random = ctx.random("recipients");
   const shares = groupedShares(options);
+  const amountOf = amounts();
   return keys.map((from, index) => ({
-    async send(node, _start, signal) {
+    async send(node, { n }, signal) {
       const paysOther = random.float() * 100 < (shares[index] ?? options.othersPercent);
       const to = paysOther ? random.pick(keys.filter((key) => key !== from)) : from;
       const wallet = must(node.client.wallet, `the wallet of ${node.planned.name}`);
-      const made = await wallet.pay({ from, to, amount: AMOUNT }, { signal });
+      const made = await wallet.pay({ from, to, amount: amountOf(n) }, { signal });
       return made.accepted ? { tx: made.tx } : { refused: `${made.status}: ${made.reason}` };
     },
   }));

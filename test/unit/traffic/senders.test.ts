@@ -41,38 +41,44 @@ test("sends a transaction again when the drive ended before a node answered", as
   assert.equal(asked, 2);
 });
 
-test("a node that lags behind may make an old transaction again, which doesn't count as a new one", async () => {
-  const events: { readonly type: EventType; readonly data: EventData<EventType> }[] = [];
-  const made: TxHash[] = [];
-  const lagging: TxSender = {
-    async send({ client }, { n }, signal) {
-      const [first] = made;
-      if (n === 1 && made.length === 1 && first !== undefined) {
-        made.push(first);
-        return { tx: first };
-      }
-      const inscription = Uint8Array.of(n);
-      const signed = signInscription({ channel: `a${n}`.repeat(32), parent: ZERO_ID, inscription });
-      await client.submit(signed, { signal });
-      made.push(txHash(signed.tx));
-      return { tx: txHash(signed.tx) };
-    },
-  };
-  const plan = scenario("lagging")
-    .topologyWith((t) => t.networkFull().validators(3))
-    .withWorkload({
-      name: "lagging",
-      start(ctx) {
-        const emit = <T extends EventType>(type: T, data: EventData<T>) => void events.push({ type, data });
-        const recorded: RunContext = Object.create(ctx, { events: { value: { emit } } });
-        return new Senders("lagging", [lagging]).drive(recorded, steady(15_000), "wallet");
+for (const [age, everyMs] of [
+  ["recent", 15_000],
+  ["final", 45_000],
+] as const)
+  test(`a node that lags behind may make a ${age} transaction again, which doesn't count as a new one`, async () => {
+    const events: { readonly type: EventType; readonly data: EventData<EventType> }[] = [];
+    const made: TxHash[] = [];
+    const lagging: TxSender = {
+      async send({ client }, { n }, signal) {
+        const [first] = made;
+        if (n === 1 && made.length === 1 && first !== undefined) {
+          made.push(first);
+          return { tx: first };
+        }
+        const inscription = Uint8Array.of(n);
+        const signed = signInscription({ channel: `a${n}`.repeat(32), parent: ZERO_ID, inscription });
+        await client.submit(signed, { signal });
+        made.push(txHash(signed.tx));
+        return { tx: txHash(signed.tx) };
       },
-    })
-    .withRunDuration("60s")
-    .build();
-  await runVirtually(plan, { seed: "lagging" });
-  const accepted = events.flatMap(({ type, data }) => (type === "tx.accepted" && "made" in data ? [data.made] : []));
-  assert.deepEqual([accepted.length, new Set(accepted).size], [4, 4]);
-  const reasons = events.flatMap(({ type, data }) => (type === "tx.refused" && "reason" in data ? [data.reason] : []));
-  assert.deepEqual(reasons, ["it lags behind the chain, and made transaction 0 again"]);
-});
+    };
+    const plan = scenario("lagging")
+      .topologyWith((t) => t.networkFull().validators(3))
+      .withWorkload({
+        name: "lagging",
+        start(ctx) {
+          const emit = <T extends EventType>(type: T, data: EventData<T>) => void events.push({ type, data });
+          const recorded: RunContext = Object.create(ctx, { events: { value: { emit } } });
+          return new Senders("lagging", [lagging]).drive(recorded, steady(everyMs), "wallet");
+        },
+      })
+      .withRunDuration(4 * everyMs)
+      .build();
+    await runVirtually(plan, { seed: "lagging" });
+    const accepted = events.flatMap(({ type, data }) => (type === "tx.accepted" && "made" in data ? [data.made] : []));
+    assert.deepEqual([accepted.length, new Set(accepted).size], [4, 4]);
+    const reasons = events.flatMap(({ type, data }) =>
+      type === "tx.refused" && "reason" in data ? [data.reason] : [],
+    );
+    assert.deepEqual(reasons, ["it lags behind the chain, and made transaction 0 again"]);
+  });

@@ -1,0 +1,11 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { amounts } from "../../../lib/traffic/transactions/kept-wallets.ts";
+
+test("a transfer that is sent again differs from its earlier attempts", () => {
+  const amountOf = amounts();
+  assert.deepEqual(
+    [0, 0, 1, 0, 1].map((n) => amountOf(n)),
+    [10_000n, 10_001n, 10_000n, 10_002n, 10_001n],
+  );
+});
