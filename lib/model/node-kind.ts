@@ -132,6 +132,8 @@ export interface NodeKind {
   readonly consensus?: Consensus;
   /** Finds what its nodes can't carry, with paths in the plan. */
   objections?(plan: Plan): readonly Objection[];
+  /** Finds what its nodes are known to fail at in some runs. */
+  warnings?(plan: Plan): readonly Objection[];
   /**
    * Finds out whether this machine can run such nodes, before anything starts.
    * @throws CodedError with what is missing

@@ -119,6 +119,7 @@ function examine(
   const warnings = [
     ...consensus.warnings,
     ...planWarnings(plan, outlook, nodeKind, writtenMs, registry),
+    ...(nodeKind.warnings?.(plan) ?? []),
     ...ingestWithoutEffect(plan, nodeKind),
     ...limitsWithoutEffect(plan, deployer, registry),
   ];

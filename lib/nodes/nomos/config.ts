@@ -110,7 +110,8 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
         bootstrap: {
           ibd: {
             peers: isLate ? peers.map((peer) => peerId(peer.keys.identity.public)) : [],
-            delay_before_new_download: asNumbers(10),
+            // A node ends if its peers go down before its last download, so that must come soon.
+            delay_before_new_download: asNumbers(isLate ? 1 : 10),
           },
         },
         sync: { orphan: { max_orphan_cache_size: 5 } },

@@ -13,7 +13,7 @@ import { type Common, createNomosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
-import { nomosObjections } from "./limits.ts";
+import { nomosObjections, nomosWarnings } from "./limits.ts";
 import { identityOf, networkOf } from "./network.ts";
 import { NoteBook } from "./notes.ts";
 import { IN_IMAGES } from "./places.ts";
@@ -53,6 +53,7 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
     blobStep: CHUNK,
     consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
     objections: nomosObjections,
+    warnings: nomosWarnings,
 
     async prepare(plan, runId) {
       const environment = readEnvironment(env);

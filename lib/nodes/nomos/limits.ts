@@ -15,6 +15,16 @@ export function nomosObjections(plan: Plan): readonly Objection[] {
   return [...ofNetwork(plan), ...ofConsensus(plan), ...ofNotes(plan), ...ofExpectations(plan)];
 }
 
+/** Finds what they carry in some runs only. */
+export function nomosWarnings({ workloads, expectations }: Plan): readonly Objection[] {
+  const chaos = workloads.find(({ kind }) => kind === "chaos");
+  if (!chaos || !expectations.some(({ kind }) => kind === "data-availability")) return [];
+  const message =
+    "nodes of the kind nomos can lose blobs during faults: a dispersal can fail while any node is down, and that blob then never reaches a block";
+  const hint = "Test blobs and faults in two scenarios.";
+  return [{ code: "NR-PLAN-NODE-KIND", path: `workloads.${chaos.name}`, message, hint }];
+}
+
 function refusal(path: string, message: string, hint: string): Objection {
   return { code: "NR-PLAN-NODE-KIND", path, message, hint };
 }

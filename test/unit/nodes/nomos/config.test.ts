@@ -59,3 +59,14 @@ for (const [file, index, network, executors] of CASES) {
     assert.deepEqual(read(toYaml(config)), expected);
   });
 }
+
+test("lets a restarted node finish its download before the next fault can take its peer down", () => {
+  const addresses = { host: "127.77.3.1", peerPort: 1, blendPort: 2, daPort: 3, apiPort: 4, testingPort: 5 };
+  const [node, ...peers] = IDS.map(
+    (id): KeyedNode => ({ role: "validator", addresses, keys: nodeKeys(hexToBytes(id)) }),
+  );
+  const chain = { consensus: { slotMs: 2_000, k: 10, f: 0.9 }, startMs: 0, genesisTx: {}, kzgFile: "/kzg" };
+  const { ibd } = read(toYaml(nodeConfig(node as KeyedNode, peers, chain, true))).cryptarchia.network.bootstrap;
+  assert.equal(ibd.peers.length, peers.length);
+  assert.deepEqual(ibd.delay_before_new_download, { secs: 1, nanos: 0 });
+});

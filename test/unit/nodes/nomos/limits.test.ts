@@ -73,3 +73,20 @@ test("chooses the kind of nodes by the variable or flag that names their program
   // Tasks read these two, so they are often set for runs of embedded nodes.
   assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar", NOMOS_TESTNET_IMAGE: "image" }), "reference");
 });
+
+test("warns that faults can lose blobs", () => {
+  const blobs = () =>
+    scenario("blobs")
+      .topologyWith((t) => t.networkFull().validators(3).executors(2))
+      .daWith((da) => da.channelRate(1).blobRate(0.3))
+      .withRunDuration("5m");
+  const restarts = () =>
+    blobs()
+      .enableNodeControl()
+      .chaosWith((chaos) => chaos.restart({ at: "10s", targets: "executor-1" }));
+  const warns = (written: ReturnType<typeof blobs>) =>
+    resolve(written.build(), { drawnSeed: "1", nodeKind: "nomos" }, builtIn().registry).warnings.some(({ message }) =>
+      message.startsWith("nodes of the kind nomos can lose blobs during faults"),
+    );
+  assert.deepEqual([restarts(), blobs(), restarts().without("data-availability")].map(warns), [true, false, false]);
+});
