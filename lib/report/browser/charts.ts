@@ -1,5 +1,4 @@
 import uPlot from "uplot";
-import type { History } from "../../diagnosis/history.ts";
 import type { Lines, RunData } from "../page/data.ts";
 
 /** The content of one chart. Its x values are seconds of the run. */
@@ -69,7 +68,7 @@ function histogram(title: string, { times, values }: Lines): Chart {
   };
 }
 
-function heights({ nodes, blocks }: History): Chart {
+function heights({ nodes, blocks }: RunData["history"]): Chart {
   const lagOf = ({ lag }: (typeof nodes)[number]) => (lag ? lag.to - lag.from : 0);
   const shown =
     nodes.length <= COLOURS.length ? nodes : nodes.toSorted((a, b) => lagOf(b) - lagOf(a)).slice(0, COLOURS.length);

@@ -1,5 +1,6 @@
 import { lookUp } from "../../diagnosis/lives.ts";
 import type { RunData } from "../page/data.ts";
+import { txOf } from "../page/tx-rows.ts";
 import { h, type Links, linked, note, section, table, timeLink, type View } from "./dom.ts";
 
 /** Creates the part that tells lives, as `nomos-run why` does. */
@@ -16,7 +17,8 @@ export function lookUpView(links: Links): View & Pick<Links, "lookUp"> {
   element.className = "interactive";
 
   function draw(): void {
-    const lives = input.value === "" ? [] : lookUp(input.value, run.history);
+    const lives =
+      input.value === "" ? [] : lookUp(input.value, { ...run.history, transactions: run.transactions.map(txOf) });
     found.replaceChildren(
       ...lives.flatMap(({ kind, id, fate, steps }) => [
         h("h3", {}, `${kind} ${id}`),

@@ -1,5 +1,6 @@
 import type { History } from "../../diagnosis/history.ts";
 import type { Judgement, Margin, Verdict } from "../../model/verdict.ts";
+import type { TxRow } from "./tx-rows.ts";
 
 /** Everything that the report's page shows. Times are in ms on the run's clock. */
 export interface PageData {
@@ -20,8 +21,9 @@ export interface RunData {
   readonly expectations: readonly (Judgement & { readonly expectation: string; readonly margins: readonly Margin[] })[];
   readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
   readonly plan: string;
-  /** Has only the worst transactions of a very large run. */
-  readonly history: History;
+  readonly history: Omit<History, "transactions">;
+  /** Only the worst ones of a very large run. */
+  readonly transactions: readonly TxRow[];
   readonly omittedTransactions: number;
   readonly series: Series;
   readonly logs: readonly (readonly [t: number, node: string, text: string])[];

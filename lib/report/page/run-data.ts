@@ -11,6 +11,7 @@ import { marginsIn, reasonsFor } from "../explanation.ts";
 import { printable, printableOutput } from "../printable.ts";
 import type { RunData } from "./data.ts";
 import { seriesOf } from "./series.ts";
+import { rowOf } from "./tx-rows.ts";
 
 /** These two keep the page of a large run small enough to open within a second. */
 const MOST_TRANSACTIONS = 30_000;
@@ -20,7 +21,8 @@ const MOST_LOG_BYTES = 4_000_000;
 export function runData(record: RunRecord, registry: Registry): RunData {
   const { plan, events, report } = record;
   const history = foldHistory(evidenceOf(plan, events, registry));
-  const transactions = worstTransactions(history);
+  const { transactions: all, ...rest } = history;
+  const transactions = worstTransactions(history).map(rowOf);
   const judged = report ?? { errors: [], expectations: [] };
   return {
     ...printable({
@@ -34,8 +36,9 @@ export function runData(record: RunRecord, registry: Registry): RunData {
     verdict: report?.verdict ?? "running",
     stages: events.filter((event) => event.type === "stage.ended"),
     plan: JSON.stringify(plan, null, 1),
-    history: { ...history, transactions },
-    omittedTransactions: history.transactions.length - transactions.length,
+    history: rest,
+    transactions,
+    omittedTransactions: all.length - transactions.length,
     series: seriesOf(history, events),
     ...logsOf(record),
   };
