@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { chmodSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
+import { chmodSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemCode } from "../../../lib/core/errors.ts";
@@ -124,7 +124,7 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
     assert.equal(flipped.code, 1, flipped.stdout + flipped.stderr);
   }));
 
-test("keeps and removes an etcd network, and replays a run only if its scenario file is unchanged", (t) =>
+test("keeps and removes an etcd network, and replays a run only with the code that ran", (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(t, '.withRunDuration("4s")', { cwd });
     const { code, stdout } = await nomosRun(t, ["own.scenario.ts", "--keep"], { cwd });
@@ -139,6 +139,10 @@ test("keeps and removes an etcd network, and replays a run only if its scenario 
     assert.equal(again.code, 0, again.stdout + again.stderr);
     assert.equal(readReport(join(cwd, ".nomos-run/latest")).nodeKind, "etcd");
     writeFileSync(join(cwd, "own.scenario.ts"), `${readFileSync(join(cwd, "own.scenario.ts"), "utf8")}// changed\n`);
+    const fromCopy = await nomosRun(t, ["recheck", "latest"], { cwd });
+    assert.equal(fromCopy.code, 0, fromCopy.stdout + fromCopy.stderr);
+    assert.match(fromCopy.stderr, /has changed, so its copy runs/);
+    rmSync(join(cwd, ".nomos-run/latest/sources"), { recursive: true });
     for (const command of ["replay", "recheck"]) {
       const changed = await nomosRun(t, [command, "latest"], { cwd });
       assert.equal(changed.code, 64);

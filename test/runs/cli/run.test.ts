@@ -93,7 +93,9 @@ describe("run", { concurrency: 2 }, () => {
 
     const all = await nomosRun(t, ["logs", runId.slice(0, 22), "--out", "elsewhere"], { cwd });
     assert.equal(all.code, 0, all.stderr);
-    assert.match(all.stdout, /^validator-0 \| .+\n/);
+    // The lines come in the order of time, and either node may start first.
+    assert.match(all.stdout, /^validator-[01] \| /);
+    assert.match(all.stdout, /^validator-0 \| .+\n/m);
     assert.match(all.stdout, /^validator-1 \| .+\n/m);
     const one = await nomosRun(t, ["logs", "latest", "validator-1", "--out", "elsewhere"], { cwd });
     assert.ok(
