@@ -40,6 +40,24 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
       return runSweep(rest, (line) => console.log(line));
     }
+    case "supervise": {
+      const { runSupervisor } = await import("./lib/host/supervisor/main.ts");
+      await leanHeap();
+      return runSupervisor(
+        rest,
+        { env: process.env, folder: process.cwd(), output: process.stdout },
+        terminationOf(process, EXIT_FAULT),
+      );
+    }
+    case "keep-cluster": {
+      const { runKeeper } = await import("./lib/deployers/kubernetes/keeper.ts");
+      await runKeeper(rest, process.env, terminationOf(process, EXIT_FAULT), (line) => console.log(line));
+      return 0;
+    }
+    case "sweep-cluster": {
+      const { runClusterSweep } = await import("./lib/host/kubernetes/sweep.ts");
+      return runClusterSweep(rest, process.env, (line) => console.log(line));
+    }
     case "--version": {
       const { printVersion } = await import("./lib/cli/version.ts");
       return printVersion() ? 0 : runCommandLine(argv);

@@ -41,6 +41,7 @@ export type * from "./scenario/chaos.ts";
 export type { DataAvailabilityBuilder } from "./scenario/data-availability.ts";
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/expectations.ts";
 export type { InscriptionsBuilder } from "./scenario/inscriptions.ts";
+export type { KubernetesOptions } from "./scenario/kubernetes.ts";
 export { type ScenarioBuilder, scenario } from "./scenario/scenario.ts";
 export type { Capabilities, WalletConfig } from "./scenario/shapes.ts";
 export type { Limits, MemorySize, TopologyBuilder } from "./scenario/topology.ts";

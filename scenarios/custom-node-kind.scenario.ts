@@ -103,7 +103,7 @@ export const etcd = nodeKind({
       "data-dir": "data",
       "listen-client-urls": listen,
       "advertise-client-urls": api,
-      "listen-peer-urls": peer,
+      "listen-peer-urls": `http://${bound.listen ?? bound.host}:${bound.peerPort}`,
       "initial-advertise-peer-urls": peer,
       "initial-cluster": members.join(","),
       "initial-cluster-state": "new",

@@ -3,6 +3,7 @@ import { existsSync, globSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
+import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 
@@ -24,7 +25,7 @@ The last line is "N passed, N failed".`;
 /** Components beyond this machine's processes, by the folder of their tests: how to detect them and how to get them. */
 const COMPONENTS = {
   compose: { there: engineAnswers, get: "apt-get install docker.io, and start dockerd" },
-  k8s: { there: () => existsSync("/run/nomos-run-k8s/kubeconfig"), get: "scripts/ci-provision" },
+  k8s: { there: () => hasCluster(), get: "run scripts/ci-provision and the tests as root; see test/cluster/README.md" },
   browser: { there: () => existsSync("/usr/bin/chromium"), get: "apt-get install chromium" },
   etcd: { there: () => existsSync("/usr/bin/etcd"), get: "apt-get install etcd-server" },
   prometheus: { there: () => existsSync("/usr/bin/prometheus"), get: "apt-get install prometheus" },
@@ -180,7 +181,8 @@ function together(short: readonly string[]): Group[] {
 
 async function allTests(files: readonly string[], installed: readonly string[]): Promise<void> {
   const [computed, live] = split(files, COMPUTED);
-  const [paced, unpaced] = split([...live, ...installed], PACED);
+  const [inCluster, onMachine] = split(installed, /^test\/needs\/k8s\//);
+  const [paced, unpaced] = split([...live, ...onMachine], PACED);
   const [alone, others] = split(unpaced, ALONE);
   const [components, processes] = split(others, NEEDS_COMPONENT);
   const [long, short] = split(computed, LONG);
@@ -192,6 +194,8 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   await computing;
   await tests(each(components), processors + 1);
   await tests(each(paced), 1);
+  if (inCluster.length > 0)
+    await withCluster(() => tests(each(inCluster), 1)).catch((thrown) => fail(`the test cluster: ${thrown}`));
 }
 
 // Every test file is a process that compiles the same sources.

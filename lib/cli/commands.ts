@@ -41,13 +41,13 @@ export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "ps",
     parameters: "",
-    summary: "List the runs that have processes on this machine",
+    summary: "List the runs that have processes, containers or pods",
     load: async () => (await import("./commands/ps.ts")).psCommand,
   },
   {
     name: "clean",
     parameters: "[run]",
-    summary: "Remove the processes that ended runs left behind",
+    summary: "Remove what ended runs left behind",
     load: async () => (await import("./commands/clean.ts")).cleanCommand,
   },
   {
@@ -77,7 +77,7 @@ export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "export",
     parameters: "<run> [table]",
-    summary: "Give a run's blocks, transactions, blobs, faults and samples as CSV or JSON",
+    summary: "Give a run's tables as CSV or JSON, or a network as files for Helm, kubectl or Compose",
     load: async () => (await import("./commands/export.ts")).exportCommand,
   },
   {

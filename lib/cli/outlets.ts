@@ -1,4 +1,4 @@
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Binding } from "../model/binding.ts";
 import { httpUrl, readEnvironment } from "../plan/environment.ts";
@@ -40,6 +40,8 @@ function endpointPrinter(output: Output): Outlet {
   const print = ({ folder, plan }: RunHeader) => {
     const { metricsQueryUrl = "<disabled>", grafanaUrl = "<disabled>" } = plan.observability ?? {};
     output.write(`TESTNET_ENDPOINTS prometheus=${metricsQueryUrl} grafana=${grafanaUrl}\n`);
+    // The addresses of a run in a cluster lead nowhere from this machine, and arrive only at its end.
+    if (!existsSync(join(folder, "binding.json"))) return;
     for (const node of (JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding).nodes) {
       const { host, apiPort } = node.reach ?? node;
       output.write(

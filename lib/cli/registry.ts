@@ -1,5 +1,6 @@
 import { errorText } from "../core/errors.ts";
 import { createComposeDeployer } from "../deployers/compose/compose.ts";
+import { createKubernetesDeployer } from "../deployers/kubernetes/kubernetes.ts";
 import { createLocalDeployer } from "../deployers/local/local.ts";
 import { createSimulationDeployer } from "../deployers/simulation/simulation.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
@@ -29,6 +30,7 @@ export function builtIn(nodeBinary?: string): Parts {
       host: () => readEnvironment(process.env).values.composeHost,
       openTransport,
     }),
+    createKubernetesDeployer({ env: process.env, openTransport }),
     createSimulationDeployer(),
   ];
   const realKinds = [createLogosKind(process.env, nodeBinary), createNomosKind(process.env, nodeBinary)];

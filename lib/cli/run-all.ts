@@ -6,7 +6,9 @@ import { writeFileAtomically } from "../host/files/atomic-files.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { cleanRun } from "../host/processes/runs.ts";
 import { logLines } from "../host/run-folder/log-lines.ts";
+import { JOB_RUN_ID } from "../host/run-folder/run-id.ts";
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
+import { readEnvironment } from "../plan/environment.ts";
 import { renderError } from "../report/error-text.ts";
 import type { PageServer } from "../report/page/server.ts";
 import { printable } from "../report/printable.ts";
@@ -71,6 +73,7 @@ export async function runAll(
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
   const rounds = batch ?? ONCE;
+  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world.env);
   const planned = prepared.length * rounds.times;
   const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
   const reporting = openReporting(settings.reporters, world);
@@ -228,17 +231,28 @@ async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
     call.watched = reporterOf(run, place, call);
     return call.watched.event;
   };
-  const started = await startInterruptible(
-    { ...run, ...settings, parts, command: commandLine(run.again, world.env), onStart },
-    call.interrupts,
-  );
-  const reporter = must(call.watched, "the reporter of a run");
+  const here = async () => {
+    const keep = run.resolved.plan.kubernetes && readEnvironment(world.env).values.keepPods ? "always" : settings.keep;
+    const command = commandLine(run.again, world.env);
+    const options: Omit<StartOptions, "interrupt"> = {
+      ...run,
+      ...settings,
+      keep,
+      parts,
+      command,
+      onStart,
+      runId: world.env[JOB_RUN_ID],
+    };
+    const { report, folder } = await startInterruptible(options, call.interrupts);
+    return { report: await report, folder };
+  };
+  const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
   try {
-    const report = await started.report;
-    reporter.end(report);
-    return finished(run, report, started.folder, world);
+    const { report, folder } = await (settings.inCluster ? there() : here());
+    must(call.watched, "the reporter of a run").end(report);
+    return finished(run, report, folder, world);
   } catch (thrown) {
-    reporter.abandon();
+    call.watched?.abandon();
     throw thrown;
   } finally {
     call.watched = null;

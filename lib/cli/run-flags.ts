@@ -31,6 +31,8 @@ export interface RunSettings {
   /** True if each run gets the report's page. */
   readonly page: boolean;
   readonly ui: boolean;
+  /** True if the runner is a Job in the nodes' cluster. */
+  readonly inCluster: boolean;
   /** The address of this program's own metrics. */
   readonly metrics: { readonly host: string; readonly port: number } | null;
   readonly reporters: readonly ReporterRequest[];
@@ -46,6 +48,7 @@ export function runSettings(args: Arguments, environment: Environment, world: Wo
     out: outFolder(args, world),
     keep: keepOf(args, environment),
     page: !args.has("no-report"),
+    inCluster: args.has("in-cluster"),
     ui: args.has("ui"),
     metrics: readMetricsPort(args.value("metrics-port")),
     reporters: readReporters(args.values("reporter"), world),

@@ -8,6 +8,8 @@ const boundNodeSchema = v.object({
   name: v.string(),
   /** IP address. Node configurations don't accept host names. */
   host: v.string(),
+  /** Address to listen on, if `host` belongs to a Kubernetes Service instead of the node itself. */
+  listen: v.optional(v.string()),
   apiPort: port,
   testingPort: port,
   /** Port for connections between nodes. */

@@ -7,7 +7,7 @@ import type { Cluster } from "./cluster.ts";
 import type { EventSink } from "./events.ts";
 import type { SeenBlock } from "./feed.ts";
 import type { Inventory } from "./inventory.ts";
-import type { NodeKind } from "./node-kind.ts";
+import type { BindContext, NodeKind } from "./node-kind.ts";
 import type { Plan } from "./plan.ts";
 import type { Wallet } from "./sign-ahead.ts";
 import type { Spawner } from "./spawner.ts";
@@ -50,6 +50,8 @@ export interface Deployment {
   reserve(signal: AbortSignal): Promise<Binding>;
   /** Returns the address at which nodes reach their machine, once it is reserved. Absent if that is the loopback address. */
   gateway?(): string;
+  /** Replaces the services of the runner's machine, if nodes can't reach it. */
+  readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
   /** Renders, delivers and starts all nodes at once. Resolves when they have started, which is before they answer. */
   deploy(binding: Binding, signal: AbortSignal): Promise<Cluster>;
   /**
@@ -92,6 +94,8 @@ export interface Deployer {
   readonly mostNodes?: number;
   /** Set when it enforces the plan's limits on memory and processor time. */
   readonly holdsLimits?: true;
+  /** Set when nodes run in pods. Its plans have settings for them, and it calls the node kind's `prepare` itself. */
+  readonly hasPods?: true;
   /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
   readonly attaches?: true;
   /**
@@ -99,5 +103,7 @@ export interface Deployer {
    * live in this process. They start no processes, so they need no guardian.
    */
   simulate?(): SimulatedTime;
+  /** Refuses invalid settings of the backend before the run has a folder. @throws CodedError */
+  checkSettings?(): void;
   open(context: DeployContext): Deployment;
 }

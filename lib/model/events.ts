@@ -160,6 +160,8 @@ export const EVENT_SCHEMAS = {
   }),
   /** This program neither ran nor waited for a processor for the last `ms`: its machine was frozen or asleep. */
   "machine.stalled": v.object({ ms, asleep: v.boolean() }),
+  /** The Kubernetes API server didn't answer for the last `ms`, so the runner could neither see nor control the nodes. */
+  "backend.away": v.object({ ms }),
   /** The machine's wall clock, which nodes follow, has jumped by `stepMs` since the last such event. */
   "machine.clock": v.object({ stepMs: v.number() }),
   /** Average share of the last `ms` that the nodes' processes waited for a processor. Omitted when it is small. */

@@ -24,6 +24,14 @@ export interface NodeProgram {
   readonly extras?: Readonly<Record<string, string>>;
 }
 
+/** Runs a program of an image to its end, in place of this machine's Docker Engine. */
+export type RunInImage = (
+  image: string,
+  path: string,
+  args: readonly string[],
+  files: readonly RenderedFile[],
+) => Promise<{ readonly code: number | null; readonly said: string }>;
+
 /** Returns the URL to which a node pushes its metrics. */
 export type MetricsUrlOf = (node: string) => string;
 
@@ -31,6 +39,8 @@ export type MetricsUrlOf = (node: string) => string;
 export interface BindContext {
   /** The address at which nodes reach the machine that they run on. */
   readonly gateway: string;
+  /** Address of the nodes' time server, or null for none. By default this process serves them at the gateway. */
+  readonly timeServer?: string | null;
   /** Capabilities that the plan's workloads need. */
   readonly needs: readonly Capability[];
   /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
@@ -138,7 +148,7 @@ export interface NodeKind {
    * Finds out whether this machine can run such nodes, before anything starts.
    * @throws CodedError with what is missing
    */
-  prepare?(plan: Plan, runId: string): Promise<void>;
+  prepare?(plan: Plan, runId: string, runInImage?: RunInImage): Promise<void>;
   /** Returns a node's program after `prepare`. Only for kinds that can't render before `bind`. */
   programOf?(node: PlannedNode): NodeProgram;
   /**

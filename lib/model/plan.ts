@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { KubernetesSchema } from "./kubernetes.ts";
 
 const positiveInt = v.pipe(v.number(), v.integer(), v.minValue(1));
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -136,6 +137,8 @@ export const PlanSchema = v.object({
   /** Tasks that run before deployment, in order. */
   setup: v.optional(v.array(plannedTask)),
   observability: v.optional(observability),
+  /** Only for a backend with pods. */
+  kubernetes: v.optional(KubernetesSchema),
 });
 
 /** The resolved plan. Contains no addresses, times of day or keys, so it can be stored and compared. */

@@ -12,7 +12,7 @@ export interface Registry {
   readonly nodeKinds: ReadonlyMap<string, NodeKind>;
   readonly deployers: ReadonlyMap<
     string,
-    Pick<Deployer, "name" | "capabilities" | "needsNodes" | "nodeKinds" | "mostNodes" | "holdsLimits">
+    Pick<Deployer, "name" | "capabilities" | "needsNodes" | "nodeKinds" | "mostNodes" | "holdsLimits" | "hasPods">
   >;
   readonly workloads: ReadonlyMap<string, WorkloadKind>;
   readonly expectations: ReadonlyMap<string, ExpectationKind>;

@@ -91,6 +91,8 @@ export interface Task {
   readonly recipe: string;
   /** Time limit in ms. */
   readonly timeoutMs: number;
+  /** Set if its notes are a document, which `nomos-run task` prints without anything else. */
+  readonly prints?: true;
   /** Programs that it runs. */
   tools(given: TaskGiven): readonly string[];
   inputs(given: TaskGiven): TaskInputs;

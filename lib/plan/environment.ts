@@ -20,6 +20,10 @@ function text(name: string, form: string, meaning: string): Definition<string> {
   return { name, meaning, form, parse: (value) => value };
 }
 
+function toggle(name: string, meaning: string): Definition<boolean> {
+  return { name, meaning, form: "anything; empty, 0 and false mean off", parse: () => true };
+}
+
 function url(name: string, meaning: string): Definition<string> {
   return { name, meaning, form: "an http or https URL", parse: httpUrl };
 }
@@ -73,18 +77,11 @@ const VARIABLES = {
   },
   deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
   out: text("NOMOS_RUN_OUT", "a path", "parent of all run folders (.nomos-run)"),
-  keep: {
-    name: "TESTNET_RUNNER_PRESERVE",
-    meaning: "keep the nodes up after the run, like --keep (off)",
-    form: "anything; empty, 0 and false mean off",
-    parse: () => true,
-  },
-  printEndpoints: {
-    name: "TESTNET_PRINT_ENDPOINTS",
-    meaning: "print the URLs of Prometheus, Grafana and each node's profiler (off)",
-    form: "anything; empty, 0 and false mean off",
-    parse: () => true,
-  },
+  keep: toggle("TESTNET_RUNNER_PRESERVE", "keep the nodes up after the run, like --keep (off)"),
+  printEndpoints: toggle(
+    "TESTNET_PRINT_ENDPOINTS",
+    "print the URLs of Prometheus, Grafana and each node's profiler (off)",
+  ),
   metricsQueryUrl: url("NOMOS_METRICS_QUERY_URL", "base URL of a Prometheus query API (none)"),
   metricsOtlpIngestUrl: url(
     "NOMOS_METRICS_OTLP_INGEST_URL",
@@ -185,6 +182,47 @@ const VARIABLES = {
     form: "an address or a host name",
     parse: (text: string) => (/^[\w.:-]+$/.test(text) ? text : undefined),
   },
+  context: text("NOMOS_RUN_CONTEXT", "the name of a context", "Kubernetes context (the kubeconfig's current one)"),
+  deniedContexts: text(
+    "NOMOS_RUN_DENY_CONTEXTS",
+    "names separated by commas; * matches any text",
+    "Kubernetes contexts that are never used (none)",
+  ),
+  namespace: text(
+    "K8S_RUNNER_NAMESPACE",
+    "the name of a namespace",
+    "existing namespace to run in, which is never deleted (a new one for each run)",
+  ),
+  release: text(
+    "K8S_RUNNER_RELEASE",
+    "a name of at most 36 characters",
+    "name of the Helm release, and prefix of its objects (nomos-run-RUN)",
+  ),
+  image: text(
+    "NOMOS_RUN_IMAGE",
+    "the name of an image",
+    "image of this program for pods (the one that the task load-image loads)",
+  ),
+  registry: text(
+    "NOMOS_RUN_REGISTRY",
+    "a registry with an optional path",
+    "registry from which pods pull the images that this program names (none)",
+  ),
+  pullPolicy: text(
+    "NOMOS_TESTNET_IMAGE_PULL_POLICY",
+    "Always, IfNotPresent or Never",
+    "pull policy of pods (Never for loaded images, else IfNotPresent)",
+  ),
+  podTimeout: text(
+    "K8S_RUNNER_DEPLOYMENT_TIMEOUT_SECS",
+    "a number of seconds above 0",
+    "time that a pod may take to start (180)",
+  ),
+  keepPods: toggle("K8S_RUNNER_PRESERVE", "like --keep, but only for runs on Kubernetes (off)"),
+  logRequests: toggle("K8S_RUNNER_DEBUG", "list all requests to the cluster in kubernetes.log in the run folder (off)"),
+  kzgMode: text("NOMOS_KZG_MODE", "inImage or hostPath", "where nomos nodes in pods find the KZG parameters (inImage)"),
+  kzgFolder: text("NOMOS_KZG_DIR_REL", "a path", "for hostPath, their folder on the cluster's machines (none)"),
+  kzgName: text("NOMOS_KZG_FILE", "a file name", "for hostPath, their file in that folder (kzgrs_test_params)"),
 } as const satisfies Readonly<Record<string, Definition>>;
 
 type EnvironmentKey = keyof typeof VARIABLES;

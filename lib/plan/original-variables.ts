@@ -1,9 +1,9 @@
 /**
  * The fate of a variable of the Rust framework that this program doesn't read. `replaced`: something else does its job, so
- * setting it is harmless. `refused`: it would change the network under test, so ignoring it could mislead. `waiting`: it is
- * for a backend that this version doesn't have. `dropped`: it has nothing left to control.
+ * setting it is harmless. `refused`: it would change the network under test, so ignoring it could mislead.
+ * `dropped`: it has nothing left to control.
  */
-type Fate = "replaced" | "refused" | "waiting" | "dropped";
+type Fate = "replaced" | "refused" | "dropped";
 
 /** A variable of the Rust framework that this program doesn't read. */
 export interface OriginalVariable {
@@ -13,7 +13,6 @@ export interface OriginalVariable {
   readonly advice: string;
 }
 
-const KUBERNETES = "This version has no Kubernetes backend.";
 const NODE_DURATION = "Real nodes get fixed durations; change one with nodeConfigPatch(i, { ... }).";
 const NO_CFGSYNC = "Nodes get their configuration before they start; there is no configuration server.";
 const NO_READER = "The Rust framework didn't read it either.";
@@ -48,11 +47,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ...all("dropped", "No node read it; all nodes count slots by the machine's clock.", "NOMOS_TIME_BACKEND"),
   ...all("replaced", "Use NOMOS_DEMO_VALIDATORS and NOMOS_DEMO_EXECUTORS.", "NOMOS_DEMO_NODES"),
   // real nodes
-  ...all(
-    "replaced",
-    "Use NOMOS_KZGRS_PARAMS_PATH.",
-    "NOMOS_KZG_CONTAINER_PATH NOMOS_KZG_DIR_REL NOMOS_KZG_MODE NOMOS_KZG_FILE",
-  ),
+  ...all("replaced", "Use NOMOS_KZGRS_PARAMS_PATH.", "NOMOS_KZG_CONTAINER_PATH"),
   ...all("replaced", "Images from the task build-image set the path themselves.", "NOMOS_KZG_IN_IMAGE_PARAMS_PATH"),
   // containers
   ...all(
@@ -60,12 +55,19 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     "Nodes in containers need no name for their host.",
     "COMPOSE_RUNNER_HOST_GATEWAY DOCKER_HOST_GATEWAY",
   ),
-  ...all("replaced", "Use TESTNET_RUNNER_PRESERVE or --keep.", "COMPOSE_RUNNER_PRESERVE K8S_RUNNER_PRESERVE"),
+  ...all("replaced", "Use TESTNET_RUNNER_PRESERVE or --keep.", "COMPOSE_RUNNER_PRESERVE"),
+  ...all("dropped", "The runner reaches pods through the API server, not at node ports.", "K8S_RUNNER_NODE_HOST"),
   ...all(
-    "waiting",
-    KUBERNETES,
-    "K8S_RUNNER_NAMESPACE K8S_RUNNER_RELEASE K8S_RUNNER_DEBUG K8S_RUNNER_NODE_HOST KUBERNETES_SERVICE_HOST K8S_RUNNER_DEPLOYMENT_TIMEOUT_SECS K8S_RUNNER_HTTP_TIMEOUT_SECS K8S_RUNNER_HTTP_PROBE_TIMEOUT_SECS K8S_RUNNER_HTTP_POLL_INTERVAL_SECS NOMOS_TESTNET_IMAGE_PULL_POLICY",
+    "replaced",
+    "Kubernetes sets it in pods; a runner without a kubeconfig then uses its pod's account.",
+    "KUBERNETES_SERVICE_HOST",
   ),
+  ...all(
+    "replaced",
+    "Use K8S_RUNNER_DEPLOYMENT_TIMEOUT_SECS.",
+    "K8S_RUNNER_HTTP_TIMEOUT_SECS K8S_RUNNER_HTTP_PROBE_TIMEOUT_SECS",
+  ),
+  ...all("dropped", "Pods are watched, not polled.", "K8S_RUNNER_HTTP_POLL_INTERVAL_SECS"),
   ...all(
     "dropped",
     NO_CFGSYNC,
@@ -79,8 +81,8 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ...all("replaced", "Use the options tag and base of the task build-image.", "IMAGE_TAG BASE_IMAGE_TAG"),
   ...all("replaced", "Use the option circuits of the task build-image.", "CIRCUITS_OVERRIDE"),
   ...all(
-    "dropped",
-    "Images are built in the engine that runs them; none is pushed or pulled.",
+    "replaced",
+    "Use NOMOS_TESTNET_IMAGE, NOMOS_RUN_IMAGE or NOMOS_RUN_REGISTRY.",
     "NOMOS_IMAGE_SELECTION ECR_IMAGE ECR_REGISTRY ECR_REPO TAG AWS_ACCOUNT_ID AWS_REGION ECR_IMAGE_REPO LOCAL_IMAGE",
   ),
   ...all("replaced", "Use the task's option: nomos-run task setup-circuits version=v0.3.1.", "VERSION"),

@@ -17,7 +17,9 @@ import { checkPlan, checkUrlPasswords } from "./checks/resolved.ts";
 import { checkSetup, plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
+import { NO_ENVIRONMENT } from "./environment.ts";
 import { forecast } from "./forecast.ts";
+import { kubernetesSettings } from "./kubernetes.ts";
 import { DEFAULT_RUN_MS } from "./limits.ts";
 import { knownPieces, resolveExpectations, resolveWorkloads } from "./pieces.ts";
 import { type Finding, type Problem, RefusedPlan, WrongParts } from "./problem.ts";
@@ -185,6 +187,9 @@ function draftPlan(
     workloads: [...workloads.pieces],
     expectations: [...expectations.pieces],
     ...(Object.keys(observability).length > 0 && { observability }),
+    ...(deployer.hasPods && {
+      kubernetes: kubernetesSettings(document.kubernetes, settings.environment ?? NO_ENVIRONMENT, sources),
+    }),
     ...(document.setup.length > 0 && { setup: [...plannedSetup(document, customs)] }),
   };
   return { plan, findings: [...workloads.findings, ...expectations.findings], writtenMs };

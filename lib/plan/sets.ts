@@ -107,8 +107,9 @@ function covers(pattern: string, names: readonly string[]): boolean {
   return steps.length <= names.length && steps.every((step, i) => step === "*" || step === names[i]);
 }
 
-/** Returns true if whole objects and lists may be replaced: in options and patches, whose structure the author defines. */
+/** Returns true if whole objects and lists may be replaced: in options, patches and the settings of pods. */
 function isFree(names: readonly string[]): boolean {
+  if (names[0] === "kubernetes") return names.length > 1;
   return names.slice(0, -1).some((name, i) => (name === "options" && i === 2) || (name === "configPatch" && i === 3));
 }
 

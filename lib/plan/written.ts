@@ -1,5 +1,6 @@
 import type { Capability } from "../model/capability.ts";
 import type { Expectation } from "../model/expectation.ts";
+import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-kind.ts";
 import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
@@ -71,6 +72,7 @@ export interface WrittenDocument {
   readonly wallets: Plan["wallets"];
   readonly nodeControl: boolean;
   readonly observability: Observability;
+  readonly kubernetes?: Partial<KubernetesSettings>;
   readonly workloads: readonly WrittenPiece[];
   readonly expectations: readonly WrittenPiece[];
   /** Tasks to run before deployment, by name, with options as text. */

@@ -54,7 +54,7 @@ async function preflight(run: Run): Promise<void> {
   const { broken, deployer, nodeKind, plan, runId, setup, stages, teardown } = run;
   run.guardian = await stages.run("preflight", async () => {
     if (deployer.attaches) return null;
-    if (!setup) await nodeKind.prepare?.(plan, runId);
+    if (!setup && !deployer.hasPods) await nodeKind.prepare?.(plan, runId);
     if (deployer.simulate) return null;
     const starting = run.startGuardian();
     // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed
@@ -74,7 +74,7 @@ async function tasks({ deployer, nodeKind, plan, recorder, runId, setup, stages,
     // Nothing waits for an interrupted stage, but its commands must end before the guardian does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
-    if (!deployer.attaches) await nodeKind.prepare?.(plan, runId);
+    if (!deployer.attaches && !deployer.hasPods) await nodeKind.prepare?.(plan, runId);
   });
 }
 

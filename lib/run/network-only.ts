@@ -8,7 +8,7 @@ import type { Run } from "./run.ts";
 import type { Conducted } from "./stages/judge.ts";
 
 /** Reduces a plan to its network: without workloads and expectations, and with every node up from the start. */
-export function networkOnly(resolved: ResolvedPlan): ResolvedPlan {
+export function networkOnly<Resolved extends Pick<ResolvedPlan, "plan">>(resolved: Resolved): Resolved {
   const { plan } = resolved;
   const { layout, nodes } = plan.topology;
   const plain = {

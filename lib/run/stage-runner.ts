@@ -130,18 +130,20 @@ export function stageDeadlines(plan: Plan, forecast: Forecast): Readonly<Record<
   const slot = plan.consensus.slotMs;
   // The whole genesis is written for each node, which then reads it.
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
+  // A cluster may have to pull images and add machines, for the nodes and for two rounds of helpers before them.
+  const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
   return {
     preflight: 30_000,
     // Each task has its own deadline; builds take an hour.
     tasks: 6 * 3_600_000,
-    reserve: 30_000 + 20 * slot,
-    deploy: 60_000 + nodes * 500 + genesisMs,
+    reserve: 30_000 + 20 * slot + 2 * podsMs,
+    deploy: podsMs + 60_000 + nodes * 500 + genesisMs,
     ready: 60_000 + nodes * 500 + genesisMs,
     baseline: 30_000 + 60 * slot,
     drive: plan.durationMs + 60_000,
-    heal: 60_000 + 60 * slot,
+    heal: podsMs + 60_000 + 60 * slot,
     settle: 2 * forecast.settleSlots * slot + 60_000,
     judge: 60_000,
-    "tear down": 60_000 + nodes * 200,
+    "tear down": 60_000 + nodes * 200 + 2 * podsMs,
   };
 }

@@ -50,6 +50,8 @@ export interface RunRecord {
 /** A run that is about to start. */
 export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "secrets"> {
   readonly parts: Parts;
+  /** A new one by default. */
+  readonly runId?: string | undefined;
   readonly resolved: ResolvedPlan;
   readonly scenarioDigest: string | null;
   /** File that defined the plan; absent if there was none. */
@@ -84,8 +86,10 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const { setup } = plan;
   const registry = withCustomNodeKind(parts.registry, customs);
   const deployer = must(parts.deployers.get(plan.deployer), `backend ${plan.deployer}`);
+  deployer.checkSettings?.();
   const simulated = deployer.simulate ? simulatedRunId(digest, scenarioDigest) : null;
-  const nextId = simulated === null ? () => newRunId(wallNow()) : counted(simulated);
+  const fixedId = simulated ?? options.runId;
+  const nextId = fixedId === undefined ? () => newRunId(wallNow()) : counted(fixedId);
   const folder = await createRunFolder({ root: options.out, nextId });
   const { path } = folder;
   const runId = simulated ?? folder.runId;

@@ -4,6 +4,8 @@ import { isListening } from "../deployers/local/listeners.ts";
 import type { Engine } from "../host/docker/engine/engine.ts";
 import { isGone as isGoneFrom, readItemId } from "../host/docker/runs/things.ts";
 import { writeFileAtomically } from "../host/files/atomic-files.ts";
+import { connectToPlace, readPlace } from "../host/kubernetes/run-place.ts";
+import { sweepCluster } from "../host/kubernetes/sweep.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { type Removal, removeRun } from "../host/processes/present-runs.ts";
 import { lookAt } from "../host/processes/processes.ts";
@@ -21,7 +23,7 @@ export interface TakenDown {
 }
 
 /**
- * Removes what a run has on this machine and in its Docker Engine, checks what is left, and updates the inventory in
+ * Removes what a run has on this machine and on its backend, checks what is left, and updates the inventory in
  * its `run.json`.
  * @param folder the run's folder; null when it isn't known
  * @param env names the engine if the run's report doesn't
@@ -35,9 +37,16 @@ export async function takeDown(
   const path = folder === null ? null : join(folder, "run.json");
   const report = path === null ? null : recordedReport(path);
   const { engine, unreachable } = await engineOf(report, folder, env);
-  const removal = await removeRun(runId, engine, systemClock, report?.kept);
+  const place = folder === null ? null : readPlace(folder);
+  const inCluster = place
+    ? { remove: async () => sweepCluster(await connectToPlace(place, env, systemClock), place) }
+    : undefined;
+  const removal = await removeRun(runId, engine, systemClock, { isSettled: report?.kept, inCluster });
   if (!report || path === null) return { removal, report, ...(unreachable && { unreachable }) };
-  return { removal, report: await recordRemoval(path, report, engine) };
+  const left = new Set(removal.objects.left.map(({ what }) => what));
+  const isRemoved = async (item: InventoryItem) =>
+    item.kind === "kubernetes" ? place !== null && !left.has(item.id) : await isGone(item, engine);
+  return { removal, report: await recordRemoval(path, report, isRemoved) };
 }
 
 /** Returns the engine that the run used: the one that its folder names, else the default one. */
@@ -69,9 +78,13 @@ function engineVariables(
   return named === undefined ? env : { ...env, DOCKER_HOST: named };
 }
 
-async function recordRemoval(path: string, report: RunReport, engine: Engine | null): Promise<RunReport> {
+async function recordRemoval(
+  path: string,
+  report: RunReport,
+  isRemoved: (item: InventoryItem) => Promise<boolean>,
+): Promise<RunReport> {
   const items = await Promise.all(
-    report.inventory.items.map(async (item) => ({ ...item, removed: item.removed || (await isGone(item, engine)) })),
+    report.inventory.items.map(async (item) => ({ ...item, removed: item.removed || (await isRemoved(item)) })),
   );
   const removed = items.filter((item) => item.removed).length;
   if (removed === report.inventory.removed) return report;

@@ -1,4 +1,5 @@
 import type { ErrorCode } from "../core/error-codes.ts";
+import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-kind.ts";
 import type { Json, NodeLimits, Observability } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
@@ -33,6 +34,7 @@ export interface DraftDocument {
   wallets: { count: number; totalFunds: number };
   nodeControl: boolean;
   observability: Observability;
+  kubernetes?: Partial<KubernetesSettings>;
   workloads: DraftPiece[];
   expectations: DraftPiece[];
   setup: { task: string; options: Record<string, string> }[];

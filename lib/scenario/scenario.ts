@@ -19,6 +19,7 @@ import { DataAvailabilityBuilder } from "./data-availability.ts";
 import { Draft, readOptions, type Site } from "./draft.ts";
 import { ExpectationCalls } from "./expectation-calls.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
+import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
@@ -245,6 +246,15 @@ export class ScenarioBuilder extends ExpectationCalls {
   /** Sets the URL of Grafana, which `plan` shows. */
   withGrafanaUrl(url: string): this {
     return this.#observe("grafanaUrl", "withGrafanaUrl", url, callSite(this.withGrafanaUrl));
+  }
+
+  /**
+   * Configures the nodes' pods for `--deployer k8s`. Other backends ignore it.
+   * @example .withKubernetes({ nodeSelector: { pool: "tests" }, outages: "pod" })
+   */
+  withKubernetes(options: KubernetesOptions): this {
+    takeKubernetes(this.draft, callSite(this.withKubernetes), options);
+    return this;
   }
 
   /** Sets node control and observability together. Replaces all earlier settings of them. */

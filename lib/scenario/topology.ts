@@ -105,7 +105,7 @@ export class TopologyBuilder {
   }
 
   /**
-   * Limits the resources of each node. Only the backend compose can enforce this; with the others, `plan` warns.
+   * Limits the resources of each node. Only compose and k8s can enforce this; with the others, `plan` warns.
    * @param limits memory, processors or both; a second call replaces the first
    * @example .limits({ memory: "512MiB", cpus: 0.5 })
    */
@@ -232,28 +232,31 @@ const UNIT_MIB = { MiB: 1, GiB: 1_024 } as const;
 const FORM = /^(\d+(?:\.\d+)?)(MiB|GiB)$/;
 
 /** Converts limits to the plan's format. */
-function readLimits(limits: Limits): Read<NodeLimits> {
+export function readLimits(limits: Limits, call = "limits"): Read<NodeLimits> {
   const { memory, cpus } = limits;
   if (Object.keys(limits).length === 0)
-    return refusal("limits needs memory, cpus or both", 'Write limits({ memory: "512MiB", cpus: 0.5 }).');
+    return refusal(
+      `${call} needs memory, cpus or both`,
+      call === "limits" ? 'Write limits({ memory: "512MiB", cpus: 0.5 }).' : 'Write { memory: "512MiB", cpus: 0.5 }.',
+    );
   const memoryMiB = memory === undefined ? undefined : memoryOf(memory);
   if (memoryMiB === null) {
     const range = `from "${LEAST_MEMORY_MIB}MiB" to "${MOST_MEMORY_MIB / UNIT_MIB.GiB}GiB"`;
     return refusal(
-      `limits memory: ${shown(memory)} is not an amount ${range}`,
+      `${call} memory: ${shown(memory)} is not an amount ${range}`,
       'Write an amount such as "512MiB" or "1.5GiB".',
     );
   }
   if (cpus !== undefined && !(Number.isFinite(cpus) && cpus >= LEAST_CPUS))
     return refusal(
-      `limits cpus: ${shown(cpus)} is not a number of at least ${LEAST_CPUS}`,
+      `${call} cpus: ${shown(cpus)} is not a number of at least ${LEAST_CPUS}`,
       "Write a number such as 0.5 for half of one processor's time.",
     );
   return { value: { ...(memoryMiB !== undefined && { memoryMiB }), ...(cpus !== undefined && { cpus }) } };
 }
 
 /** Converts an amount such as `"1.5GiB"` to MiB; returns null if it is invalid. */
-function memoryOf(written: unknown): number | null {
+export function memoryOf(written: unknown): number | null {
   const [, amount, unit] = (typeof written === "string" && FORM.exec(written)) || [];
   if (amount === undefined) return null;
   const mib = Number(amount) * UNIT_MIB[unit as keyof typeof UNIT_MIB];

@@ -5,9 +5,10 @@ import type { Task } from "../model/task.ts";
 import { task } from "../plan/task.ts";
 import { buildBundle } from "./bundle/build-bundle.ts";
 import { setupCircuits } from "./circuits/setup-circuits.ts";
-import { BACKENDS } from "./doctor/finding.ts";
+import { BACKENDS, doctorName } from "./doctor/finding.ts";
 import { buildImageTask } from "./image/build-image.ts";
 import { loadImageTask } from "./image/load-image.ts";
+import { k8sRbac } from "./kubernetes/k8s-rbac.ts";
 import { setupNode } from "./node/setup-node.ts";
 import { setupObservability } from "./observability/setup-observability.ts";
 import { oneOf, yesOrNo } from "./option-checks.ts";
@@ -19,7 +20,7 @@ const doctor = task("doctor", {
     backend: {
       summary: `one of ${BACKENDS.join(", ")}`,
       default: "local",
-      check: oneOf(BACKENDS),
+      check: (value) => oneOf(BACKENDS)(doctorName(value)),
     },
   },
   steps: ({ options }) => [`check what the backend ${options["backend"]} needs`],
@@ -28,8 +29,8 @@ const doctor = task("doctor", {
     // Loaded here: every plan knows this task, but few run it.
     const { diagnose } = await import("./doctor/doctor.ts");
     const place = { env, folder, out: resolve(folder, ".nomos-run/runs"), clock };
-    const diagnoses = await diagnose(place, new Set(BACKENDS));
-    const asked = diagnoses.find(({ of }) => of === options["backend"]);
+    const diagnoses = await diagnose(place);
+    const asked = diagnoses.find(({ of }) => of === doctorName(options["backend"]));
     const lacking = (asked?.findings ?? []).filter(({ found }) => !found);
     for (const { what, detail } of lacking) note(`${what}: ${detail}`);
     if (asked?.canRun) return;
@@ -55,12 +56,13 @@ const clean = task("clean", {
   ],
   recipe: "1",
   async run({ clock, env, options, note, progress }) {
-    const { runs, engine, unreachable } = await presentRuns(env, clock);
+    const { runs, engine, unreachable, noCluster } = await presentRuns(env, clock);
     if (unreachable) note(`can't check containers: ${unreachable.message}`);
+    if (noCluster) note(`can't check pods: ${noCluster.message}`);
     const chosen = runs.filter(({ state }) => state === "leftover" || (options["all"] === "yes" && state === "kept"));
-    for (const { runId } of chosen) {
+    for (const { runId, inCluster } of chosen) {
       progress(`ending ${runId}`);
-      const removal = await removeRun(runId, engine, clock);
+      const removal = await removeRun(runId, engine, clock, { inCluster });
       note(`${runId}: ${removalText(removal) ?? "nothing was left"}`);
       const left = leftOf(removal);
       if (left.length === 0) continue;
@@ -78,7 +80,15 @@ const clean = task("clean", {
 
 /** The built-in tasks by name. */
 export const BUILT_IN_TASKS: ReadonlyMap<string, Task> = new Map(
-  [setupNode, setupCircuits, buildBundle, buildImageTask, loadImageTask, setupObservability, doctor, clean].map(
-    (task) => [task.name, task],
-  ),
+  [
+    setupNode,
+    setupCircuits,
+    buildBundle,
+    buildImageTask,
+    loadImageTask,
+    k8sRbac,
+    setupObservability,
+    doctor,
+    clean,
+  ].map((task) => [task.name, task]),
 );

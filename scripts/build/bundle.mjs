@@ -12,6 +12,7 @@ import { pageScript } from "./report-page.mjs";
 const WHOLE = {
   node: "lib/devnet/shell/main.ts",
   guardian: "lib/run/guardian/main.ts",
+  supervisor: "lib/host/supervisor/main.ts",
   signer: "lib/host/sign-ahead/worker.ts",
   version: "lib/cli/version.ts",
 };
@@ -83,6 +84,7 @@ const LAZY_MODULES = {
   "simulated-config": "lib/deployers/simulation/deploy.ts",
   "simulated-cluster": "lib/deployers/simulation/cluster.ts",
   "managed-cluster": "lib/deployers/managed/cluster.ts",
+  "kubernetes-deployment": "lib/deployers/kubernetes/deployment.ts",
   "compose-deployment": "lib/deployers/compose/deployment.ts",
 };
 /** Node's own modules that are loaded in the same way. */
@@ -106,6 +108,8 @@ const ENTRY = "cli.js";
  */
 const LEFT_OUT = /\/(dockerode\/lib\/session|docker-modem\/lib\/ssh)\.js$/;
 
+/** The generated clients of Kubernetes, which its module for kubeconfigs imports but we never call. */
+const KUBERNETES_CLIENTS = /\/client-node\/dist\/gen\/index\.js$/;
 const LOADER = fileURLToPath(import.meta.resolve("./part-loader.mjs"));
 
 const MINIFIED = {
@@ -274,6 +278,9 @@ const leftOut = {
   name: "left out",
   setup({ onLoad }) {
     onLoad({ filter: LEFT_OUT }, () => ({ contents: "module.exports = undefined;" }));
+    onLoad({ filter: KUBERNETES_CLIENTS }, () => ({
+      contents: "export let createConfiguration, ServerConfiguration;",
+    }));
   },
 };
 

@@ -40,7 +40,6 @@ export function environmentPage(): string {
     "|---|---|",
     "| replaced | There is another way to do it |",
     "| refused | A run is refused while it is set, because ignoring it would test a different network |",
-    "| waiting | No effect: it needs a backend that this version lacks |",
     "",
     "All others have no effect, because there is nothing to set. `nomos-run env --all` lists them too.",
     "",

@@ -2,7 +2,15 @@ import type { TaskOption } from "../../lib/model/task.ts";
 import { BUILT_IN_TASKS } from "../../lib/tasks/built-in.ts";
 import { pageWithTables, table } from "./marked-tables.ts";
 
-const SHOWN = ["setup-node", "setup-circuits", "build-bundle", "build-image", "load-image", "setup-observability"];
+const SHOWN = [
+  "setup-node",
+  "setup-circuits",
+  "build-bundle",
+  "build-image",
+  "load-image",
+  "k8s-rbac",
+  "setup-observability",
+];
 
 /** Returns `docs/tasks.md` with the options of the built-in tasks. */
 export function tasksPage() {

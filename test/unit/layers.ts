@@ -60,8 +60,8 @@ export const LAYERS: readonly Layer[] = [
   { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
   {
     name: "host",
-    content: "this machine: processes and their guardian, files, Docker, loading of scenario files",
-    packages: ["dockerode", "get-tsconfig", "tar", "zx"],
+    content: "this machine: processes and their guardian, files, Docker, Kubernetes, loading of scenario files",
+    packages: ["@kubernetes/client-node", "dockerode", "get-tsconfig", "tar", "yaml", "zx"],
   },
   {
     name: "devnet",
@@ -69,8 +69,12 @@ export const LAYERS: readonly Layer[] = [
     packages: ["valibot", "immutable"],
   },
   { name: "nodes", content: "configuration and HTTP client of nodes", packages: ["undici", "valibot", "yaml"] },
-  { name: "deployers", content: "the backends: processes, containers, simulation, attached nodes", packages: ["yaml"] },
-  { name: "tasks", content: "the tasks that `setup` and `nomos-run task` run", packages: ["valibot"] },
+  {
+    name: "deployers",
+    content: "the backends: processes, containers, pods, simulation, attached nodes",
+    packages: ["@kubernetes/client-node", "yaml"],
+  },
+  { name: "tasks", content: "the tasks that `setup` and `nomos-run task` run", packages: ["valibot", "yaml"] },
   { name: "run", content: "the stages of a run, the recording of its events, the library", packages: ["valibot"] },
   {
     name: "report",

@@ -18,16 +18,17 @@ export const cleanCommand: CommandDetail = {
     ["clean --all", "also remove networks that were left up on purpose"],
   ],
   async run(args, { output, env }) {
-    const { runs, engine, unreachable } = await presentRuns(env, systemClock);
+    const { runs, engine, unreachable, noCluster } = await presentRuns(env, systemClock);
     if (unreachable) notes.warn(`containers are not looked for: ${unreachable.message}`);
+    if (noCluster) notes.warn(`pods are not looked for: ${noCluster.message}`);
     const chosen = choose(runs, args.positionals[0], { all: args.has("all"), force: args.has("force") });
     if (chosen.length === 0) {
       output.write("nothing to remove\n");
       return EXIT.passed;
     }
     let left = 0;
-    for (const { runId } of chosen) {
-      const removal = await removeRun(runId, engine, systemClock);
+    for (const { runId, inCluster } of chosen) {
+      const removal = await removeRun(runId, engine, systemClock, { inCluster });
       output.write(`${runId}: ${removalText(removal) ?? "nothing was left of it"}\n`);
       for (const { what, remove } of leftOf(removal)) notes.warn(`${what} is still there; remove it with: ${remove}`);
       left += leftOf(removal).length;
@@ -67,7 +68,7 @@ function choose(
       "NR-CLI-RUN-ALIVE",
       `run ${written} was started on ${run.from}, which may still be running it`,
       {
-        hint: "Check with nomos-run ps on that machine first. --force removes the containers anyway.",
+        hint: "Check with nomos-run ps on that machine first. --force removes it anyway.",
       },
     );
   }

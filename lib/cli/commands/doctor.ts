@@ -5,11 +5,10 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { theNearest } from "../../plan/nearest.ts";
 import { paintFor } from "../../report/screen.ts";
 import { type Diagnosis, diagnose } from "../../tasks/doctor/doctor.ts";
-import { BACKENDS } from "../../tasks/doctor/finding.ts";
+import { BACKENDS, doctorName } from "../../tasks/doctor/finding.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Output } from "../output.ts";
-import { builtIn } from "../registry.ts";
 import { runSettings } from "../run-flags.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
@@ -18,11 +17,11 @@ export const doctorCommand: CommandDetail = {
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
-    ["doctor kubernetes --json", "the same as JSON"],
+    ["doctor k8s --json", "the same for Kubernetes, as JSON"],
   ],
   async run(args, world) {
     const environment = readEnvironment(world.env);
-    const asked = args.positionals[0] ?? "local";
+    const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {
       throw new CodedError("NR-CLI-ARGUMENT", `there is no backend ${JSON.stringify(asked)}`, {
         hint: `${theNearest(asked, [...BACKENDS])}There are ${BACKENDS.join(", ")}.`,
@@ -30,7 +29,7 @@ export const doctorCommand: CommandDetail = {
     }
     const { out } = runSettings(args, environment, world);
     const place = { env: world.env, folder: world.folder, out: resolve(world.folder, out), clock: systemClock };
-    const diagnoses = await diagnose(place, new Set(builtIn().deployers.keys()));
+    const diagnoses = await diagnose(place);
     const canRun = diagnoses.find(({ of }) => of === asked)?.canRun ?? false;
     if (args.has("json")) world.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);
     else world.output.write(diagnoses.map((each) => text(each, world.output)).join("\n"));

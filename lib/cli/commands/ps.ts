@@ -20,6 +20,7 @@ export const psCommand: CommandDetail = {
   async run(args, { output, env }) {
     const present = await presentRuns(env, systemClock);
     if (present.unreachable) notes.warn(`containers are not looked for: ${present.unreachable.message}`);
+    if (present.noCluster) notes.warn(`pods are not looked for: ${present.noCluster.message}`);
     const runs = present.runs.map(describe);
     if (args.has("json")) return output.write(`${JSON.stringify(runs, null, 2)}\n`);
     if (runs.length === 0)
@@ -38,7 +39,7 @@ export const psCommand: CommandDetail = {
   },
 };
 
-function describe({ runId, state, runner, guardian, processes, things, from }: PresentRun) {
+function describe({ runId, state, runner, guardian, processes, things, from, inCluster }: PresentRun) {
   const nodes = processes.filter(({ role }) => role === "node");
   const containers = things.filter(({ kind }) => kind === "container");
   const ages = [...processes, ...(guardian ? [guardian] : [])].map(ageMs);
@@ -54,16 +55,19 @@ function describe({ runId, state, runner, guardian, processes, things, from }: P
     nodes: nodes.map(({ node, pid, paused }) => ({ name: node ?? "?", pid, paused })),
     containers: containers.map(({ id, name, node, paused }) => ({ name: node ?? name, id: shortId(id), paused })),
     networks: things.filter(({ kind }) => kind === "network").map(({ name }) => name),
+    ...(inCluster && { namespace: inCluster.place.namespace, pods: inCluster.pods }),
   };
 }
 
-function nodesText({ nodes, containers, networks, from }: ReturnType<typeof describe>): string {
+function nodesText({ nodes, containers, networks, from, namespace, pods = [] }: ReturnType<typeof describe>): string {
   const all = [
     ...nodes.map(({ name, pid, paused }) => `${name} (${pid}${paused ? ", paused" : ""})`),
     ...containers.map(({ name, id, paused }) => `${name} (container ${id}${paused ? ", paused" : ""})`),
+    ...pods.map(({ name }) => name),
   ];
   const some = all.slice(0, SHOWN);
   if (all.length > SHOWN) some.push(`and ${all.length - SHOWN} more`);
   if (all.length === 0) some.push(networks.length === 0 ? "none" : `none; networks ${networks.join(", ")}`);
+  if (namespace !== undefined) some.push(`in the namespace ${namespace}`);
   return [...some, ...(from === undefined ? [] : [`started on ${from}`])].join(", ");
 }

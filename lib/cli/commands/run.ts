@@ -19,7 +19,12 @@ import type { World } from "../world.ts";
 
 /** Runs scenario files. */
 export const runCommand: CommandDetail = {
-  options: [...PLAN_OPTIONS, ...RUN_OPTIONS, ...BATCH_OPTIONS],
+  options: [
+    ...PLAN_OPTIONS,
+    ...RUN_OPTIONS,
+    ...BATCH_OPTIONS,
+    { flags: "--in-cluster", summary: "With --deployer k8s, run this program as a Job next to the nodes" },
+  ],
   examples: [
     ["scenarios/chaos.scenario.ts", "run it; exits with 0 if it passes"],
     ["run tests.scenario.ts#partition", "run one of several plans in a file"],

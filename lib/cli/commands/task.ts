@@ -72,7 +72,7 @@ export const taskCommand: CommandDetail = {
       return EXIT.passed;
     }
     const json = args.has("json");
-    const progress = progressFor(args, world);
+    const progress = progressFor(task, args, world);
     const interrupts = listenForInterrupts(world, (signal) => {
       if (!json) notes.warn(`${signal}: stopping the task; a second signal ends at once`);
     });
@@ -105,10 +105,12 @@ export const taskCommand: CommandDetail = {
   },
 };
 
-function progressFor(args: Arguments, { output, errors }: World): TaskProgress | null {
+function progressFor({ prints }: Task, args: Arguments, { output, errors }: World): TaskProgress | null {
   const verbose = args.has("verbose");
   if (args.has("dry-run")) return null;
   if (args.has("json")) return taskProgressAsJson(output, systemClock);
+  if (prints)
+    return { event: (event) => event.type === "note" && output.write(`${event.text}\n`), close: () => undefined };
   return errors.isTerminal
     ? taskProgressOnTerminal(errors, systemClock, verbose)
     : taskProgressInLines(output, systemClock, verbose);

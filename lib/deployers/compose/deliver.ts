@@ -2,6 +2,7 @@ import type { ContainerSpec } from "../../host/docker/containers/container.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
+import type { Plan } from "../../model/plan.ts";
 import { type DeliveredNode, deliverFiles } from "../managed/deliver.ts";
 import { nodeLog } from "../managed/node-files.ts";
 import type { NodeImages } from "./node-images.ts";
@@ -32,7 +33,6 @@ export async function deliver(
 ): Promise<ContainedNode[]> {
   const { runId, plan, folder, events } = context;
   const { images, binding, networks } = place;
-  const { memoryMiB = MEMORY_MIB, cpus } = plan.topology.limits ?? {};
   const delivered = await deliverFiles(context, binding, signal, READABLE);
   return await Promise.all(
     delivered.map(async (node) => {
@@ -48,8 +48,7 @@ export async function deliver(
         files,
         state,
         ...(stopSignal && { stopSignal }),
-        memoryBytes: Math.round(memoryMiB * MIB),
-        ...(cpus !== undefined && { cpus }),
+        ...containerLimits(plan),
         folder,
         logFile: nodeLog(folder, bound.name),
         onLogCut: once(() => events.emit("warning", { text: cutWarning(bound.name) })),
@@ -66,4 +65,10 @@ function once(warn: () => void): () => void {
     if (!isTold) warn();
     isTold = true;
   };
+}
+
+/** Returns the limits of each node's container. */
+export function containerLimits({ topology }: Plan): Pick<ContainerSpec, "memoryBytes" | "cpus"> {
+  const { memoryMiB = MEMORY_MIB, cpus } = topology.limits ?? {};
+  return { memoryBytes: Math.round(memoryMiB * MIB), ...(cpus !== undefined && { cpus }) };
 }

@@ -1,4 +1,3 @@
-import { basename } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -6,8 +5,7 @@ import type { ContainerSpec } from "../../host/docker/containers/container.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { buildImage, imageNamed } from "../../host/docker/images/image.ts";
 import { imageUser, OWN_USER } from "../../host/docker/images/image-user.ts";
-import { buildNodeImage, imageOfThisBuild } from "../../host/docker/images/node-image.ts";
-import { filesAt, rootFilesOf } from "../../host/docker/images/root-files.ts";
+import { buildNodeImage, imageOfThisBuild, programRecipe } from "../../host/docker/images/node-image.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { NodeProgram, RenderedNode } from "../../model/node-kind.ts";
@@ -89,14 +87,8 @@ export class NodeImages {
     return { image: name, user: OWN_USER };
   }
 
-  async #imageOf({ path: file, extras = {} }: NodeProgram): Promise<MadeImage> {
-    const path = `/usr/bin/${basename(file)}`;
-    const others = await Promise.all(Object.entries(extras).map(([place, source]) => filesAt(source, place)));
-    const files = await rootFilesOf({ file, path }, this.#clock, others.flat());
-    const name = `nomos-run-${basename(file)
-      .toLowerCase()
-      .replaceAll(/[^a-z0-9]+/g, "-")}`;
-    const made = await buildImage(this.#engine, { name, files, command: [path] });
+  async #imageOf(program: NodeProgram): Promise<MadeImage> {
+    const made = await buildImage(this.#engine, await programRecipe(program, this.#clock));
     return { image: made.name, user: OWN_USER };
   }
 }

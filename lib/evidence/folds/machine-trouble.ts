@@ -35,6 +35,12 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
       since.filter((event) => event.type === "machine.clock"),
       scheduled.slotMs,
     ),
+    // The runner also needs the nodes after the window, to read their state.
+    ...events.flatMap((event) =>
+      event.type === "backend.away"
+        ? [`the cluster's API server was away for ${seconds(event.ms)} (until ${seconds(event.t)})`]
+        : [],
+    ),
     ...unwatchedLoad(events.find((event) => event.type === "machine.load")),
     ...starvation(
       since.filter((event) => event.type === "machine.waits"),

@@ -17,9 +17,9 @@ const opened = new Map<string, Promise<string>>();
  * count time themselves can correct their count after they stood still. It ends with this process.
  * @returns null if `host` is not an address of this machine
  */
-export async function timeServer(host: string): Promise<string | null> {
+export async function timeServer(host: string, port = 0): Promise<string | null> {
   try {
-    return await getOrMake(opened, host, () => open(host));
+    return await getOrMake(opened, host, () => open(host, port));
   } catch (error) {
     opened.delete(host);
     if (systemCode(error) === "EADDRNOTAVAIL") return null;
@@ -27,14 +27,14 @@ export async function timeServer(host: string): Promise<string | null> {
   }
 }
 
-async function open(host: string): Promise<string> {
+async function open(host: string, own: number): Promise<string> {
   // Planning loads this file too, and shouldn't wait for sockets.
   const { createSocket } = await import("node:dgram");
   const socket = createSocket("udp4");
   socket.on("message", (request, { address, port }) => {
     if (request.length >= MESSAGE_BYTES) socket.send(answerTo(request), port, address, () => undefined);
   });
-  socket.bind(0, host);
+  socket.bind(own, host);
   await once(socket, "listening").catch((error: unknown) => {
     socket.close();
     throw error;

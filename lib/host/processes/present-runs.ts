@@ -3,14 +3,17 @@ import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Engine } from "../docker/engine/engine.ts";
 import { type EngineRun, engineRuns, type ListedThing, removalOf } from "../docker/runs/things.ts";
+import type { ClusterRun } from "../kubernetes/cluster-runs.ts";
+import { hasKubeconfig, type Variables } from "../kubernetes/kubeconfig-files.ts";
 import { cleanRun, listRuns, type RunOnMachine } from "./runs.ts";
 
-/** A run that has processes on this machine, or containers or networks in its Docker Engine. */
+/** A run that has processes on this machine, or something in its Docker Engine or Kubernetes cluster. */
 export interface PresentRun extends Omit<RunOnMachine, "state"> {
-  /** `elsewhere` if the run belongs to another machine that uses the same engine. */
+  /** `elsewhere` if the run belongs to another machine that uses the same engine or cluster. */
   readonly state: RunOnMachine["state"] | "elsewhere";
   /** Its containers and networks in the engine. */
   readonly things: readonly ListedThing[];
+  readonly inCluster?: ClusterRun;
   /** The machine of its runner; absent for this machine. */
   readonly from?: string;
 }
@@ -22,16 +25,19 @@ export interface PresentRuns {
   readonly engine: Engine | null;
   /** The error of an engine that is configured but can't be reached. */
   readonly unreachable?: CodedError;
+  /** The same for a cluster. */
+  readonly noCluster?: CodedError;
 }
 
 /** Time that nodes in containers have to shut down cleanly. */
 const GRACE_MS = 5_000;
 
-/** Finds every run on this machine and in its Docker Engine, oldest first, by marks and labels instead of files. */
+/** Finds every run on this machine, in its Docker Engine and in its cluster, oldest first, by marks and labels. */
 export async function presentRuns(
   env: Readonly<Record<string, string | undefined>>,
   clock: Clock,
 ): Promise<PresentRuns> {
+  const { inClusters, noCluster } = await lookIntoCluster(env, clock);
   const local = listRuns();
   const { engine, found, unreachable } = await lookIntoEngine(env, clock);
   const byId = new Map(found.map((run) => [run.runId, run]));
@@ -44,8 +50,39 @@ export async function presentRuns(
       const nobody = { runner: null, guardian: null, processes: [] };
       return { runId, state: here ? "leftover" : "elsewhere", ...nobody, things, ...(!here && { from }) };
     });
-  const runs = [...onMachine, ...inEngine].sort((a, b) => (a.runId < b.runId ? -1 : 1));
-  return { runs, engine, ...(unreachable && { unreachable }) };
+  const all = new Map([...onMachine, ...inEngine].map((run) => [run.runId, run]));
+  for (const inCluster of inClusters) {
+    const {
+      place: { runId },
+      heldBy: from,
+    } = inCluster;
+    const alone = {
+      runId,
+      state: from ? "elsewhere" : "leftover",
+      runner: null,
+      guardian: null,
+      processes: [],
+      things: [],
+      ...(from && { from }),
+    } as const;
+    all.set(runId, { ...(all.get(runId) ?? alone), inCluster });
+  }
+  const runs = [...all.values()].sort((a, b) => (a.runId < b.runId ? -1 : 1));
+  return { runs, engine, ...(unreachable && { unreachable }), ...(noCluster && { noCluster }) };
+}
+
+async function lookIntoCluster(
+  env: Variables,
+  clock: Clock,
+): Promise<{ inClusters: readonly ClusterRun[]; noCluster?: CodedError }> {
+  if (!hasKubeconfig(env)) return { inClusters: [] };
+  try {
+    const { clusterRuns } = await import("../kubernetes/cluster-runs.ts");
+    return { inClusters: await clusterRuns(env, clock) };
+  } catch (thrown) {
+    if (thrown instanceof CodedError) return { inClusters: [], noCluster: thrown };
+    throw thrown;
+  }
 }
 
 async function lookIntoEngine(
@@ -75,25 +112,31 @@ export interface Removal {
   readonly processes: Removed;
   /** Containers and networks. */
   readonly things: Removed;
+  /** Objects in a cluster. */
+  readonly objects: Removed;
 }
 
 /**
- * Removes a run: first its containers and networks, then its processes.
+ * Removes a run: first what it has in the engine or cluster, then its processes.
  * @param isSettled true if the runner ended normally, so that nothing more is being created for the run
  */
 export async function removeRun(
   runId: string,
   engine: Engine | null,
   clock: Clock,
-  isSettled = false,
+  {
+    isSettled = false,
+    inCluster,
+  }: { isSettled?: boolean | undefined; inCluster?: Pick<ClusterRun, "remove"> | undefined } = {},
 ): Promise<Removal> {
   const things = engine ? await removeThings(runId, engine, clock, isSettled) : { removed: 0, left: [] };
+  const objects = (await inCluster?.remove()) ?? { removed: 0, left: [] };
   const { removed, left } = await cleanRun({ runId, clock });
   const processes = {
     removed: removed.length,
     left: left.map(({ pid, command }) => ({ what: `pid ${pid} (${command})`, remove: `kill -9 ${pid}` })),
   };
-  return { processes, things };
+  return { processes, things, objects };
 }
 
 async function removeThings(runId: string, engine: Engine, clock: Clock, isSettled: boolean): Promise<Removed> {
@@ -107,15 +150,16 @@ async function removeThings(runId: string, engine: Engine, clock: Clock, isSettl
 }
 
 /** Returns everything that is still there after a removal. */
-export function leftOf({ processes, things }: Removal): Removed["left"] {
-  return [...things.left, ...processes.left];
+export function leftOf({ processes, things, objects }: Removal): Removed["left"] {
+  return [...objects.left, ...things.left, ...processes.left];
 }
 
 /** Returns `removed 4 of 4 processes and 7 of 7 containers and networks`; null if there was nothing to remove. */
-export function removalText({ processes, things }: Removal): string | null {
+export function removalText({ processes, things, objects }: Removal): string | null {
   const parts = [
     [processes, "processes"],
     [things, "containers and networks"],
+    [objects, "Kubernetes objects"],
   ] as const;
   const texts = parts.flatMap(([{ removed, left }, noun]) => {
     const all = removed + left.length;

@@ -36,3 +36,6 @@ export function readRunId(id: string): RunIdParts | null {
   // An invalid time or letter doesn't survive the round trip.
   return wallMs > 0 && chance >= 0 && composeRunId({ wallMs, chance }) === id ? { wallMs, chance } : null;
 }
+
+/** Gives a runner in a cluster the id that its run has on the machine that started it. */
+export const JOB_RUN_ID = "NOMOS_RUN_JOB_ID";

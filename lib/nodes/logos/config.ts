@@ -33,14 +33,14 @@ export function userConfig(
   others: readonly KeyedNode[],
   wallets: readonly KeyPair[],
 ): object {
-  const { host, apiPort, peerPort, reach } = bound;
+  const { host, listen = host, apiPort, peerPort, reach } = bound;
   const owned = [keys.stake, keys.fees, ...wallets];
   const stored = [keys.blendSigning, keys.blend, ...owned];
   return {
     network: {
       backend: {
         swarm: {
-          host,
+          host: listen,
           port: peerPort,
           node_key: keys.peer.secret,
           nat: { type: "static", external_address: quic(host, peerPort) },
@@ -53,7 +53,7 @@ export function userConfig(
     blend: {
       non_ephemeral_signing_key_id: keys.blendSigning.public,
       core: {
-        backend: { listening_address: quic(host, blendPort(bound)) },
+        backend: { listening_address: quic(listen, blendPort(bound)) },
         zk: { secret_key_kms_id: keys.blend.public },
       },
     },
@@ -77,10 +77,10 @@ export function userConfig(
 }
 
 /** Returns the part of a node's configuration that comes from this machine and its variables. */
-export function machineConfig({ name, host }: BoundNode, server: string | null, tracing: Tracing): Json {
+export function machineConfig({ name, host, listen = host }: BoundNode, server: string | null, tracing: Tracing): Json {
   const { level, filters, tracesUrl, metricsUrl } = tracing;
   return {
-    ...(server !== null && { time: { backend: { server, client: { listening_interface: host } } } }),
+    ...(server !== null && { time: { backend: { server, client: { listening_interface: listen } } } }),
     tracing: {
       level,
       ...(filters && { filter: tagged("Env", { filters }) }),

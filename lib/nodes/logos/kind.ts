@@ -54,11 +54,12 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
     consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
     objections: logosObjections,
 
-    async prepare(plan, runId) {
+    async prepare(plan, runId, run) {
       const environment = readEnvironment(env);
       const tracing = tracingOf(environment, plan);
       const { nodeBinary, nodeImage: name, nodeVersion: version } = environment.values;
-      const image = plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId };
+      const image =
+        plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId, run };
       prepared = { tracing, program: await findProgram({ path: path ?? nodeBinary, image, version }, env) };
     },
 

@@ -11,6 +11,8 @@ import { SUBNETWORKS } from "./shares.ts";
 /** Where a node listens. Its services for other nodes use UDP, its APIs TCP. */
 export interface Addresses {
   readonly host: string;
+  /** Address to listen on; `host` by default. */
+  readonly listen?: string | undefined;
   readonly peerPort: number;
   readonly blendPort: number;
   readonly daPort: number;
@@ -60,13 +62,13 @@ const NO_TIME_SERVER = "127.0.0.1:123";
  */
 export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: Chain, isLate: boolean): object {
   const { addresses, keys, role } = node;
-  const { host, peerPort, blendPort, apiPort, testingPort } = addresses;
+  const { host, listen = host, peerPort, blendPort, apiPort, testingPort } = addresses;
   const stored = [keys.identity, keys.provider];
   return {
     network: {
       backend: {
         swarm: {
-          host,
+          host: listen,
           port: peerPort,
           node_key: keys.identity.secret,
           kademlia_config: {},
@@ -82,7 +84,7 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
       recovery_path_prefix: "./recovery/blend",
       core: {
         backend: {
-          listening_address: quic(host, blendPort),
+          listening_address: quic(listen, blendPort),
           core_peering_degree: { start: 1, end: 3 },
           edge_node_connection_timeout: asNumbers(1),
           max_edge_node_incoming_connections: 300,
@@ -143,13 +145,13 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
 
 /** Returns the part of a node's configuration that comes from this machine and its variables. */
 export function machineConfig(bound: BoundNode, ntp_server: string | null, tracing: Tracing): Json {
-  const { name, host, apiPort, testingPort, reach } = bound;
+  const { name, host, listen = host, apiPort, testingPort, reach } = bound;
   const { level, filters, tracesUrl, metricsUrl } = tracing;
   return {
     // Published ports arrive at a different address from the one that peers use.
     ...(reach && { http: server("0.0.0.0", apiPort), testing_http: server("0.0.0.0", testingPort) }),
     ...(ntp_server !== null && {
-      time: { backend: { ntp_server, ntp_client_settings: { listening_interface: host } } },
+      time: { backend: { ntp_server, ntp_client_settings: { listening_interface: listen } } },
     }),
     tracing: {
       level,
@@ -246,7 +248,7 @@ function dataAvailability({ role, addresses, keys }: KeyedNode, kzgFile: string)
   const isExecutor = role === "executor";
   const backend = {
     node_key: keys.identity.secret,
-    listening_address: serviceAddresses(addresses).DA,
+    listening_address: quic(addresses.listen ?? addresses.host, addresses.daPort),
     policy_settings: {
       min_dispersal_peers: isExecutor ? 1 : 0,
       min_replication_peers: 1,

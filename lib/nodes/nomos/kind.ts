@@ -55,7 +55,7 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
     objections: nomosObjections,
     warnings: nomosWarnings,
 
-    async prepare(plan, runId) {
+    async prepare(plan, runId, run) {
       const environment = readEnvironment(env);
       const tracing = tracingOf(environment, plan);
       const { testnetImage: name, ...values } = environment.values;
@@ -66,7 +66,7 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
         kzgFile: values.kzgFile,
         bundle: values.binariesTar,
         revision: values.nodeRevision,
-        image: plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId },
+        image: plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId, run },
       };
       const roles = new Set(plan.topology.nodes.map(({ role }) => role));
       prepared = { ...(await findInstallation(settings, env, roles)), tracing };

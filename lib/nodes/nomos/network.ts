@@ -49,6 +49,6 @@ export function networkOf({ seed, topology, wallets }: NomosPlan, binding: Bindi
 }
 
 /** The binding's ports are free for TCP and UDP alike, so each serves both. */
-function addressesOf({ host, apiPort, testingPort, peerPort }: BoundNode): Addresses {
-  return { host, apiPort, testingPort, peerPort, blendPort: testingPort, daPort: apiPort };
+function addressesOf({ host, listen, apiPort, testingPort, peerPort }: BoundNode): Addresses {
+  return { host, listen, apiPort, testingPort, peerPort, blendPort: testingPort, daPort: apiPort };
 }

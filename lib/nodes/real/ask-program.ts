@@ -10,7 +10,7 @@ import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile, RunInImage } from "../../model/node-kind.ts";
 
 /** Most time for one answer, in ms. A program loads its proving keys first. */
 export const ANSWER_MS = 20_000;
@@ -38,15 +38,18 @@ export function onThisMachine(path: string, clock: Clock): AskProgram {
 export interface NodeImage {
   readonly name: string;
   readonly runId: string;
+  /** Replaces the Docker Engine. */
+  readonly run?: RunInImage | undefined;
 }
 
 /** Asks the program in an image of the Docker Engine that the environment names. */
 export function inImage(
-  { name: image, runId }: NodeImage,
+  { name: image, runId, run }: NodeImage,
   path: string,
   env: Readonly<Record<string, string | undefined>>,
 ): AskProgram {
   return async (args, files = []) => {
+    if (run) return await run(image, path, args, files).then(({ code, said }) => ({ code, stdout: said, stderr: "" }));
     const engine = await connectEngine(engineAddress(env), systemClock);
     await neededImage(engine, image);
     const settings = {

@@ -10,8 +10,9 @@ import type { BindContext } from "../../model/node-kind.ts";
 export async function timeServerFor({
   gateway,
   needs,
-}: Pick<BindContext, "gateway" | "needs">): Promise<string | null> {
-  const server = await timeServer(gateway);
+  timeServer: given,
+}: Pick<BindContext, "gateway" | "needs" | "timeServer">): Promise<string | null> {
+  const server = given === undefined ? await timeServer(gateway) : given;
   if (server !== null || !needs.includes("node.pause")) return server;
   throw new CodedError(
     "NR-NODE-KIND",

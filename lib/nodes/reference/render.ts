@@ -39,7 +39,7 @@ export function patchedConfig(
   others: readonly BoundNode[],
 ): Json {
   // Published ports arrive at a different address from the one that peers use.
-  const listens = bound.reach ? "0.0.0.0" : bound.host;
+  const listens = bound.listen ?? (bound.reach ? "0.0.0.0" : bound.host);
   const config: NodeConfigFile = {
     version: 1,
     name: node.name,

@@ -91,7 +91,7 @@ export async function reserve(run: Run): Promise<Reserved> {
   const binding = await stages.run("reserve", async (inner) => {
     const reserved = await deployment.reserve(inner);
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
-    const context = { gateway, needs, receiveMetrics: () => receiverOf(run, gateway) };
+    const context = { gateway, needs, receiveMetrics: () => receiverOf(run, gateway), ...deployment.services };
     if (!run.deployer.attaches) await nodeKind.bind?.(plan, reserved, context);
     return reserved;
   });

@@ -1,11 +1,10 @@
 import { existsSync } from "node:fs";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { toolsFiles } from "../../host/docker/packet-filter/tools-image.ts";
-import { askTool } from "../../host/programs/ask-tool.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import {
@@ -19,6 +18,7 @@ import {
   type Surroundings,
   versionOf,
 } from "./finding.ts";
+import { lookAtKubernetes } from "./kubernetes.ts";
 import { lookAtLocal } from "./local.ts";
 
 /** The findings for one backend or purpose. */
@@ -38,14 +38,10 @@ const LOOKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly 
 
 /**
  * Checks everything that backends and real nodes need, all at once. Changes nothing and finishes within 3 s.
- * @param known backends that this program has
  */
-export async function diagnose(place: Surroundings, known: ReadonlySet<string>): Promise<readonly Diagnosis[]> {
+export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[]> {
   const backends = BACKENDS.map(async (of) => {
-    const looked = await LOOKS[of](place);
-    const findings = known.has(of)
-      ? looked
-      : [missing("backend", "this version of nomos-run doesn't support it", null), ...looked];
+    const findings = await LOOKS[of](place);
     return { of, canRun: findings.every(({ found, needed }) => found || !needed), findings };
   });
   const realNodes = lookAtRealNodes(place).then((findings) => ({ of: "real nodes", canRun: null, findings }));
@@ -113,74 +109,6 @@ async function commandLine(place: Surroundings): Promise<Finding> {
   if (version === null) return missing(what, `${path} doesn't finish; runs don't need it`, null, false);
   if (version !== undefined) return found(what, `${version}; runs don't need it`, false);
   return missing(what, `${path} can't be run; runs don't need it`, null, false);
-}
-
-/** Path of a pod's own credentials. */
-const IN_CLUSTER = "/var/run/secrets/kubernetes.io/serviceaccount/token";
-
-/** Checks what a cluster needs: credentials, an API server that answers, and permission to create namespaces. */
-async function lookAtKubernetes(place: Surroundings): Promise<readonly Finding[]> {
-  const config = credentials(place.env);
-  const kubectl = findTool("kubectl", place.env);
-  if (kubectl === null) {
-    const unknown = "can't be checked without kubectl";
-    return [
-      config,
-      missing(
-        "kubectl",
-        "not on the PATH; doctor needs it to check the cluster",
-        install("kubernetes-client", "kubectl"),
-        false,
-      ),
-      missing("cluster", unknown, null),
-      missing("namespaces", unknown, null),
-    ];
-  }
-  const ask = (...args: string[]) =>
-    askTool(kubectl, [...args, `--request-timeout=${LOOK_MS / 1_000 - 1}s`], { ...place, timeoutMs: LOOK_MS });
-  const [client, server, may] = await Promise.all([
-    askTool(kubectl, ["version", "--client", "-o", "json"], { ...place, timeoutMs: LOOK_MS }),
-    ask("version", "-o", "json"),
-    ask("auth", "can-i", "create", "namespaces"),
-  ]);
-  const clientVersion = versionIn(client?.stdout, "clientVersion");
-  const serverVersion = versionIn(server?.stdout, "serverVersion");
-  return [
-    config,
-    clientVersion === null
-      ? missing("kubectl", client === null ? `${kubectl} doesn't finish` : `${kubectl} can't be run`, null, false)
-      : found("kubectl", clientVersion, false),
-    serverVersion === null
-      ? missing("cluster", `no API server answers: ${said(server)}`, "kubectl cluster-info")
-      : found("cluster", serverVersion),
-    may?.stdout.trim() === "yes"
-      ? found("namespaces", "can be created")
-      : missing("namespaces", `can't be created: ${said(may)}`, "kubectl auth can-i create namespaces"),
-  ];
-}
-
-function credentials({ KUBECONFIG: given = "", HOME: home = "" }: Surroundings["env"]): Finding {
-  const paths = given === "" ? [join(home, ".kube", "config")] : given.split(delimiter);
-  const there = paths.find((path) => path !== "" && existsSync(path));
-  if (there !== undefined) return found("kubeconfig", there);
-  if (existsSync(IN_CLUSTER)) return found("kubeconfig", "credentials of this pod");
-  return missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE");
-}
-
-function versionIn(text: string | undefined, key: "clientVersion" | "serverVersion"): string | null {
-  try {
-    const read = JSON.parse(text ?? "") as Readonly<Record<string, { gitVersion?: string } | undefined>>;
-    return read[key]?.gitVersion ?? null;
-  } catch (error) {
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
-}
-
-function said(answer: Awaited<ReturnType<typeof askTool>>): string {
-  if (answer === null) return `kubectl didn't finish within ${LOOK_MS / 1_000} s`;
-  const lines = (answer.stderr.trim() || answer.stdout.trim()).split("\n");
-  return lines.at(-1) || "no message";
 }
 
 const SETUP = "nomos-run task setup-circuits";

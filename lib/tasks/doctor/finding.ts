@@ -47,3 +47,8 @@ export function found(what: string, detail: string, needed = true): Finding {
 export function missing(what: string, detail: string, mend: string | null, needed = true): Finding {
   return { what, found: false, needed, detail, mend };
 }
+
+/** Returns doctor's name for a backend. `--deployer` calls one of them `k8s`. */
+export function doctorName(backend: string | undefined): string {
+  return backend === "k8s" ? "kubernetes" : (backend ?? "local");
+}

@@ -12,16 +12,17 @@ const TARGETS = Object.keys(TOOLS) as readonly Target[];
 /** Tools of which a machine usually has at most one. Every machine with Docker has containerd. */
 const CLUSTERS = TARGETS.filter((target) => target !== "containerd");
 
-type Option = "image" | "archive" | "to" | "cluster" | "namespace" | "address";
+type Option = "image" | "program" | "archive" | "to" | "cluster" | "namespace" | "address";
 
-/** Loads an image from this machine's Docker Engine into a Kubernetes cluster. */
+/** Loads an image into a Kubernetes cluster. */
 export const loadImageTask = task<Option>("load-image", {
   description: "Load an image into kind, k3d, minikube or containerd",
   options: {
     image: {
-      summary: "an image in the Docker Engine (the embedded node's, built if necessary)",
+      summary: "an image in the Docker Engine (that of nomos-run, which needs no engine)",
       check: checkImageName,
     },
+    program: { summary: "a node's program on this machine, to load an image of it instead" },
     archive: { summary: "an image archive, such as nomos-run-image-linux-*.tar, instead of an image in the engine" },
     to: {
       summary: `${TARGETS.join(", ")} (the one that is installed)`,
@@ -40,7 +41,9 @@ export const loadImageTask = task<Option>("load-image", {
   },
   needs: { tools: ({ options: { to } }) => (to === undefined ? [] : [TOOLS[to as Target]]) },
   steps: ({ options }) => [
-    options.archive ? `read the archive ${options.archive}` : `save ${options.image ?? "the embedded node's image"}`,
+    options.archive
+      ? `read the archive ${options.archive}`
+      : `save ${options.image ?? options.program ?? "the embedded node's image"}`,
     `load it into ${options.to ?? `${CLUSTERS.join(", ")} or containerd, whichever is installed`}`,
   ],
   timeout: "30m",
@@ -97,12 +100,23 @@ async function archiveOf({ options, folder, scratch, env, clock, progress }: Tas
   // Loaded here: every plan knows this task, but few run it.
   const { engineAddress } = await import("../../host/docker/engine/address.ts");
   const { connectEngine } = await import("../../host/docker/engine/engine.ts");
-  const { buildNodeImage } = await import("../../host/docker/images/node-image.ts");
+  const { buildNodeImage, ownRecipe, programRecipe } = await import("../../host/docker/images/node-image.ts");
   const { saveImage } = await import("../../host/docker/images/image.ts");
+  const { writeImageArchive } = await import("../../host/docker/images/write-archive.ts");
+  const file = join(scratch, "image.tar");
+  if (options.image === undefined) {
+    const path = options.program === undefined ? null : resolve(folder, options.program);
+    if (path !== null && findTool(path, env) === null) {
+      throw new CodedError("NR-TASK-OPTION", `task load-image can't find the program ${path}`, {
+        hint: "Give the path of an executable file.",
+      });
+    }
+    const recipe = path === null ? await ownRecipe(clock) : await programRecipe({ path }, clock);
+    if (recipe) return { file, name: await writeImageArchive(file, recipe) };
+  }
   const engine = await connectEngine(engineAddress(env), clock);
   const name = options.image ?? (await buildNodeImage(engine, { clock })).name;
   progress(`saving ${name}`);
-  const file = join(scratch, "image.tar");
   await saveImage(engine, name, file);
   return { file, name };
 }

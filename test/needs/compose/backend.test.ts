@@ -12,10 +12,12 @@ conformance({
     execFileSync("docker", ["kill", node.handle.replace("container ", "")]);
   },
 
-  takePort: (cluster, node) => listenAt(cluster.node(node).bound),
+  sharedPorts: {
+    take: (cluster, node) => listenAt(cluster.node(node).bound),
 
-  portTaken: ({ planned, bound }) => ({
-    code: "NR-DOCKER-PORT",
-    text: new RegExp(`${planned.name} can't start: 127.0.0.1:${bound.reach?.apiPort}, held by pid \\d+ \\(`),
-  }),
+    taken: ({ planned, bound }) => ({
+      code: "NR-DOCKER-PORT",
+      text: new RegExp(`${planned.name} can't start: 127.0.0.1:${bound.reach?.apiPort}, held by pid \\d+ \\(`),
+    }),
+  },
 });

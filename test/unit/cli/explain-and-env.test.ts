@@ -44,5 +44,5 @@ test("env shows each value and its source, and which variables are invalid or ha
   );
 
   const all = await ask(["env", "--all"], { cwd: scratch(t), env });
-  assert.match(all.stdout, /\nK8S_RUNNER_NAMESPACE +no +waiting: This version has no Kubernetes backend/);
+  assert.match(all.stdout, /\nK8S_RUNNER_NODE_HOST +no +dropped: The runner reaches pods through the API server/);
 });

@@ -334,7 +334,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --deployer  NR-PLAN-UNKNOWN
     there is no backend "lokal"
-    Did you mean local? There are local, compose, sim.`,
+    Did you mean local? There are local, compose, k8s, sim.`,
   },
   {
     what: "--set without a value",
@@ -380,7 +380,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a selftest on an unknown backend",
     line: "selftest --deployer simulation",
     says: `error NR-CLI-VALUE: there is no backend "simulation"
-  There are local, compose, sim.`,
+  There are local, compose, k8s, sim.`,
   },
   {
     what: "a selftest with an unknown profile",
@@ -437,7 +437,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   NOMOS_RUN_DEPLOYER  NR-PLAN-UNKNOWN
     there is no backend "docker"
-    There are local, compose, sim.`,
+    There are local, compose, k8s, sim.`,
   },
   {
     what: "half a node in the demo",
@@ -556,8 +556,8 @@ const REFUSALS: readonly Refusal[] = [
   },
   {
     what: "an unknown backend for doctor",
-    line: "doctor k8s",
-    says: `error NR-CLI-ARGUMENT: there is no backend "k8s"
+    line: "doctor aws",
+    says: `error NR-CLI-ARGUMENT: there is no backend "aws"
   There are local, compose, kubernetes.`,
   },
   {

@@ -159,6 +159,9 @@ export interface ImageRecipe {
   readonly labels?: Readonly<Record<string, string>>;
 }
 
+/** A recipe with the name of its image. */
+export type NamedRecipe = ImageRecipe & { readonly name: string };
+
 /** Returns the SHA-256 of everything that makes up an image, in hexadecimal. Equal images have equal digests. */
 export async function inputsOf({ files, folders = [], command, env = {}, labels = {} }: ImageRecipe): Promise<string> {
   const recipe = [

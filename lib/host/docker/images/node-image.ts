@@ -1,14 +1,15 @@
 import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
+import type { NodeProgram } from "../../../model/node-kind.ts";
 import { BUILD, isSameBuild } from "../../runtime/build-stamp.ts";
 import { insideExecutable } from "../../runtime/self.ts";
 import type { Engine } from "../engine/engine.ts";
-import { BUILD_LABEL, type BuiltImage, buildImage, type ImageRecipe } from "./image.ts";
+import { BUILD_LABEL, type BuiltImage, buildImage, type ImageRecipe, type NamedRecipe } from "./image.ts";
 import { archiveBeside, loadNodeImage } from "./image-archive.ts";
-import { type RootFile, rootFilesOf } from "./root-files.ts";
+import { filesAt, type RootFile, rootFilesOf } from "./root-files.ts";
 
 /** Name of the embedded node's image; its tag is a digest of its contents. */
 export const NODE_IMAGE = "nomos-run-node";
@@ -41,11 +42,8 @@ export async function buildNodeImage(
 ): Promise<BuiltImage> {
   const { clock, name, archive, force = false } = options;
   if (archive !== undefined) return await loadNodeImage(engine, archive, { name, force });
-  const file = ownExecutable(engine);
-  if (file !== null) {
-    const files = await rootFilesOf({ file, path: PROGRAM_PATH }, clock);
-    return await buildImage(engine, { ...nodeImageRecipe(files), name: name ?? NODE_IMAGE, force });
-  }
+  const recipe = process.arch === processorOf(engine.architecture) ? await ownRecipe(clock) : null;
+  if (recipe) return await buildImage(engine, { ...recipe, name: name ?? recipe.name, force });
   const there = name === undefined && !force ? await imageOfThisBuild(engine) : null;
   if (there) return there;
   const beside = archiveBeside(join(programFolder(), archiveName(engine.architecture)));
@@ -60,11 +58,21 @@ export function archiveName(architecture: string): string {
   return `nomos-run-image-linux-${processorOf(architecture)}.tar`;
 }
 
-/** Finds this program as a single file for the engine's machine; when running from source, the built one. */
-function ownExecutable({ architecture }: Engine): string | null {
-  if (process.platform !== "linux" || process.arch !== processorOf(architecture)) return null;
+/** Returns the recipe of this program's image; null if it has no executable for Linux. Sources use the built one. */
+export async function ownRecipe(clock: Clock): Promise<NamedRecipe | null> {
   const file = insideExecutable() ? process.execPath : join(programFolder(), "nomos-run");
-  return existsSync(file) ? file : null;
+  if (process.platform !== "linux" || !existsSync(file)) return null;
+  return { ...nodeImageRecipe(await rootFilesOf({ file, path: PROGRAM_PATH }, clock)), name: NODE_IMAGE };
+}
+
+/** Returns the recipe of an image with another program of this machine and its C libraries. */
+export async function programRecipe({ path: file, extras = {} }: NodeProgram, clock: Clock): Promise<NamedRecipe> {
+  const path = `/usr/bin/${basename(file)}`;
+  const others = await Promise.all(Object.entries(extras).map(([place, source]) => filesAt(source, place)));
+  const name = basename(file)
+    .toLowerCase()
+    .replaceAll(/[^a-z0-9]+/g, "-");
+  return { name: `nomos-run-${name}`, files: await rootFilesOf({ file, path }, clock, others.flat()), command: [path] };
 }
 
 /** Returns Node's name for a processor that Docker names. */

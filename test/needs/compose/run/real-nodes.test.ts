@@ -3,44 +3,19 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import test from "node:test";
-import { build } from "esbuild";
 import { engineAddress } from "../../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../../lib/host/docker/images/image.ts";
-import { filesAt, librariesOf, type RootFile, rootFiles } from "../../../../lib/host/docker/images/root-files.ts";
+import { filesAt, type RootFile } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../../support/program.ts";
+import { STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
 
-const NODE = "/usr/bin/node";
-
-const STAND_IN = join(import.meta.dirname, "../../../stand-in");
-
-/** Bundles a stand-in into one program of an image. @param first code that runs before it */
-async function program(name: string, source: string, first = ""): Promise<RootFile> {
-  const { outputFiles } = await build({
-    entryPoints: [join(STAND_IN, source)],
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    banner: {
-      js: `#!${NODE}\nimport { createRequire } from "node:module"; const require = createRequire("/"); ${first}`,
-    },
-    write: false,
-  });
-  return { path: `/usr/bin/${name}`, mode: 0o755, content: outputFiles[0]?.text ?? "" };
-}
-
-/** Makes an image with stand-ins. Like the test images of the Rust framework, it has an entry point that we can't use. */
 async function standInImage(own: readonly RootFile[]): Promise<string> {
-  const files = rootFiles([
-    { path: NODE, mode: 0o755, content: { file: process.execPath } },
-    ...own,
-    ...(await librariesOf([process.execPath], systemClock)),
-  ]);
   const engine = await connectEngine(engineAddress(process.env), systemClock);
-  return (await buildImage(engine, { name: "nomos-run-stand-in", files, command: ["/etc/nomos/run.sh"] })).name;
+  return (await buildImage(engine, await standInRecipe(own))).name;
 }
 
 const SCENARIO = `import { scenario } from "nomos-run";
@@ -52,7 +27,7 @@ export default scenario("contained").topologyWith((t) => t.networkFull().validat
 test("runs real nodes in containers, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
     const env = {
-      LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await program("logos-blockchain-node", "main.ts")]),
+      LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await standInProgram("logos-blockchain-node", "main.ts")]),
     };
     writeFileSync(join(cwd, "contained.scenario.ts"), SCENARIO);
     const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
@@ -75,7 +50,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
 test("runs the nodes of December 2025 from a test image, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
     const circuits = join(STAND_IN, "nomos/circuits");
-    const named = (name: string) => program(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
+    const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
     const kzg = await filesAt(join(circuits, "kzgrs_test_params"), "/opt/nomos/kzg-params/kzgrs_test_params");
     const image = await standInImage([await named("nomos-node"), await named("nomos-executor"), ...kzg]);
     const env = { NOMOS_TESTNET_IMAGE: image, NOMOS_CIRCUITS: circuits, NOMOS_LOG_LEVEL: "debug" };

@@ -30,10 +30,13 @@ export interface BackendUnderTest {
   start(plan: ReturnType<typeof standInPlan>): Promise<BackendRun>;
   /** Kills the node's process from outside the run. */
   crash(node: RunningNode): Promise<void>;
-  /** Makes another program use the port of a stopped node. */
-  takePort(cluster: Cluster, node: string): Promise<AsyncDisposable>;
-  /** Returns the error that the backend must report for that. */
-  portTaken(node: Node): { readonly code: string; readonly text: RegExp };
+  /** Absent if each node has ports of its own, which no other program can take. */
+  readonly sharedPorts?: {
+    /** Makes another program use the port of a stopped node. */
+    take(cluster: Cluster, node: string): Promise<AsyncDisposable>;
+    /** Returns the error that the backend must report for that. */
+    taken(node: Node): { readonly code: string; readonly text: RegExp };
+  };
 }
 
 /** Waits until the node answers, and returns the number of starts that its API reports. */
@@ -225,22 +228,24 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(run.cluster.node("validator-0").state, "running");
   });
 
-  it("reports within 5 s that another program uses a stopped node's port", async () => {
-    await using run = await backend.start(standInPlan(2));
-    const { cluster } = run;
-    await startsSaid(cluster, "validator-1");
-    await cluster.control.stop("validator-1");
-    const { code, text } = backend.portTaken(cluster.node("validator-1"));
-    {
-      await using _thief = await backend.takePort(cluster, "validator-1");
-      await takesLessThan(5_000, () =>
-        timed(() => assert.rejects(cluster.control.start("validator-1"), coded(code, text))),
-      );
-      assert.equal(cluster.node("validator-1").state, "stopped");
-    }
-    await cluster.control.start("validator-1");
-    assert.equal(await startsSaid(cluster, "validator-1"), 2);
-  });
+  const { sharedPorts } = backend;
+  if (sharedPorts)
+    it("reports within 5 s that another program uses a stopped node's port", async () => {
+      await using run = await backend.start(standInPlan(2));
+      const { cluster } = run;
+      await startsSaid(cluster, "validator-1");
+      await cluster.control.stop("validator-1");
+      const { code, text } = sharedPorts.taken(cluster.node("validator-1"));
+      {
+        await using _thief = await sharedPorts.take(cluster, "validator-1");
+        await takesLessThan(5_000, () =>
+          timed(() => assert.rejects(cluster.control.start("validator-1"), coded(code, text))),
+        );
+        assert.equal(cluster.node("validator-1").state, "stopped");
+      }
+      await cluster.control.start("validator-1");
+      assert.equal(await startsSaid(cluster, "validator-1"), 2);
+    });
 
   it("keeps simultaneous runs apart", async () => {
     await using one = await backend.start(standInPlan(2));

@@ -23,12 +23,14 @@ function local(name: string, candidates: NonNullable<LocalDeployerOptions["candi
       process.kill(Number(node.handle.replace("pid ", "")), "SIGKILL");
     },
 
-    takePort: (cluster, node) => listenAt(cluster.node(node).bound),
+    sharedPorts: {
+      take: (cluster, node) => listenAt(cluster.node(node).bound),
 
-    portTaken: ({ planned, bound }) => ({
-      code: "NR-LOCAL-PORT-TAKEN",
-      text: new RegExp(`${planned.name} can't start: ${bound.host}:${bound.apiPort}, held by pid \\d+ \\(`),
-    }),
+      taken: ({ planned, bound }) => ({
+        code: "NR-LOCAL-PORT-TAKEN",
+        text: new RegExp(`${planned.name} can't start: ${bound.host}:${bound.apiPort}, held by pid \\d+ \\(`),
+      }),
+    },
   };
 }
 

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { startGuardian } from "../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Binding, BoundNode } from "../../../../lib/model/binding.ts";
+import type { Capability } from "../../../../lib/model/capability.ts";
 import type { Deployer } from "../../../../lib/model/deployer.ts";
 import type { RunEvent } from "../../../../lib/model/events.ts";
 import type { InventoryItem } from "../../../../lib/model/inventory.ts";
@@ -49,6 +50,7 @@ export async function startOn(
   plan: Plan,
   reserved?: Reserved,
   nodeKind: NodeKind = standInKind,
+  needs: readonly Capability[] = [],
 ): Promise<BackendRun> {
   const runId = `conformance-${process.pid}-${runs++}`;
   const folder = await mkdtemp(join(tmpdir(), `nomos-run-${runId}-`));
@@ -69,7 +71,7 @@ export async function startOn(
     folder,
     clock: systemClock,
     spawner: guardian,
-    needs: [],
+    needs,
     inventory: { add: (item, gone) => items.push({ item, gone }), removedByOthers: () => undefined },
     events: {
       emit: (type, data) => events.push({ v: 1, seq: events.length, t: 0, type, ...data } as unknown as RunEvent),

@@ -60,7 +60,6 @@ test("reports the actual limit of open files", async (t) => {
 test("gives up on engines and tools that hang, and ends their processes", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "trap '' TERM INT; sleep 97 & sleep 97",
-    kubectl: "trap '' TERM INT; sleep 97 & sleep 97",
     cargo: "sleep 97",
   });
   const silent = createServer(() => undefined);
@@ -85,14 +84,9 @@ test("gives up on engines and tools that hang, and ends their processes", async 
   assert.deepEqual(left, []);
 });
 
-test("shows the versions of an engine and a cluster", async (t) => {
+test("shows the version of an engine, and the problem of a kubeconfig", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "echo Docker version 27.3.1, build abc",
-    kubectl: `case "$*" in
-      "auth can-i"*) echo yes;;
-      *--client*) echo '{"clientVersion":{"gitVersion":"v1.31.0"}}';;
-      *) echo '{"clientVersion":{"gitVersion":"v1.31.0"},"serverVersion":{"gitVersion":"v1.30.2"}}';;
-    esac`,
   });
   const answers = { Version: "27.3.1", ApiVersion: "1.40", Arch: "amd64" };
   const engine = createHttpServer((_, response) => response.end(JSON.stringify(answers)));
@@ -109,12 +103,10 @@ test("shows the versions of an engine and a cluster", async (t) => {
   const now = await diagnose("compose", env);
   assert.deepEqual([now.finding("Docker Engine")?.found, now.finding("docker command")?.found], [true, true]);
   const cluster = now.diagnoses.find(({ of }) => of === "kubernetes")?.findings ?? [];
-  const seen = cluster.filter(({ what }) => what !== "backend").map(({ what, found, detail }) => [what, found, detail]);
+  const seen = cluster.map(({ what, found, detail }) => [what, found, detail]);
   assert.deepEqual(seen, [
     ["kubeconfig", true, join(cwd, "config")],
-    ["kubectl", true, "v1.31.0"],
-    ["cluster", true, "v1.30.2"],
-    ["namespaces", true, "can be created"],
+    ["cluster", false, "the kubeconfig has no current context"],
   ]);
 });
 

@@ -137,7 +137,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --deployer  NR-PLAN-UNKNOWN
     there is no backend "constructor"
-    There are local, compose, sim.`,
+    There are local, compose, k8s, sim.`,
   },
   {
     what: "the plan __proto__",

@@ -1,0 +1,170 @@
+import { existsSync } from "node:fs";
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { CodedError } from "../core/errors.ts";
+import { orAbort } from "../core/wait.ts";
+import { checkSettings } from "../deployers/kubernetes/deployment.ts";
+import { runRunnerJob } from "../deployers/kubernetes/runner-job.ts";
+import { Tenancy } from "../deployers/kubernetes/tenancy.ts";
+import { type Guardian, startGuardian } from "../host/guardian/client.ts";
+import { systemClock, wallNow } from "../host/machine/system-clock.ts";
+import { createRunFolder, newRunId } from "../host/run-folder/run-folder.ts";
+import { packScenario } from "../host/scenario-files/bundle.ts";
+import { readTarget } from "../host/scenario-files/loader.ts";
+import type { EventSink } from "../model/events.ts";
+import { ENVIRONMENT, readEnvironment } from "../plan/environment.ts";
+import { printable, printableOutput } from "../report/printable.ts";
+import { InventoryBook } from "../run/inventory.ts";
+import { endGuardian } from "../run/part-from-guardian.ts";
+import type { RunReport } from "../run/run-report.ts";
+import type { StartOptions } from "../run/start.ts";
+import type { Interrupts } from "./interrupts.ts";
+import { ARCHIVE, cacheFolder, loadPlan } from "./load-plans.ts";
+import { readRunDocuments } from "./recorded-run.ts";
+import type { PreparedRun } from "./run-all.ts";
+import type { RunSettings } from "./run-flags.ts";
+import type { World } from "./world.ts";
+
+const BUNDLE = "packed.scenario.tgz";
+/** Variables about this machine, which the runner's pod must not get. */
+const OF_THIS_MACHINE = [
+  "out",
+  "keep",
+  "keepPods",
+  "context",
+  "deniedContexts",
+  "printEndpoints",
+  "tracesUrl",
+  "nodeBinary",
+  "validatorBinary",
+];
+
+/** Refuses what needs the runner on this machine. @throws CodedError NR-CLI-OPTION */
+export function checkInCluster(
+  runs: readonly PreparedRun[],
+  { keep, ui }: RunSettings,
+  jobs: number,
+  env: World["env"],
+): void {
+  const refuse = (message: string, hint: string) => new CodedError("NR-CLI-OPTION", message, { hint });
+  const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
+  if (flag) throw refuse(`--in-cluster can't be used with ${flag}`, "Leave out one of them.");
+  const kinds = new Set(runs.map(({ resolved }) => resolved.plan.nodeKind));
+  if (kinds.has("nomos"))
+    throw refuse(
+      "--in-cluster can't run nodes of the kind nomos, which need this machine's prover",
+      "Leave out --in-cluster.",
+    );
+  if (kinds.has("logos") && readEnvironment(env).values.nodeImage === undefined) {
+    throw refuse(
+      "--in-cluster can't use a node's program from this machine",
+      "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.",
+    );
+  }
+  const other = runs.find(({ resolved }) => !resolved.plan.kubernetes)?.resolved.plan;
+  if (other)
+    throw refuse(`--in-cluster needs the backend k8s, but ${other.name} uses ${other.deployer}`, "Add --deployer k8s.");
+}
+
+/**
+ * Makes one run with its runner in the cluster. This process reports its events and ends up with its folder.
+ * @throws CodedError NR-K8S-*, NR-RUN-JOB
+ */
+export async function runInCluster(
+  { resolved: { plan }, again }: PreparedRun,
+  {
+    settings,
+    interrupts,
+    world,
+  }: { readonly settings: RunSettings; readonly interrupts: Interrupts; readonly world: World },
+  onStart: StartOptions["onStart"],
+): Promise<{ readonly report: RunReport; readonly folder: string }> {
+  const { env, errors } = world;
+  checkSettings(env);
+  const [, target = "", ...flags] = again;
+  const { content, name } = await packed(target, world);
+  const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
+  const guardian = await startGuardian({
+    runId,
+    clock: systemClock,
+    logFile: join(folder, "guardian.log"),
+    cwd: folder,
+  });
+  // The run's own events come from the Job.
+  const events: EventSink = {
+    emit: (_type, data) => "text" in data && errors.write(`kubernetes: ${printable(data.text)}\n`),
+  };
+  let listener: ReturnType<typeof onStart> | undefined;
+  const onLine = (line: string) => {
+    if (line.startsWith('{"v":1,') && line.endsWith("}")) {
+      listener ??= onStart({ runId, folder });
+      listener(JSON.parse(line));
+    } else if (!line.startsWith('{"type":"result"')) errors.write(`${printableOutput(line)}\n`);
+  };
+
+  let tenancy: Tenancy | undefined;
+  const work = async () => {
+    try {
+      tenancy = await Tenancy.connect({
+        runId,
+        plan,
+        folder,
+        clock: systemClock,
+        spawner: guardian,
+        inventory: new InventoryBook(events),
+        events,
+        env,
+        part: "runner",
+      });
+      const args = ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"])];
+      return await runRunnerJob(tenancy, {
+        args,
+        files: [{ path: BUNDLE, content }],
+        env: jobVariables(env),
+        folder,
+        interrupt: interrupts.first,
+        onLine,
+      });
+    } finally {
+      await removeJob(tenancy, guardian);
+    }
+  };
+  // After a second signal, the guardian removes the run.
+  const exit = await orAbort(work(), interrupts.second);
+  if (existsSync(join(folder, "run.json"))) return { report: readRunDocuments(folder).report, folder };
+  const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
+  throw new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
+    hint: "The Job has only the scenario and its imports. Pack other files with nomos-run bundle --asset.",
+  });
+}
+
+async function removeJob(tenancy: Tenancy | undefined, guardian: Guardian): Promise<void> {
+  const left = (await tenancy?.sweep().finally(() => tenancy.leave())) ?? [];
+  await endGuardian(guardian);
+  if (left.length === 0) return;
+  throw new CodedError("NR-RUN-LEFTOVER", `still there after the teardown: ${left.map(({ id }) => id).join(", ")}`, {
+    hint: "Remove it with: nomos-run clean",
+  });
+}
+
+function jobVariables(env: World["env"]): Record<string, string> {
+  const { from } = readEnvironment(env);
+  const passed = ENVIRONMENT.filter(({ key }) => from[key] !== undefined && !OF_THIS_MACHINE.includes(key));
+  return Object.fromEntries(passed.map(({ key, name }) => [name, env[from[key] ?? name] ?? ""]));
+}
+
+/** Packs a scenario, unless it is packed. Returns the archive, and the name of its plan for the Job. */
+async function packed(target: string, world: World): Promise<{ content: Uint8Array; name: string }> {
+  const written = readTarget(target, world.folder);
+  const name = written.name === undefined ? BUNDLE : `${BUNDLE}#${written.name}`;
+  if (ARCHIVE.test(written.path)) return { content: await readFile(written.path), name };
+  const { path, files } = await loadPlan(target, world);
+  const scratch = await mkdtemp(join(tmpdir(), "nomos-run-job-"));
+  try {
+    await packScenario({ path, files, assets: [], out: join(scratch, BUNDLE), cacheFolder: cacheFolder(world.env) });
+    return { content: await readFile(join(scratch, BUNDLE)), name };
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}

@@ -1,0 +1,22 @@
+import { orAbort } from "./wait.ts";
+
+/** Wakes everybody who waits for a change of some state. */
+export class Changes {
+  readonly #waiting = new Set<() => void>();
+
+  notify(): void {
+    for (const wake of this.#waiting) wake();
+  }
+
+  /** Looks now and after each change, until `look` returns a value or throws. Rejects when the signal aborts. */
+  async until<T>(look: () => T | null | undefined | false, signal?: AbortSignal): Promise<T> {
+    for (;;) {
+      signal?.throwIfAborted();
+      const value = look();
+      if (value !== null && value !== undefined && value !== false) return value;
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#waiting.add(resolve);
+      await (signal ? orAbort(promise, signal) : promise).finally(() => this.#waiting.delete(resolve));
+    }
+  }
+}

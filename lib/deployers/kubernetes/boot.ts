@@ -1,0 +1,22 @@
+import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
+import type { RenderedNode, RenderRequest } from "../../model/node-kind.ts";
+import type { PodProgram } from "./node-images.ts";
+import { POD_PORTS } from "./objects.ts";
+
+/** Returns what a supervisor needs to start a node. @param isLater true if the network already runs */
+export function launchOf({ files, later, args, env }: RenderedNode, { path }: PodProgram, isLater: boolean): Launch {
+  return { program: path, args, env, files: launchFiles([...files, ...((isLater && later?.files) || [])]) };
+}
+
+/** Returns the first start of a node. */
+export function bootOf({ plan, binding, node }: RenderRequest, rendered: RenderedNode, program: PodProgram): Boot {
+  const [first, ...others] = binding.nodes.filter((_, i) => !plan.topology.nodes[i]?.joinsLate);
+  const after: Boot["after"] =
+    !first || first.name === node.name
+      ? { hosts: others.map(({ host }) => host), are: "there" }
+      : { hosts: [first.host], are: "started" };
+  return { launch: launchOf(rendered, program, false), port: POD_PORTS.apiPort, after };
+}
+
+/** Pods can't reach the runner's machine. Each supervisor is a time server for its node. */
+export const IN_PODS = { timeServer: `127.0.0.1:${SUPERVISOR_PORT}`, receiveMetrics: async () => null } as const;

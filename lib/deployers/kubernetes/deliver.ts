@@ -1,0 +1,94 @@
+import type { KubeObject } from "../../host/kubernetes/resources.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
+import type { LinkCondition } from "../../model/cluster.ts";
+import type { DeployContext } from "../../model/deployer.ts";
+import type { DrivenNode } from "../managed/cluster.ts";
+import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
+import { bootOf, launchOf } from "./boot.ts";
+import { withoutSecrets } from "./helm-release.ts";
+import { podPrograms } from "./node-images.ts";
+import { type PodShape, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
+import { PodDriver } from "./pod-driver.ts";
+import type { PodLog } from "./pod-log.ts";
+import { SupervisedPod } from "./supervised-pod.ts";
+import type { Tenancy } from "./tenancy.ts";
+
+/** Requests that are in progress at a time. */
+const AT_ONCE = 16;
+
+/** Maps items with a limited number in progress. Starts none after a failure. */
+export async function fewAtOnce<Item, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  // Unlike an array's iterator, a generator ends for all workers when one leaves its loop.
+  const waiting = (function* () {
+    yield* items.entries();
+  })();
+  const worker = async () => {
+    for (const [i, item] of waiting) results[i] = await work(item);
+  };
+  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+  return results;
+}
+
+/** A node whose objects are in the cluster. */
+export interface PodNode extends DrivenNode {
+  readonly pod: SupervisedPod;
+  /** Its objects, without secrets. */
+  readonly objects: readonly KubeObject[];
+}
+
+interface Delivery {
+  readonly tenancy: Tenancy;
+  readonly binding: Binding;
+  openLog(node: string): PodLog;
+  cutPeers(node: string, links: readonly LinkCondition[]): readonly string[];
+}
+
+/**
+ * Writes each node's files into the run folder, and creates its Secret and StatefulSet. Keeps no files in memory: with
+ * 1,000 nodes they take 300 MB.
+ */
+export async function deliverPods(
+  context: DeployContext,
+  { tenancy, binding, openLog, cutPeers }: Delivery,
+): Promise<PodNode[]> {
+  const { plan, nodeKind, genesis, folder, clock } = context;
+  const { release, token } = tenancy;
+  const programOf = podPrograms(release.settings, clock);
+  await makeFolder(logFolder(folder));
+  return await fewAtOnce(plan.topology.nodes, async (node) => {
+    const { name, role, joinsLate } = node;
+    const request = { plan, binding, genesis, node };
+    const rendered = nodeKind.render(request);
+    const program = await programOf(rendered.program);
+    await writeNodeFiles(nodeFolder(folder, name), rendered.files);
+    const shape: PodShape = { name, role, image: program.image, autostart: joinsLate ? "never" : "once" };
+    const hasPod = !joinsLate || release.settings.outages === "process";
+    const objects = [
+      secretOf(release, shape, { token, boot: bootOf(request, rendered, program) }),
+      statefulSetOf(release, shape, hasPod ? 1 : 0),
+    ];
+    const pod = new SupervisedPod(tenancy, shape, openLog(name).write);
+    await pod.create(objects, hasPod);
+    const driver = new PodDriver({
+      tenancy,
+      pod,
+      binding,
+      state: rendered.state,
+      launch: (conditions) =>
+        launchOf(nodeKind.render({ ...request, ...(conditions && { conditions }) }), program, true),
+      cutPeers: (links) => cutPeers(name, links),
+    });
+    return {
+      planned: node,
+      bound: boundNode(binding, name),
+      driver,
+      rendered: { later: { files: [], restMs: rendered.later?.restMs ?? 0 } },
+      pod,
+      objects: [serviceOf(release, node, nodeKind.name), ...objects.map(withoutSecrets)],
+    };
+  });
+}

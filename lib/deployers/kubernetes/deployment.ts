@@ -1,0 +1,186 @@
+import type { V1Service } from "@kubernetes/client-node";
+import { CodedError, must } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
+import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
+import { usesPodAccount } from "../../host/kubernetes/kubeconfig-files.ts";
+import { kubeObject } from "../../host/kubernetes/resources.ts";
+import type { BoundNode } from "../../model/binding.ts";
+import type { LinkCondition } from "../../model/cluster.ts";
+import type { DeployContext, Deployment } from "../../model/deployer.ts";
+import type { PlannedNode } from "../../model/plan.ts";
+import { chainStartAfter } from "../managed/chain-start.ts";
+import { ManagedCluster } from "../managed/cluster.ts";
+import { IN_PODS } from "./boot.ts";
+import { deliverPods, fewAtOnce, type PodNode } from "./deliver.ts";
+import { Forwards } from "./forwards.ts";
+import { releaseSecret } from "./helm-release.ts";
+import { startKeeper } from "./keeper.ts";
+import type { KubernetesDeployerOptions } from "./kubernetes.ts";
+import { boundToService, serviceOf } from "./objects.ts";
+import { PodLog } from "./pod-log.ts";
+import { type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
+import { releaseNames } from "./settings.ts";
+import { Tenancy } from "./tenancy.ts";
+
+/** Time from the reservation to slot 0. If pods take longer, the chain begins with empty slots. */
+const CHAIN_START_AFTER_MS = 4_000;
+/** Time for the news of ends that the cluster's lists already show. */
+const NOTICE_MS = 2_000;
+const PROGRESS_MS = 2_000;
+
+/** @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED */
+export function checkSettings(env: Variables): void {
+  releaseNames("", env);
+  loadContext(env);
+}
+
+/** Opens a run's deployment in a Kubernetes cluster. */
+export function openKubernetes(context: DeployContext, { env, openTransport }: KubernetesDeployerOptions): Deployment {
+  const { runId, plan, clock, folder, nodeKind, events, needs } = context;
+  const lost = Promise.withResolvers<CodedError>();
+  const cutsItself = nodeKind.applies?.includes("link.partition") ?? false;
+  const logs: PodLog[] = [];
+  let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
+  let enforcement: Enforcement = "none";
+  let nodes: readonly PodNode[] = [];
+  let cluster: ManagedCluster | undefined;
+
+  const claim = async (signal: AbortSignal): Promise<Tenancy> => {
+    if (reserved) return reserved.tenancy;
+    const tenancy = await Tenancy.connect({ ...context, env, part: "network" });
+    signal.throwIfAborted();
+    reserved = { tenancy, forwards: new Forwards(tenancy.api) };
+    tenancy.broken.signal.addEventListener("abort", () => lost.resolve(tenancy.broken.signal.reason));
+    await tenancy.claim([...plan.topology.nodes.map(({ name }) => name), ...Object.values(HELPER_PODS)]);
+    return tenancy;
+  };
+
+  /** A policy can't cut one direction of a connection, so nodes that can do that are left to do it. */
+  const cutPeers = (node: string, links: readonly LinkCondition[]): readonly string[] => {
+    if (enforcement !== "all" && !(enforcement === "new" && cutsItself)) return [];
+    const cuts = links.filter(({ loss }) => loss === 1);
+    const to = new Set(cuts.filter((link) => link.from === node).map((link) => link.to));
+    const from = new Set(cuts.filter((link) => link.to === node).map((link) => link.from));
+    return [...new Set([...to, ...from])].filter((peer) => !cutsItself || (to.has(peer) && from.has(peer)));
+  };
+
+  const leave = async () => {
+    reserved?.tenancy.leave();
+    reserved?.forwards.close();
+    await Promise.all(nodes.map(({ pod }) => pod.quiet()));
+    await Promise.all(logs.splice(0).map((log) => log.close()));
+  };
+
+  const telling = async <T>(text: () => string, work: Promise<T>): Promise<T> => {
+    const over = new AbortController();
+    const tell = async () => {
+      for (
+        await pause(clock, PROGRESS_MS, over.signal);
+        !over.signal.aborted;
+        await pause(clock, PROGRESS_MS, over.signal)
+      ) {
+        events.emit("task.progress", { task: "kubernetes", text: text() });
+      }
+    };
+    void tell();
+    return await work.finally(() => over.abort());
+  };
+
+  return {
+    lost: lost.promise,
+    services: IN_PODS,
+
+    async reserve(signal) {
+      await telling(
+        () => "checking the nodes' program",
+        prepareNodes(context, () => claim(signal)),
+      );
+      await claim(signal);
+      const { tenancy, forwards } = must(reserved, "the run's namespace");
+      if (needs.includes("link.partition")) {
+        enforcement = await telling(() => "trying a NetworkPolicy", probePolicies(tenancy));
+        events.emit("task.note", {
+          task: "kubernetes",
+          text: `partitions use ${partitionMeans(enforcement, cutsItself, nodeKind.name)}`,
+        });
+      }
+      const isInside = usesPodAccount(env);
+      const reserveOne = async (node: PlannedNode): Promise<BoundNode> => {
+        const { metadata, spec } = await tenancy.apply<V1Service>(serviceOf(tenancy.release, node, nodeKind.name));
+        const bound = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
+        return isInside
+          ? bound
+          : { ...bound, reach: await forwards.open(tenancy.place.namespace, `${metadata?.name}-0`) };
+      };
+      const bound = await telling(() => "creating Services", fewAtOnce(plan.topology.nodes, reserveOne));
+      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind), nodes: bound };
+    },
+
+    async deploy(binding, signal) {
+      const { tenancy } = must(reserved, "the run's namespace");
+      const { release, place } = tenancy;
+      const openLog = (node: string) => {
+        const log = new PodLog(
+          folder,
+          node,
+          (text) => events.emit("warning", { text }),
+          (error) => tenancy.broken.abort(error),
+        );
+        logs.push(log);
+        return log;
+      };
+      const all = plan.topology.nodes.length;
+      nodes = await telling(
+        () => `created ${logs.length} of ${all} StatefulSets`,
+        deliverPods(context, { tenancy, binding, openLog, cutPeers }),
+      );
+      const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
+      await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
+      cluster = new ManagedCluster({
+        folder,
+        nodes,
+        events,
+        clock,
+        connect: (bound) => nodeKind.connect(bound, openTransport(bound)),
+        ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
+      });
+      const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");
+      const up = () =>
+        `${nodes.filter(({ pod }) => pod.supervisor?.trouble === null).length} of ${all} pods are running`;
+      await telling(up, Promise.all([cluster.startAll(signal), ...late.map(({ pod }) => pod.answers())]));
+      return cluster;
+    },
+
+    async handOver() {
+      await leave();
+      if (reserved) await startKeeper(context, reserved.tenancy, nodes, env);
+    },
+
+    async sweep() {
+      const members = cluster?.members() ?? [];
+      for (const node of members) node.expectEnd();
+      try {
+        const left = reserved ? await telling(() => "removing the run's objects", reserved.tenancy.sweep()) : [];
+        await Promise.all(members.map((node) => node.endNoticed(NOTICE_MS)));
+        return left;
+      } finally {
+        await leave();
+      }
+    },
+  };
+}
+
+/** Names what will make partitions. @throws CodedError NR-K8S-PARTITION if nothing can */
+function partitionMeans(enforcement: Enforcement, cutsItself: boolean, kind: string): string {
+  if (enforcement === "all" || (enforcement === "new" && cutsItself)) return "NetworkPolicies";
+  if (cutsItself) return "the nodes' own links, since NetworkPolicies have no effect here";
+  const why = enforcement === "new" ? "leave open connections alone" : "have no effect";
+  throw new CodedError(
+    "NR-K8S-PARTITION",
+    `nodes of the kind ${kind} can't be partitioned: NetworkPolicies ${why} in this namespace`,
+    {
+      hint: "Use --deployer compose, or a cluster whose network plugin applies policies to open connections.",
+    },
+  );
+}

@@ -1,0 +1,98 @@
+import { existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { waitFor } from "../../core/wait.ts";
+import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { usesPodAccount, type Variables } from "../../host/kubernetes/kubeconfig-files.ts";
+import { renewLease } from "../../host/kubernetes/lease.ts";
+import { connectToPlace, type PlaceRecord } from "../../host/kubernetes/run-place.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { selfCommand } from "../../host/runtime/self.ts";
+import type { OutputPlace } from "../../host/supervisor/protocol.ts";
+import type { BoundNode } from "../../model/binding.ts";
+import type { DeployContext } from "../../model/deployer.ts";
+import type { PodNode } from "./deliver.ts";
+import { Forwards } from "./forwards.ts";
+import { PodLog } from "./pod-log.ts";
+import { SupervisorClient } from "./supervisor-client.ts";
+import { definedVariables, type Tenancy } from "./tenancy.ts";
+
+/** The work that a runner hands over when its network stays up. */
+interface Kept {
+  readonly place: PlaceRecord;
+  readonly lease: string;
+  readonly nodes: readonly {
+    readonly name: string;
+    readonly pod: string;
+    readonly reach: BoundNode["reach"];
+    readonly read: OutputPlace | undefined;
+  }[];
+}
+
+/** In the run folder, since it may be too long for a command line. The keeper deletes it when its ports are open. */
+const FILE = ".kept.json";
+const TOKEN = "NOMOS_RUN_POD_TOKEN";
+
+/** Starts the process that keeps the Lease, the logs and the local ports of a network going. */
+export async function startKeeper(
+  { folder, spawner, clock }: DeployContext,
+  tenancy: Tenancy,
+  nodes: readonly PodNode[],
+  env: Variables,
+): Promise<void> {
+  const kept: Kept = {
+    place: tenancy.place,
+    lease: tenancy.leaseName,
+    nodes: nodes.map(({ bound: { name, reach }, pod }) => ({
+      name,
+      reach,
+      pod: `${pod.name}-0`,
+      read: pod.supervisor?.place,
+    })),
+  };
+  await writeFileAtomically(join(folder, FILE), JSON.stringify(kept));
+  const logFile = join(folder, "guardian.log");
+  const variables = { ...definedVariables(env), [TOKEN]: tenancy.token };
+  await spawner.spawn({
+    name: "keeper",
+    role: "runner",
+    ...selfCommand(["keep-cluster", folder]),
+    cwd: folder,
+    env: variables,
+    logFile,
+  });
+  await waitFor({
+    clock,
+    what: "the nodes' local ports to open again",
+    timeoutMs: 30_000,
+    intervalMs: 20,
+    facets: { hint: `See ${logFile}.` },
+    look: () =>
+      existsSync(join(folder, FILE)) ? { done: false, seen: "they are closed" } : { done: true, value: null },
+  });
+}
+
+/** Runs `nomos-run keep-cluster FOLDER` until it is terminated or the run's Lease is gone. */
+export async function runKeeper(
+  [folder = ""]: readonly string[],
+  env: Variables,
+  terminate: AbortSignal,
+  say: (line: string) => void,
+): Promise<void> {
+  const { place, lease, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Kept;
+  const api = await connectToPlace(place, env, systemClock);
+  const forwards = new Forwards(api);
+  if (!usesPodAccount(env)) for (const { pod, reach } of nodes) await forwards.open(place.namespace, pod, reach);
+  rmSync(join(folder, FILE));
+  const over = new AbortController();
+  const following = nodes.map(async ({ name, pod, read }) => {
+    const log = new PodLog(folder, name, say, ({ message }) => say(message));
+    const supervisor = new SupervisorClient(api, place.namespace, pod, env[TOKEN] ?? "");
+    if (read) supervisor.place = read;
+    await supervisor.follow(log.write, over.signal);
+    await log.close();
+  });
+  await renewLease(api, place.namespace, lease, terminate);
+  over.abort();
+  forwards.close();
+  await Promise.all(following);
+}

@@ -1,0 +1,88 @@
+import { basename } from "node:path";
+import type { Clock } from "../../core/clock.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import { inputsOf, type NamedRecipe, taggedName } from "../../host/docker/images/image.ts";
+import { ownRecipe, programRecipe } from "../../host/docker/images/node-image.ts";
+import { quoteWord } from "../../host/programs/command-words.ts";
+import type { KubernetesSettings } from "../../model/kubernetes.ts";
+import type { RenderedNode } from "../../model/node-kind.ts";
+import type { PodSettings } from "./settings.ts";
+
+/** An image as pods name it. */
+export interface PodImage {
+  readonly name: string;
+  readonly pullPolicy: string;
+  /** What to do if the cluster can't get it. */
+  readonly hint: string;
+}
+
+/** A node's image, and the path of its program there; null for this program. */
+export interface PodProgram {
+  readonly image: PodImage;
+  readonly path: string | null;
+}
+
+/** Returns the image of this program. @throws CodedError NR-K8S-IMAGE if this machine can't tell its name */
+export async function ownImage(settings: KubernetesSettings, clock: Clock): Promise<PodImage> {
+  if (settings.image !== null) return namedImage(settings.image, settings);
+  const recipe = await ownRecipe(clock);
+  if (recipe) return await madeFrom(recipe, settings, "nomos-run task load-image");
+  throw new CodedError(
+    "NR-K8S-IMAGE",
+    "the image of nomos-run has no default name, since this is not the executable for Linux",
+    {
+      hint: "Load or push the release's nomos-run-image-linux-*.tar, and set NOMOS_RUN_IMAGE to its name.",
+    },
+  );
+}
+
+/** Returns a function that finds the image of a node's program. It reads each program once. */
+export function podPrograms(
+  settings: PodSettings,
+  clock: Clock,
+): (program: RenderedNode["program"]) => Promise<PodProgram> {
+  const known = new Map<string, Promise<PodProgram>>();
+  return async (program) => {
+    if (program === "self") return { image: settings.ownImage, path: null };
+    const { path, image, extras } = program;
+    if (image !== undefined) return { image: namedImage(image, settings), path };
+    if (extras) {
+      throw new CodedError("NR-K8S-IMAGE", `${basename(path)} needs an image with its circuits to run in a cluster`, {
+        hint: "Build one with nomos-run task build-image --bundle, and set NOMOS_TESTNET_IMAGE to its name.",
+      });
+    }
+    return await getOrMake(known, path, async () => {
+      const recipe = await programRecipe(program, clock);
+      const load = `nomos-run task load-image program=${quoteWord(path)}`;
+      return { image: await madeFrom(recipe, settings, load), path: must(recipe.command[0], "the program's path") };
+    });
+  };
+}
+
+export function namedImage(name: string, { pullPolicy }: KubernetesSettings): PodImage {
+  const hint = `Check the name, and the pull secrets if the registry is private. For a local cluster: nomos-run task load-image image=${name}`;
+  return { name, pullPolicy: pullPolicy ?? "IfNotPresent", hint };
+}
+
+async function madeFrom(
+  recipe: NamedRecipe,
+  { registry, pullPolicy }: KubernetesSettings,
+  load: string,
+): Promise<PodImage> {
+  const local = taggedName(recipe.name, await inputsOf(recipe));
+  if (registry === null) {
+    // Otherwise the cluster would ask Docker Hub for a name that isn't ours.
+    return {
+      name: local,
+      pullPolicy: pullPolicy ?? "Never",
+      hint: `For a remote cluster, push it and set NOMOS_RUN_REGISTRY. For a local one: ${load}`,
+    };
+  }
+  const name = `${registry.replace(/\/$/, "")}/${local}`;
+  return {
+    name,
+    pullPolicy: pullPolicy ?? "IfNotPresent",
+    hint: `Push it: docker tag ${local} ${name} && docker push ${name}`,
+  };
+}

@@ -1,0 +1,282 @@
+import { isIP } from "node:net";
+import { gzipSync } from "node:zlib";
+import type {
+  V1Container,
+  V1NetworkPolicySpec,
+  V1PodSpec,
+  V1ResourceRequirements,
+  V1StatefulSetSpec,
+} from "@kubernetes/client-node";
+import { CodedError } from "../../core/errors.ts";
+import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
+import { IMAGE_HOME, IMAGE_USER } from "../../host/docker/images/root-files.ts";
+import { NODE_LABEL } from "../../host/docker/runs/labels.ts";
+import { type KubeObject, kubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import { rulesFor } from "../../host/kubernetes/rights.ts";
+import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
+import type { BoundNode } from "../../model/binding.ts";
+import type { PlannedNode, Role } from "../../model/plan.ts";
+import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import type { PodImage } from "./node-images.ts";
+import type { PodSettings } from "./settings.ts";
+
+/** A node's ports in its pod. The first is the real node's default. */
+export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;
+/** Default memory limit of a node, as in Docker. */
+const MEMORY_MIB = 1_024;
+/** Added to a node's memory limit, since its supervisor is in the same container. */
+const SUPERVISOR_MIB = 48;
+const STORAGE_MIB = 1_024;
+/** The folder with a copy of this program, in pods of other images. */
+const COPY = "/nomos-run";
+const SECRET_MOUNT = { name: "secret", mountPath: SECRET.folder, readOnly: true };
+const UNPRIVILEGED = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
+/** The API server's limit for a Secret. */
+export const MOST_SECRET_BYTES = 2 ** 20;
+
+/** The objects of one network. */
+export interface Release {
+  readonly name: string;
+  readonly labels: Readonly<Record<string, string>>;
+  readonly settings: PodSettings;
+}
+
+/** A pod with a supervisor: that of a node, or a helper. */
+export interface PodShape {
+  /** Its name within the release. */
+  readonly name: string;
+  readonly role: Role | "helper";
+  readonly image: PodImage;
+  readonly autostart: Autostart;
+}
+
+export function memberName(release: Pick<Release, "name">, name: string): string {
+  return `${release.name}-${name}`;
+}
+
+function metadataOf(release: Release, { name, role }: Pick<PodShape, "name" | "role">) {
+  const labels = {
+    ...release.labels,
+    "app.kubernetes.io/name": "nomos-run",
+    "app.kubernetes.io/instance": release.name,
+    // Users of the Rust framework select pods by this label.
+    "nomos/logical-role": role,
+    [NODE_LABEL]: name,
+    [POD_LABEL]: memberName(release, name),
+  };
+  return { name: memberName(release, name), labels };
+}
+
+/** Returns a node's addresses, given that of its Service. */
+export function boundToService(name: string, host: string): BoundNode {
+  const { apiPort, testingPort } = POD_PORTS;
+  return {
+    name,
+    host,
+    listen: isIP(host) === 6 ? "::" : "0.0.0.0",
+    ...POD_PORTS,
+    reach: { host, apiPort, testingPort },
+  };
+}
+
+/** Returns the Service that gives a node its address. Nodes other than the embedded one may use UDP. */
+export function serviceOf(release: Release, node: PlannedNode, nodeKind: string): KubeObject {
+  const metadata = metadataOf(release, node);
+  const named = Object.entries({ http: POD_PORTS.apiPort, testing: POD_PORTS.testingPort, peers: POD_PORTS.peerPort });
+  const ports = [
+    ...[...named, ["supervisor", SUPERVISOR_PORT]].map(([name, port]) => ({ name, port, protocol: "TCP" })),
+    ...(nodeKind === DEFAULT_NODE_KIND ? [] : named).map(([name, port]) => ({
+      name: `${name}-udp`,
+      port,
+      protocol: "UDP",
+    })),
+  ];
+  return kubeObject("Service", metadata, {
+    spec: { selector: { [POD_LABEL]: metadata.name }, publishNotReadyAddresses: true, ports },
+  });
+}
+
+/** @throws CodedError NR-K8S-SIZE */
+export function secretOf(
+  release: Release,
+  pod: PodShape,
+  { token, boot }: { token?: string; boot?: Boot | undefined },
+): KubeObject {
+  const packed = boot && gzipSync(JSON.stringify(boot));
+  if (packed && packed.length + (token?.length ?? 0) > MOST_SECRET_BYTES) {
+    const message = `the files of ${pod.name} take ${Math.ceil(packed.length / 1_024)} KiB when compressed, but a Secret holds 1024 KiB`;
+    throw new CodedError("NR-K8S-SIZE", message, {
+      hint: "Use fewer wallets, or put large files into the node's image.",
+    });
+  }
+  const data = {
+    ...(token && { [SECRET.token]: btoa(token) }),
+    ...(packed && { [SECRET.boot]: packed.toString("base64") }),
+  };
+  return kubeObject("Secret", metadataOf(release, pod), { data });
+}
+
+/** Tells whether a pod's state must outlast it. */
+function hasClaim({ outages, storageMiB, storageClass }: PodSettings, { role }: PodShape): boolean {
+  return role !== "helper" && (outages === "pod" || storageMiB !== null || storageClass !== null);
+}
+
+/** Each node has its own StatefulSet, because one with several replicas can only stop its last. */
+export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1): KubeObject {
+  const metadata = metadataOf(release, pod);
+  const { storageMiB, storageClass } = release.settings;
+  const claim = {
+    metadata: { name: "state", labels: metadata.labels },
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      resources: { requests: { storage: mebibytes(storageMiB ?? STORAGE_MIB) } },
+      ...(storageClass !== null && { storageClassName: storageClass }),
+    },
+  };
+  const spec: V1StatefulSetSpec = {
+    replicas,
+    serviceName: metadata.name,
+    selector: { matchLabels: { [POD_LABEL]: metadata.name } },
+    // Otherwise the controller wouldn't remove a pod that isn't ready.
+    podManagementPolicy: "Parallel",
+    updateStrategy: { type: pod.autostart === "always" ? "RollingUpdate" : "OnDelete" },
+    template: { metadata: { labels: metadata.labels }, spec: podSpecOf(release, pod) },
+    ...(hasClaim(release.settings, pod) && {
+      volumeClaimTemplates: [claim],
+      persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete", whenScaled: "Retain" },
+    }),
+  };
+  return kubeObject("StatefulSet", metadata, { spec });
+}
+
+/** Returns the objects that run this program in the cluster, with the rights of a run in a given namespace. */
+export function runnerObjects(release: Release, pod: PodShape): readonly KubeObject[] {
+  const metadata = metadataOf(release, pod);
+  const { name, labels } = metadata;
+  const usual = podSpecOf(release, pod);
+  // Everybody may write to an emptyDir, so the runner wouldn't trust code that it unpacks there. It uses its image's folders.
+  const containers = usual.containers.map((container: Readonly<V1Container>) => ({
+    ...container,
+    securityContext: UNPRIVILEGED,
+    volumeMounts: [SECRET_MOUNT],
+  }));
+  const spec = {
+    ...usual,
+    containers,
+    restartPolicy: "Never",
+    serviceAccountName: name,
+    automountServiceAccountToken: true,
+  };
+  return [
+    kubeObject("ServiceAccount", metadata),
+    kubeObject("Role", metadata, { rules: rulesFor({ ownsNamespace: false, startsJob: false }) }),
+    kubeObject("RoleBinding", metadata, {
+      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name },
+      subjects: [{ kind: "ServiceAccount", name }],
+    }),
+    kubeObject("Job", metadata, { spec: { backoffLimit: 0, template: { metadata: { labels }, spec } } }),
+  ];
+}
+
+function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
+  const { settings } = release;
+  const { ownImage, spread, security } = settings;
+  const isOwn = pod.image.name === ownImage.name;
+  const isRestricted = security === "restricted";
+  const hostPaths = Object.entries(pod.role === "helper" ? {} : settings.hostPaths);
+  const container = (name: string, image: PodImage, command: string[]): Readonly<V1Container> => ({
+    name,
+    image: image.name,
+    imagePullPolicy: image.pullPolicy,
+    command,
+    workingDir: IMAGE_HOME,
+    resources: resourcesOf(settings),
+    terminationMessagePolicy: "FallbackToLogsOnError",
+    securityContext: { ...UNPRIVILEGED, readOnlyRootFilesystem: isRestricted },
+    volumeMounts: [
+      { name: "state", mountPath: IMAGE_HOME },
+      SECRET_MOUNT,
+      { name: "tmp", mountPath: "/tmp" },
+      ...(isOwn ? [] : [{ name: "supervisor", mountPath: COPY }]),
+      ...hostPaths.map(([mountPath], i) => ({ name: `host-${i}`, mountPath, readOnly: true })),
+    ],
+  });
+  const program = isOwn ? [PROGRAM_PATH] : [`${COPY}/ld.so`, "--library-path", COPY, `${COPY}/nomos-run`];
+  const main = container("node", pod.image, [
+    ...program,
+    "supervise",
+    "--start",
+    pod.autostart,
+    "--release",
+    release.name,
+  ]);
+  const labelSelector = { matchLabels: { "app.kubernetes.io/instance": release.name } };
+  return {
+    // There is no liveness probe, which would kill a paused node.
+    containers: [{ ...main, readinessProbe: { httpGet: { path: "/ready", port: SUPERVISOR_PORT }, periodSeconds: 1 } }],
+    ...(!isOwn && {
+      initContainers: [container("supervisor", ownImage, [PROGRAM_PATH, "supervise", "--install", COPY])],
+    }),
+    volumes: [
+      ...(hasClaim(settings, pod) ? [] : [{ name: "state", emptyDir: {} }]),
+      { name: "secret", secret: { secretName: memberName(release, pod.name) } },
+      { name: "tmp", emptyDir: {} },
+      ...(isOwn ? [] : [{ name: "supervisor", emptyDir: {} }]),
+      ...hostPaths.map(([, path], i) => ({ name: `host-${i}`, hostPath: { path } })),
+    ],
+    terminationGracePeriodSeconds: 5,
+    automountServiceAccountToken: false,
+    // An exported network finds its addresses in these variables.
+    enableServiceLinks: pod.autostart === "always",
+    securityContext: {
+      fsGroup: IMAGE_USER,
+      seccompProfile: { type: "RuntimeDefault" },
+      ...(isRestricted && { runAsNonRoot: true, runAsUser: IMAGE_USER, runAsGroup: IMAGE_USER }),
+    },
+    imagePullSecrets: settings.pullSecrets.map((name) => ({ name })),
+    nodeSelector: settings.nodeSelector,
+    tolerations: settings.tolerations,
+    ...(spread !== null && {
+      topologySpreadConstraints: [
+        { maxSkew: 1, topologyKey: spread, whenUnsatisfiable: "ScheduleAnyway", labelSelector },
+      ],
+    }),
+  };
+}
+
+/** Returns the memory that a node may use, in MiB. */
+export function memoryLimit({ limits, requests }: PodSettings): number {
+  return limits.memoryMiB ?? Math.max(MEMORY_MIB, requests.memoryMiB);
+}
+
+function resourcesOf(settings: PodSettings): V1ResourceRequirements {
+  const { requests, limits } = settings;
+  const memory = memoryLimit(settings) + SUPERVISOR_MIB;
+  const cores = (cpus: number) => `${Math.ceil(cpus * 1_000)}m`;
+  return {
+    requests: {
+      memory: mebibytes(Math.min(requests.memoryMiB, memory)),
+      cpu: cores(Math.min(requests.cpus, limits.cpus ?? requests.cpus)),
+    },
+    limits: { memory: mebibytes(memory), ...(limits.cpus !== undefined && { cpu: cores(limits.cpus) }) },
+  };
+}
+
+function mebibytes(amount: number): string {
+  return `${Math.ceil(amount)}Mi`;
+}
+
+/**
+ * Returns the policy that keeps a pod from reaching these others. It limits what the pod sends: a limit on what it
+ * receives would also lock out an API server on another machine.
+ */
+export function policyOf(release: Release, name: string, cut: readonly string[]): KubeObject {
+  const metadata = metadataOf(release, { name, role: "helper" });
+  const others = { key: POD_LABEL, operator: "NotIn", values: cut.map((peer) => memberName(release, peer)) };
+  const spec: V1NetworkPolicySpec = {
+    podSelector: { matchLabels: { [POD_LABEL]: metadata.name } },
+    policyTypes: ["Egress"],
+    egress: [{ to: [{ namespaceSelector: {}, podSelector: { matchExpressions: [others] } }] }],
+  };
+  return kubeObject("NetworkPolicy", metadata, { spec });
+}

@@ -1,0 +1,145 @@
+import { isDeepStrictEqual } from "node:util";
+import { waitFor } from "../../core/wait.ts";
+import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import type { Launch, ProgramExit, SupervisorCalls } from "../../host/supervisor/protocol.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
+import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { NodeConditions } from "../../model/conditions.ts";
+import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
+import { memoryLimit, policyOf } from "./objects.ts";
+import type { SupervisedPod } from "./supervised-pod.ts";
+import type { Tenancy } from "./tenancy.ts";
+
+export interface PodDriverOptions {
+  readonly tenancy: Tenancy;
+  readonly pod: SupervisedPod;
+  readonly binding: Binding;
+  /** Paths of the node's state in its folder. */
+  readonly state: readonly string[];
+  /** Returns a later start under these conditions. */
+  launch(conditions: NodeConditions | undefined): Launch;
+  /** Returns the peers that a NetworkPolicy must keep from the node. */
+  cutPeers(links: readonly LinkCondition[]): readonly string[];
+}
+
+/** Controls a node in a pod: in place through its supervisor, or together with its pod if the plan asks for that. */
+export class PodDriver implements NodeDriver {
+  readonly #options: PodDriverOptions;
+  readonly #losesPod: boolean;
+  #conditions: NodeConditions | undefined;
+  #cut: readonly string[] = [];
+  #isRunning = false;
+  /** The removal of the pod after the node's last end. */
+  #removal: Promise<void> = Promise.resolve();
+
+  constructor(options: PodDriverOptions) {
+    this.#options = options;
+    this.#losesPod = options.tenancy.release.settings.outages === "pod";
+  }
+
+  async redeliver(conditions: NodeConditions): Promise<void> {
+    this.#conditions = conditions;
+  }
+
+  async start({ start, by }: StartMark): Promise<StartedNode> {
+    const { tenancy, pod, launch } = this.#options;
+    try {
+      if (by === "run") await pod.booted();
+      else {
+        await this.#removal;
+        if (this.#losesPod) await pod.scale(1);
+        await pod.answers();
+        await pod.call("start", { start, launch: launch(this.#conditions) });
+      }
+    } catch (thrown) {
+      // The cluster is at fault, not the network. At the first start, the other nodes would also wait for this one.
+      if (!tenancy.signal.aborted) tenancy.broken.abort(thrown);
+      throw thrown;
+    }
+    this.#isRunning = true;
+    const exited = pod.exitOf(start).then((exit) => this.#ended(exit));
+    return {
+      handle: pod.handle,
+      exited,
+      signal: async (signal) => this.#isRunning && (await pod.call("signal", { start, signal })),
+      look: () => Promise.race([this.#look(), exited.then(() => null)]),
+    };
+  }
+
+  /** A pod has its own ports. */
+  async checkAddresses(): Promise<void> {}
+
+  async wipe(): Promise<void> {
+    const { tenancy, pod } = this.#options;
+    if (!this.#losesPod) return void (await pod.call("wipe", null));
+    await this.#removal;
+    await deleteLabelled(tenancy.api, "PersistentVolumeClaim", tenancy.place.namespace, `${POD_LABEL}=${pod.name}`);
+    await waitFor({
+      clock: tenancy.api.clock,
+      what: `the volume of ${pod.shape.name} to be deleted`,
+      timeoutMs: tenancy.release.settings.timeoutMs,
+      intervalMs: 100,
+      signal: tenancy.signal,
+      look: async () =>
+        (await this.hasState()) ? { done: false, seen: "its claim is still there" } : { done: true, value: null },
+    });
+  }
+
+  async hasState(): Promise<boolean> {
+    const { tenancy, pod, state } = this.#options;
+    await this.#removal;
+    if (pod.supervisor) return await pod.call("has", { paths: state });
+    return (
+      (await listMetadata(tenancy.api, "PersistentVolumeClaim", tenancy.place.namespace, `${POD_LABEL}=${pod.name}`))
+        .length > 0
+    );
+  }
+
+  async observe(): Promise<ProcessObservation> {
+    const look = await this.#look();
+    return { alive: look !== null, paused: look?.paused ?? false, identity: look?.identity ?? null };
+  }
+
+  async usage(): Promise<ProcessUsage | null> {
+    return this.#isRunning ? ((await this.#look())?.usage ?? null) : null;
+  }
+
+  async filter(links: readonly LinkCondition[]): Promise<void> {
+    const { tenancy, pod, cutPeers } = this.#options;
+    const cut = cutPeers(links);
+    if (isDeepStrictEqual(cut, this.#cut)) return;
+    if (cut.length > 0) await tenancy.apply(policyOf(tenancy.release, pod.shape.name, cut), "fault");
+    else await deleteObject(tenancy.api, "NetworkPolicy", tenancy.place.namespace, pod.name);
+    this.#cut = cut;
+  }
+
+  /** A pod can't read the counters of its filter, so it sends a probe to each peer that is cut off. */
+  async filtered(): Promise<readonly FilteredPeer[] | null> {
+    const { pod, binding } = this.#options;
+    if (!this.#isRunning) return null;
+    const probes = this.#cut.map(async (peer): Promise<FilteredPeer> => {
+      const isReached = await pod.call("reach", { host: boundNode(binding, peer).host, connection: "new" });
+      return { peer, way: "out", seen: 1, dropped: isReached ? 0 : 1 };
+    });
+    return await Promise.all(probes);
+  }
+
+  async #look(): Promise<ReturnType<SupervisorCalls["look"]>> {
+    await this.#removal;
+    return await this.#options.pod.look();
+  }
+
+  #ended({ outOfMemory, ...exit }: ProgramExit): NodeExit {
+    const { tenancy, pod } = this.#options;
+    this.#isRunning = false;
+    if (this.#losesPod)
+      this.#removal = pod
+        .scale(0)
+        .catch((thrown: unknown) => void (tenancy.signal.aborted || tenancy.broken.abort(thrown)));
+    if (!outOfMemory) return exit;
+    return {
+      ...exit,
+      why: `${exit.signal}, out of memory: its container's limit is ${memoryLimit(tenancy.release.settings)} MiB`,
+    };
+  }
+}

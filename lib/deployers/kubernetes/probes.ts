@@ -1,0 +1,75 @@
+import { CodedError } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { launchFiles } from "../../host/supervisor/protocol.ts";
+import type { DeployContext } from "../../model/deployer.ts";
+import { ANSWER_MS } from "../../nodes/real/ask-program.ts";
+import { namedImage } from "./node-images.ts";
+import { policyOf } from "./objects.ts";
+import { startHelper } from "./supervised-pod.ts";
+import type { Tenancy } from "./tenancy.ts";
+
+/** The pods that a run may start before its nodes. */
+export const HELPER_PODS = { check: "check", sender: "sender", receiver: "receiver" } as const;
+/** Time for a network plugin to apply a policy. */
+const POLICY_MS = 3_000;
+
+/** The connections that a NetworkPolicy cuts. Kubernetes leaves that to the cluster's network plugin. */
+export type Enforcement = "all" | "new" | "none";
+
+/** Tries a policy on two pods. */
+export async function probePolicies(tenancy: Tenancy): Promise<Enforcement> {
+  const { api, release, signal } = tenancy;
+  const { sender, receiver } = HELPER_PODS;
+  const start = (name: string) => startHelper(tenancy, name, release.settings.ownImage);
+  const [from, to] = await Promise.all([start(sender), start(receiver)]);
+  const reaches = (connection: "new" | "kept") => from.pod.call("reach", { host: to.pod.address, connection });
+  const soon = async (ms: number, holds: () => Promise<boolean>) => {
+    for (const until = api.clock.now() + ms; api.clock.now() < until; await api.clock.sleep(100, signal)) {
+      if (await holds()) return true;
+    }
+    return false;
+  };
+  if (!(await soon(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) {
+    throw new CodedError("NR-K8S-POLICY", `pods in the namespace ${tenancy.place.namespace} can't reach each other`, {
+      hint: "Use a namespace whose NetworkPolicies allow that.",
+    });
+  }
+  await tenancy.apply(policyOf(release, sender, [receiver]));
+  // One missed answer may only be late.
+  const cutsNew = await soon(POLICY_MS, async () => !(await reaches("new")) && !(await reaches("new")));
+  const cutsOpen = cutsNew && !(await reaches("kept"));
+  await Promise.all([from.remove(), to.remove()]);
+  return cutsOpen ? "all" : cutsNew ? "new" : "none";
+}
+
+/** Lets a node kind check its programs. Those in images are asked in a pod, since only the cluster may have the image. */
+export async function prepareNodes(
+  { nodeKind, plan, runId, clock }: DeployContext,
+  claimed: () => Promise<Tenancy>,
+): Promise<void> {
+  let helper: Awaited<ReturnType<typeof startHelper>> | undefined;
+  let output: Buffer[] = [];
+  let starts = 0;
+  await nodeKind.prepare?.(plan, runId, async (image, program, args, files) => {
+    const tenancy = await claimed();
+    helper ??= await startHelper(
+      tenancy,
+      HELPER_PODS.check,
+      namedImage(image, tenancy.release.settings),
+      async (bytes) => void output.push(bytes),
+    );
+    const { pod } = helper;
+    const start = ++starts;
+    output = [];
+    await pod.call("start", { start, launch: { program, args, env: {}, files: launchFiles(files) } });
+    const limit = {
+      clock,
+      what: `${program} ${args.join(" ")} in ${image}`,
+      timeoutMs: ANSWER_MS,
+      code: "NR-NODE-PROGRAM",
+    } as const;
+    const { code } = await withDeadline(limit, () => pod.exitOf(start));
+    return { code, said: Buffer.concat(output).toString() };
+  });
+  await helper?.remove();
+}

@@ -1,0 +1,251 @@
+import type { V1Pod, V1PodStatus } from "@kubernetes/client-node";
+import { Changes } from "../../core/changes.ts";
+import { formatDuration } from "../../core/duration.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
+import { deleteLabelled, type KubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import type { ProgramExit, ProgramState, SupervisorCalls } from "../../host/supervisor/protocol.ts";
+import type { PodImage } from "./node-images.ts";
+import { memberName, type PodShape, secretOf, statefulSetOf } from "./objects.ts";
+import { obstacleOf } from "./obstacles.ts";
+import { SupervisorClient } from "./supervisor-client.ts";
+import type { Tenancy } from "./tenancy.ts";
+
+/** Pause between two checks whether an obstacle has outlasted the grace. */
+const CHECK_MS = 500;
+/** Time for a supervisor's last news, which may arrive after the news of its pod's end. */
+const LAST_NEWS_MS = 300;
+
+/** One pod of a StatefulSet or Job, from its first sight until it is gone. */
+interface Instance {
+  readonly uid: string | undefined;
+  readonly supervisor: SupervisorClient;
+  readonly gone: AbortController;
+  following?: Promise<void>;
+  state: ProgramState | null;
+  status: V1PodStatus;
+}
+
+/** The pod of a node or helper, as the watch and its supervisor show it. */
+export class SupervisedPod {
+  readonly shape: PodShape;
+  /** The name of its StatefulSet or Job. */
+  readonly name: string;
+  readonly #tenancy: Tenancy;
+  readonly #write: (output: Buffer) => Promise<void>;
+  readonly #changes = new Changes();
+  #instance: Instance | null = null;
+  #controller: string | undefined;
+  #isWanted = false;
+
+  constructor(tenancy: Tenancy, shape: PodShape, write: (output: Buffer) => Promise<void> = async () => undefined) {
+    this.#tenancy = tenancy;
+    this.shape = shape;
+    this.name = memberName(tenancy.release, shape.name);
+    this.#write = write;
+    tenancy.pods.listen(this.name, (pod) => this.#see(pod));
+  }
+
+  /** Null while there is no pod. */
+  get supervisor(): SupervisorClient | null {
+    return this.#instance?.supervisor ?? null;
+  }
+
+  get address(): string {
+    return must(this.#instance?.status.podIP, `the address of ${this.name}`);
+  }
+
+  get handle(): string {
+    const id = this.#instance?.status.containerStatuses?.[0]?.containerID?.replace(/^.*\/\//, "").slice(0, 12);
+    return `${id === undefined ? "" : `container ${id} of `}pod ${this.supervisor?.pod}`;
+  }
+
+  async call<Name extends keyof SupervisorCalls>(
+    name: Name,
+    body: Parameters<SupervisorCalls[Name]>[0],
+  ): Promise<ReturnType<SupervisorCalls[Name]>> {
+    this.#tenancy.signal.throwIfAborted();
+    return await must(this.supervisor, `the pod of ${this.name}`).call(name, body, this.#tenancy.signal);
+  }
+
+  /** Asks the kernel about the program; null if it isn't running, or its container ends meanwhile. */
+  async look(): Promise<ReturnType<SupervisorCalls["look"]>> {
+    const instance = this.#instance;
+    const isDown = () => instance?.gone.signal.aborted || !instance?.status.containerStatuses?.[0]?.state?.running;
+    if (!instance || isDown()) return null;
+    const over = new AbortController();
+    const signal = AbortSignal.any([this.#tenancy.signal, over.signal]);
+    const down = this.#changes.until(isDown, signal).then(() => null);
+    return await Promise.race([instance.supervisor.call("look", null, signal), down]).finally(() =>
+      over.abort("it has answered"),
+    );
+  }
+
+  /** Applies objects in order. The last one is the pod's controller. */
+  async create(objects: readonly KubeObject[], isWanted = true): Promise<void> {
+    this.#isWanted = isWanted;
+    for (const object of objects) this.#controller = (await this.#tenancy.apply(object)).metadata.uid;
+  }
+
+  /** Removes the pod and waits until it is gone, or creates one whose supervisor starts nothing by itself. */
+  async scale(replicas: 0 | 1): Promise<void> {
+    await this.create(
+      [statefulSetOf(this.#tenancy.release, { ...this.shape, autostart: "never" }, replicas)],
+      replicas === 1,
+    );
+    if (replicas === 0) await this.#until("to end", () => !this.#instance);
+  }
+
+  /** Waits until the supervisor answers. @throws CodedError NR-K8S-* with what keeps the pod */
+  async answers(): Promise<void> {
+    await this.#until("to run", () => this.supervisor?.trouble === null);
+  }
+
+  /** Waits until the supervisor has started the program by itself. @throws CodedError NR-K8S-* with what keeps the pod */
+  async booted(): Promise<void> {
+    await this.#until("to be ready", () => {
+      const { state, status } = this.#instance ?? {};
+      const isReady = status?.conditions?.some((each) => each.type === "Ready" && each.status === "True");
+      return isReady === true || (state?.start ?? 0) > 0;
+    });
+  }
+
+  /** Resolves when this start has ended: alone, with its container or with its pod. */
+  async exitOf(start: number): Promise<ProgramExit> {
+    const instance = must(this.#instance, `the pod of ${this.name}`);
+    const restarts = instance.status.containerStatuses?.[0]?.restartCount ?? 0;
+    const told = () => (instance.state?.start === start ? instance.state.exit : null);
+    const withContainer = (): ProgramExit | null => {
+      const { state, lastState, restartCount = 0 } = instance.status.containerStatuses?.[0] ?? {};
+      const end = state?.terminated ?? (state?.waiting || restartCount > restarts ? lastState?.terminated : undefined);
+      // The kernel kills all processes of a container when its first one ends.
+      return end || instance.gone.signal.aborted
+        ? { code: null, signal: "SIGKILL", outOfMemory: end?.reason === "OOMKilled" }
+        : null;
+    };
+    const exit = await this.#changes.until(() => told() ?? withContainer());
+    if (!told()) await this.#tenancy.api.clock.sleep(LAST_NEWS_MS);
+    return told() ?? exit;
+  }
+
+  /** Resolves when no more output comes, after this process has stopped following the run. */
+  async quiet(): Promise<void> {
+    await this.#instance?.following;
+  }
+
+  #see(pod: V1Pod | undefined): void {
+    const { api, place, token, left, broken, signal } = this.#tenancy;
+    const { uid, name = "", deletionTimestamp } = pod?.metadata ?? {};
+    const isReplaced = this.#instance !== null && this.#instance.uid !== uid;
+    if ((isReplaced || deletionTimestamp || pod?.status?.phase === "Failed") && this.#isWanted && !signal.aborted) {
+      broken.abort(removedError(this.shape.name, pod?.status));
+    }
+    if (isReplaced) {
+      this.#instance?.gone.abort();
+      this.#instance = null;
+    }
+    if (pod) {
+      this.#tenancy.record({ kind: "Pod", name }, "run");
+      const claim = pod.spec?.volumes?.find((volume) => volume.name === "state")?.persistentVolumeClaim;
+      if (claim) this.#tenancy.record({ kind: "PersistentVolumeClaim", name: claim.claimName }, "run");
+      this.#instance ??= {
+        uid,
+        supervisor: new SupervisorClient(api, place.namespace, name, token),
+        gone: new AbortController(),
+        state: null,
+        status: {},
+      };
+      const instance = this.#instance;
+      instance.status = pod.status ?? {};
+      const receive = async (output: Buffer, state: ProgramState) => {
+        if (output.length > 0) await this.#write(output);
+        instance.state = state;
+        this.#changes.notify();
+      };
+      if (instance.status.podIP && instance.status.containerStatuses?.[0]?.state?.running) {
+        instance.following ??= instance.supervisor.follow(receive, AbortSignal.any([left, instance.gone.signal]));
+      }
+    }
+    this.#changes.notify();
+  }
+
+  async #until(what: string, isDone: () => boolean): Promise<void> {
+    const { api, release, pods, signal } = this.#tenancy;
+    const { graceMs, timeoutMs, ownImage } = release.settings;
+    const began = api.clock.now();
+    let clearAt = began;
+    const look = () => {
+      if (isDone()) return true;
+      const now = api.clock.now();
+      const instance = this.#instance ?? undefined;
+      const warning = pods.warningOf(instance?.uid ?? this.#controller);
+      // A pod whose supervisor answers only waits for others, which have the better explanation.
+      const isWaiting = instance?.supervisor.trouble === null;
+      const obstacle =
+        this.#isWanted && !isWaiting
+          ? obstacleOf(this.shape.name, instance, warning, [this.shape.image, ownImage])
+          : null;
+      if (!obstacle) clearAt = now;
+      else if (obstacle.isFinal || now - clearAt >= graceMs) throw obstacle.error;
+      if (now - began < timeoutMs + (isWaiting ? 4 * CHECK_MS : 0)) return false;
+      const message = `gave up waiting for the pod of ${this.shape.name} ${what} after ${formatDuration(timeoutMs)}; last seen: ${this.#seen()}`;
+      throw (
+        obstacle?.error ??
+        new CodedError("NR-K8S-POD", message, {
+          hint: "If the cluster is only slow, use --set kubernetes.timeoutMs=10m.",
+        })
+      );
+    };
+    const over = new AbortController();
+    const tick = async () => {
+      for (; !over.signal.aborted; await pause(api.clock, CHECK_MS, over.signal)) this.#changes.notify();
+    };
+    void tick();
+    await this.#changes.until(look, signal).finally(() => over.abort("the wait is over"));
+  }
+
+  #seen(): string {
+    if (!this.#instance) return "the cluster hasn't created it";
+    const { status, supervisor } = this.#instance;
+    if (!this.#isWanted || status.phase !== "Running")
+      return `it is ${status.containerStatuses?.[0]?.state?.waiting?.reason ?? status.phase}`;
+    return supervisor.trouble ?? "it can't reach the other pods; a NetworkPolicy of the namespace may block them";
+  }
+}
+
+function removedError(name: string, { message, conditions, containerStatuses }: V1PodStatus = {}): CodedError {
+  const why =
+    message ??
+    conditions?.find(({ type }) => type === "DisruptionTarget")?.message ??
+    containerStatuses?.[0]?.state?.terminated?.reason;
+  return new CodedError(
+    "NR-K8S-REMOVED",
+    `the cluster or another program ended the pod of ${name}${why ? `: ${why}` : ""}`,
+    {
+      hint: "Don't delete pods, drain machines or uninstall the release before the run has ended.",
+    },
+  );
+}
+
+/** Starts a pod that has only a supervisor. */
+export async function startHelper(
+  tenancy: Tenancy,
+  name: string,
+  image: PodImage,
+  write?: (output: Buffer) => Promise<void>,
+) {
+  const { api, place, release, token, signal } = tenancy;
+  const pod = new SupervisedPod(tenancy, { name, role: "helper", image, autostart: "never" }, write);
+  await pod.create([secretOf(release, pod.shape, { token }), statefulSetOf(release, pod.shape, 1)]);
+  await pod.answers();
+  const remove = async () => {
+    if (signal.aborted) return;
+    // Waiting for the pod's end frees its share of a quota.
+    await pod.scale(0);
+    for (const kind of ["StatefulSet", "Secret", "NetworkPolicy"] as const) {
+      await deleteLabelled(api, kind, place.namespace, `${RUN_LABEL}=${place.runId},${POD_LABEL}=${pod.name}`);
+    }
+  };
+  return { pod, remove };
+}

@@ -1,0 +1,215 @@
+import { type Agent, type IncomingMessage, request as plainRequest } from "node:http";
+import { type RequestOptions, request as secureRequest } from "node:https";
+import { text as readAll } from "node:stream/consumers";
+import type { Clock } from "../../core/clock.ts";
+import { errorText, systemCode } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { wallNow } from "../machine/system-clock.ts";
+import { VERSION } from "../runtime/build-stamp.ts";
+import { type ApiAnswer, answerError, connectionError, loginError } from "./errors.ts";
+import { type KubeContext, loadContext } from "./kubeconfig.ts";
+import type { Variables } from "./kubeconfig-files.ts";
+
+/** Time for the first answer, so that an unreachable cluster is reported quickly. */
+const FIRST_ANSWER_MS = 3_000;
+/** The API server itself gives a request a minute. */
+const ANSWER_MS = 65_000;
+/** An API server that restarts is back within this time, or not at all. */
+export const API_BACK_MS = 60_000;
+/** A restarted API server refuses requests until it has read the roles. */
+const WARM_UP_MS = 10_000;
+const RETRY_MS = 250;
+const LOGIN_MS = 30_000;
+/** Pause between two checks whether the credentials have expired. */
+const RECHECK_MS = 10_000;
+
+export interface ApiRequest {
+  readonly method?: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ApiListener {
+  /** Called for each request that is sent. */
+  request?(line: string): void;
+  /** Called when the API server answers again after this many ms. */
+  back?(awayMs: number): void;
+}
+
+/** The connection to an API server. The library provides credentials, TLS and proxies; its clients open a connection for each request. */
+export class KubeApi {
+  readonly clock: Clock;
+  context: KubeContext;
+  version = "";
+  /** How far the cluster's clock is ahead of this machine's, accurate to a second. */
+  aheadMs = 0;
+  readonly #env: Variables;
+  readonly #listener: ApiListener;
+  #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
+  #awaySince: number | null = null;
+  #lastAway = Number.NEGATIVE_INFINITY;
+
+  private constructor(env: Variables, clock: Clock, listener: ApiListener) {
+    this.context = loadContext(env);
+    // The user may switch the current context during a run.
+    this.#env = { ...env, NOMOS_RUN_CONTEXT: this.context.name };
+    this.clock = clock;
+    this.#listener = listener;
+  }
+
+  /** @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED, NR-K8S-CREDENTIALS, NR-K8S-UNREACHABLE */
+  static async connect(env: Variables, clock: Clock, listener: ApiListener = {}): Promise<KubeApi> {
+    const api = new KubeApi(env, clock, listener);
+    const answer = await api.#exchange({ path: "/version" }, FIRST_ANSWER_MS);
+    const version = /"gitVersion":\s*"([^"]+)"/.exec(answer.text)?.[1];
+    if (version === undefined) throw answerError(`find Kubernetes at ${api.context.server}`, api.context, answer);
+    api.version = version;
+    return api;
+  }
+
+  /**
+   * Sends a request that may be repeated, and returns its JSON. Waits for an API server that restarts or is overloaded.
+   * @param what completes "can't ..."
+   * @throws CodedError NR-K8S-*
+   */
+  async call<T>(what: string, request: ApiRequest): Promise<T> {
+    return (await this.callUnless<T>([], what, request)) as T;
+  }
+
+  /** Like {@link call}, but returns null for these statuses. */
+  async callUnless<T>(statuses: readonly number[], what: string, request: ApiRequest): Promise<T | null> {
+    const deadline = this.clock.now() + API_BACK_MS;
+    for (let tries = 1; ; tries++) {
+      const isLast = this.clock.now() >= deadline;
+      const answer = await this.#exchange(request, ANSWER_MS).catch((thrown: unknown) => {
+        if (isLast || systemCode(thrown) !== "NR-K8S-UNREACHABLE") throw thrown;
+        return null;
+      });
+      if (answer && answer.status < 300) return JSON.parse(answer.text) as T;
+      if (answer && (isLast || !this.#mayPass(answer.status))) {
+        if (statuses.includes(answer.status)) return null;
+        throw answerError(what, this.context, answer);
+      }
+      await this.clock.sleep(RETRY_MS * Math.min(tries, 4), request.signal);
+    }
+  }
+
+  /** Sends a request and resolves when the answer begins. If the credentials have expired, logs in again. */
+  async open(request: ApiRequest): Promise<IncomingMessage> {
+    const used = this.context;
+    const response = await this.#send(request);
+    if (response.statusCode !== 401) return response;
+    response.resume();
+    if (this.context === used) {
+      const now = loadContext(this.#env);
+      if (now.server !== used.server) throw loginError(used.name, `it now leads to another cluster, ${now.server}`);
+      this.context = now;
+      this.#login = null;
+    }
+    return await this.#send(request);
+  }
+
+  /** Yields the documents of a stream with one on each line. @throws CodedError NR-K8S-* */
+  async *stream<T>(what: string, request: ApiRequest): AsyncGenerator<T> {
+    const response = await this.open(request);
+    const status = response.statusCode ?? 0;
+    if (status !== 200) throw answerError(what, this.context, { status, text: await readAll(response) });
+    let rest = "";
+    for await (const chunk of response.setEncoding("utf8") as AsyncIterable<string>) {
+      const lines = chunk.split("\n");
+      lines[0] = rest + lines[0];
+      rest = lines.pop() ?? "";
+      for (const line of lines) yield JSON.parse(line) as T;
+    }
+  }
+
+  #mayPass(status: number): boolean {
+    const isWarmingUp = this.clock.now() - this.#lastAway < WARM_UP_MS;
+    return status === 429 || status >= 500 || (isWarmingUp && (status === 401 || status === 403));
+  }
+
+  async #exchange(request: ApiRequest, timeoutMs: number): Promise<ApiAnswer> {
+    await this.#options();
+    const limit = {
+      clock: this.clock,
+      what: "its answer",
+      timeoutMs,
+      ...(request.signal && { signal: request.signal }),
+    };
+    try {
+      return await withDeadline(limit, async (signal) => {
+        const response = await this.open({ ...request, signal });
+        // The header has whole seconds.
+        if (this.version === "") this.aheadMs = Date.parse(response.headers.date ?? "") + 500 - wallNow() || 0;
+        return { status: response.statusCode ?? 0, text: await readAll(response) };
+      });
+    } catch (thrown) {
+      request.signal?.throwIfAborted();
+      throw systemCode(thrown)?.startsWith("NR-K8S") ? thrown : connectionError(this.context, thrown);
+    }
+  }
+
+  async #send({ method = "GET", path, headers, body, signal }: ApiRequest): Promise<IncomingMessage> {
+    const options = await this.#options();
+    const { server } = this.context;
+    const all = {
+      "user-agent": `nomos-run/${VERSION}`,
+      "content-type": "application/json",
+      ...headers,
+      ...(options.headers as object),
+    };
+    const began = this.clock.now();
+    this.#listener.request?.(`${method} ${path}`);
+    try {
+      const response = await new Promise<IncomingMessage>((resolve, reject) => {
+        const send = server.startsWith("http:") ? plainRequest : secureRequest;
+        const sent = send(server + path, { ...options, method, headers: all }, resolve).on("error", reject);
+        // Node's own option would also close the connection later, when another request uses it.
+        const abort = () => sent.destroy(new Error("the request was cancelled"));
+        signal?.addEventListener("abort", abort);
+        sent.once("close", () => signal?.removeEventListener("abort", abort));
+        if (signal?.aborted) abort();
+        else sent.end(body);
+      });
+      if (this.#awaySince !== null && (response.statusCode ?? 0) < 300) {
+        this.#listener.back?.(this.clock.now() - this.#awaySince);
+        this.#awaySince = null;
+      }
+      return response;
+    } catch (thrown) {
+      signal?.throwIfAborted();
+      this.#awaySince ??= began;
+      this.#lastAway = this.clock.now();
+      throw connectionError(this.context, thrown);
+    }
+  }
+
+  #options(): Promise<RequestOptions> {
+    const at = this.clock.now();
+    if (!this.#login || at - this.#login.at > RECHECK_MS)
+      this.#login = { at, options: logIn(this.context, this.clock) };
+    return this.#login.options;
+  }
+}
+
+/** Returns the options of requests. The library runs a login plugin only if its last token has expired. */
+async function logIn({ name, config }: KubeContext, clock: Clock): Promise<RequestOptions> {
+  const options: RequestOptions = {};
+  try {
+    await withDeadline({ clock, what: "it", timeoutMs: LOGIN_MS }, () => config.applyToHTTPSOptions(options));
+  } catch (thrown) {
+    const plugin = config.getCurrentUser()?.exec?.command as string | undefined;
+    if (plugin === undefined) throw loginError(name, errorText(thrown));
+    if (systemCode(thrown) === "ENOENT") throw loginError(name, `its plugin ${plugin} is not installed`);
+    // The parser's message quotes the output, which may be a token.
+    const isMalformed = thrown instanceof SyntaxError || thrown instanceof TypeError;
+    throw loginError(
+      name,
+      `its plugin ${plugin} ${isMalformed ? "printed no credentials" : `failed: ${errorText(thrown).trim()}`}`,
+    );
+  }
+  Object.assign(options.agent as Agent, { keepAlive: true });
+  return options;
+}

@@ -1,0 +1,78 @@
+import type { V1Status } from "@kubernetes/client-node";
+import type { ErrorCode } from "../../core/error-codes.ts";
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import type { KubeContext } from "./kubeconfig.ts";
+
+/** A whole answer of the API server. */
+export interface ApiAnswer {
+  readonly status: number;
+  readonly text: string;
+}
+
+/** Returns the message of an error that the API server sent itself; null for anything that it passed on from a pod. */
+export function statusMessage(text: string): string | null {
+  try {
+    const { kind, message = "" } = JSON.parse(text) as V1Status;
+    return kind === "Status" ? message : null;
+  } catch {
+    return null;
+  }
+}
+
+export const RIGHTS_HINT =
+  "nomos-run task k8s-rbac prints the rights to ask for. With K8S_RUNNER_NAMESPACE, rights in one namespace are enough.";
+
+const CAUSES: readonly (readonly [pattern: RegExp, code: ErrorCode, hint: string])[] = [
+  [
+    /is being terminated/,
+    "NR-K8S-NAMESPACE",
+    "Wait until it is gone and create it again, or set K8S_RUNNER_NAMESPACE to another one.",
+  ],
+  [
+    /namespaces "[^"]*" not found/,
+    "NR-K8S-NAMESPACE",
+    "Create it, or unset K8S_RUNNER_NAMESPACE to let the run create its own.",
+  ],
+  [
+    /(exceeded|failed) quota|(maximum|minimum) \S+ usage per/,
+    "NR-K8S-QUOTA",
+    "Use fewer nodes, change their limits and requests, or ask for a higher quota.",
+  ],
+  [
+    /violates PodSecurity|denied (the )?request/,
+    "NR-K8S-POLICY",
+    "Use a namespace that allows it. If the image needs no root, try --set kubernetes.security=restricted.",
+  ],
+  [/is forbidden: [Uu]ser /, "NR-K8S-RIGHTS", RIGHTS_HINT],
+];
+
+/** Returns the error for a refusal that waiting won't cure; null if the message shows no such cause. */
+export function knownRefusal(what: string, message: string): CodedError | null {
+  const cause = CAUSES.find(([pattern]) => pattern.test(message));
+  return cause ? new CodedError(cause[1], `can't ${what}: ${message}`, { hint: cause[2] }) : null;
+}
+
+/** @param what completes "can't ..." */
+export function answerError(what: string, { name }: KubeContext, { status, text }: ApiAnswer): CodedError {
+  if (status === 401) return loginError(name, "the cluster rejects the credentials, which may have expired");
+  const message = statusMessage(text) ?? `status ${status}, ${JSON.stringify(text.slice(0, 200))}`;
+  return knownRefusal(what, message) ?? new CodedError("NR-K8S-REFUSED", `can't ${what}: ${message}`);
+}
+
+export function loginError(context: string, why: string): CodedError {
+  return new CodedError("NR-K8S-CREDENTIALS", `can't log in to the context ${context}: ${why}`, {
+    hint: "Log in again, and check with kubectl auth whoami.",
+  });
+}
+
+/** Returns the error for a request that got no answer. */
+export function connectionError({ name, server }: KubeContext, cause: unknown): CodedError {
+  const code = systemCode(cause) ?? "";
+  if (code.startsWith("ERR_OSSL")) return loginError(name, "its client certificate or key is damaged");
+  const hint = /CERT|SIGNATURE/.test(code)
+    ? "Check certificate-authority and tls-server-name in the kubeconfig."
+    : "Check that the cluster runs, and that your VPN or proxy is up.";
+  const message = `can't reach the cluster of the context ${name} at ${withoutUrlPasswords(server)}: ${errorText(cause) || code}`;
+  return new CodedError("NR-K8S-UNREACHABLE", message, { hint, cause });
+}

@@ -1,0 +1,187 @@
+import { existsSync } from "node:fs";
+import { BlockList, isIP } from "node:net";
+import { dirname, resolve } from "node:path";
+import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
+import yaml from "yaml";
+import { CodedError, must, systemCode } from "../../core/errors.ts";
+import { readText } from "../files/text-file.ts";
+import { kubeconfigPaths, usesPodAccount, type Variables } from "./kubeconfig-files.ts";
+
+/** The context in use. */
+export interface KubeContext {
+  readonly name: string;
+  readonly server: string;
+  /** Its default namespace. */
+  readonly namespace: string;
+  readonly config: KubeConfig;
+}
+
+/** The fields of a context, cluster or user that are read here. The library reads the others. */
+interface Entry {
+  readonly [field: string]: unknown;
+  readonly server?: string;
+  readonly exec?: { command?: string; apiVersion?: string; env?: readonly object[] | null };
+}
+
+interface KubeconfigFile {
+  readonly folder: string;
+  readonly document: Readonly<Record<string, unknown>>;
+}
+
+/**
+ * Loads the context that NOMOS_RUN_CONTEXT or the kubeconfig names.
+ * @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED, NR-HOST-ENCODING
+ */
+export function loadContext(env: Variables): KubeContext {
+  const config = new KubeConfig();
+  if (usesPodAccount(env)) config.loadFromCluster();
+  else config.loadFromString(JSON.stringify(chosenContext(env)));
+  const name = config.getCurrentContext();
+  checkAllowed(name, env["NOMOS_RUN_DENY_CONTEXTS"] ?? env["LOGOS_BLOCKCHAIN_RUN_DENY_CONTEXTS"] ?? "");
+  const { server } = must(config.getCurrentCluster(), "the cluster");
+  return { name, server, namespace: config.getContextObject(name)?.namespace ?? "default", config };
+}
+
+/** Merges the files as kubectl does: the first value wins. The library would take the last context, and refuse equal names. */
+function chosenContext(env: Variables): object {
+  const paths = kubeconfigPaths(env);
+  const files = paths.filter(existsSync).map(readKubeconfig);
+  if (files.length === 0)
+    throw invalid(`there is no kubeconfig at ${paths.join(" or ")}`, "Set KUBECONFIG to your cluster's file.");
+  const current = files.map(({ document }) => document["current-context"]).find(Boolean) as string | undefined;
+  const name = env["NOMOS_RUN_CONTEXT"] || env["LOGOS_BLOCKCHAIN_RUN_CONTEXT"] || current;
+  if (name === undefined)
+    throw invalid(
+      "the kubeconfig has no current context",
+      "Set NOMOS_RUN_CONTEXT, or run kubectl config use-context NAME.",
+    );
+  const context = entryOf(files, "context", name);
+  const cluster = entryOf(files, "cluster", context["cluster"]);
+  const user = context["user"] ? entryOf(files, "user", context["user"]) : {};
+  const server = URL.parse(
+    String(cluster.server).includes("://") ? String(cluster.server) : `https://${cluster.server ?? ""}`,
+  );
+  if (!server)
+    throw invalid(
+      `the cluster of the context ${name} has no valid server`,
+      "Write a URL such as https://127.0.0.1:6443.",
+    );
+  const connection = {
+    server: server.href,
+    "proxy-url": cluster["proxy-url"] ?? proxyFor(server, env),
+    // The library wants this for the plain HTTP of kubectl proxy.
+    ...(server.protocol === "http:" && { "insecure-skip-tls-verify": true }),
+  };
+  return {
+    "current-context": String(name),
+    contexts: [{ name: String(name), context: { ...context, cluster: "chosen", user: "chosen" } }],
+    clusters: [{ name: "chosen", cluster: { ...cluster, ...connection } }],
+    users: [{ name: "chosen", user: withLogin(user, cluster) }],
+  };
+}
+
+function readKubeconfig(path: string): KubeconfigFile {
+  try {
+    return { folder: dirname(path), document: yaml.parse(readText(path), { logLevel: "error", merge: true }) ?? {} };
+  } catch (thrown) {
+    if (thrown instanceof CodedError) throw thrown;
+    // The parser's message quotes the line, which may hold a key.
+    const why =
+      thrown instanceof yaml.YAMLError ? `line ${thrown.linePos?.[0].line} is not valid YAML` : systemCode(thrown);
+    throw invalid(
+      `the kubeconfig ${path} can't be read: ${why ?? "it is not valid YAML"}`,
+      "Check it with kubectl config view.",
+    );
+  }
+}
+
+const PATH_FIELDS = ["certificate-authority", "client-certificate", "client-key", "tokenFile"];
+
+/** Finds an entry by name. Its paths start at the folder of its file. */
+function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" | "user", name: unknown): Entry {
+  const all = files.flatMap(({ folder, document }) => {
+    const list = document[`${kind}s`];
+    return Array.isArray(list)
+      ? list.map((item) => ({ folder, name: String(item?.name), entry: (item?.[kind] ?? {}) as Entry }))
+      : [];
+  });
+  const found = all.find((each) => each.name === String(name));
+  if (!found) {
+    const hint =
+      all.length === 0
+        ? "Set KUBECONFIG to your cluster's file."
+        : `It has ${all.map((each) => each.name).join(", ")}.`;
+    throw invalid(`the kubeconfig has no ${kind} ${JSON.stringify(name)}`, hint);
+  }
+  const { entry, folder } = found;
+  const paths = PATH_FIELDS.filter((field) => entry[field]).map((field) => {
+    const path = resolve(folder, String(entry[field]));
+    if (!existsSync(path))
+      throw invalid(`the ${field} of the ${kind} ${found.name} doesn't exist: ${path}`, "Fetch the kubeconfig again.");
+    return [field, path];
+  });
+  const { exec } = entry;
+  const plugin = exec?.command?.includes("/") && { exec: { ...exec, command: resolve(folder, exec.command) } };
+  return { ...entry, ...Object.fromEntries(paths), ...plugin };
+}
+
+/** Adds what the library lacks: files with tokens, and the request that login plugins read. */
+function withLogin(user: Entry, cluster: Entry): Entry {
+  const { exec, tokenFile } = user;
+  if (typeof tokenFile === "string") return { ...user, token: readText(tokenFile).trim() };
+  if (!exec) return user;
+  const value = JSON.stringify({
+    kind: "ExecCredential",
+    apiVersion: exec.apiVersion,
+    spec: { interactive: false, cluster },
+  });
+  return { ...user, exec: { ...exec, env: [...(exec.env ?? []), { name: "KUBERNETES_EXEC_INFO", value }] } };
+}
+
+/** Chooses a proxy by the rules of kubectl, whose NO_PROXY may have address ranges. */
+function proxyFor({ protocol, hostname, port }: URL, env: Variables): string | undefined {
+  const read = (name: string) => env[name] || env[name.toLowerCase()];
+  const proxy = read(protocol === "http:" ? "HTTP_PROXY" : "HTTPS_PROXY");
+  const host = hostname.replace(/^\[|\]$/g, "");
+  const matches = (rule: string) => {
+    const [address = "", bits] = rule.split("/");
+    if (bits === undefined) {
+      const domain = rule.replace(/^\*?\./, "");
+      return rule === "*" || [host, `${host}:${port || 443}`].some((name) => `.${name}`.endsWith(`.${domain}`));
+    }
+    const isValid = /^\d+$/.test(bits) && Number(bits) <= (isIP(address) === 6 ? 128 : 32);
+    if (!isValid || isIP(host) === 0 || isIP(address) !== isIP(host)) return false;
+    const family = isIP(host) === 6 ? "ipv6" : "ipv4";
+    const range = new BlockList();
+    range.addSubnet(address, Number(bits), family);
+    return range.check(host, family);
+  };
+  if (!proxy || ["localhost", "127.0.0.0/8", "::1", ...listed(read("NO_PROXY")?.toLowerCase() ?? "")].some(matches))
+    return undefined;
+  return proxy.includes("://") ? proxy : `http://${proxy}`;
+}
+
+function checkAllowed(context: string, denied: string): void {
+  const patternOf = (rule: string) =>
+    new RegExp(`^${rule.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*")}$`, "i");
+  // The name of a context may have spaces, but people also separate names with them.
+  const rule = [...denied.split(",").map((each) => each.trim()), ...listed(denied)].find((each) =>
+    patternOf(each).test(context),
+  );
+  if (rule === undefined) return;
+  throw new CodedError(
+    "NR-K8S-DENIED",
+    `the context ${context} matches ${JSON.stringify(rule)} in NOMOS_RUN_DENY_CONTEXTS`,
+    {
+      hint: "Choose another context with NOMOS_RUN_CONTEXT.",
+    },
+  );
+}
+
+function listed(text: string): readonly string[] {
+  return text.split(/[\s,;]+/).filter((word) => word !== "");
+}
+
+function invalid(message: string, hint: string): CodedError {
+  return new CodedError("NR-K8S-CONFIG", message, { hint });
+}

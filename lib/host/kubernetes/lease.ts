@@ -1,0 +1,42 @@
+import { createHash } from "node:crypto";
+import { existsSync, readlinkSync } from "node:fs";
+import { hostname } from "node:os";
+import { pause } from "../../core/wait.ts";
+import { wallNow } from "../machine/system-clock.ts";
+import { readSystemFile } from "../machine/system-file.ts";
+import type { KubeApi } from "./api.ts";
+import { objectPath } from "./resources.ts";
+
+/** A run counts as abandoned when its Lease wasn't renewed for this long. It outlasts a restart of the API server. */
+export const LEASE_SECONDS = 120;
+const RENEW_MS = 15_000;
+
+/** Names this machine. Host names alone may be equal, so it adds what decides which processes this one can see. */
+export function leaseHolder(): string {
+  const processes = existsSync("/proc/self/ns/pid") ? readlinkSync("/proc/self/ns/pid") : "";
+  const view = [readSystemFile("/proc/sys/kernel/random/boot_id"), processes, process.getuid?.()].join();
+  return `${hostname()}/${createHash("sha256").update(view).digest("hex").slice(0, 12)}`;
+}
+
+/** Returns the content of a Lease that is renewed now. It has the cluster's time, which all machines agree on. */
+export function leaseSpec(api: KubeApi) {
+  const renewTime = new Date(wallNow() + api.aheadMs).toISOString().replace("Z", "000Z");
+  return { holderIdentity: leaseHolder(), leaseDurationSeconds: LEASE_SECONDS, renewTime };
+}
+
+/** Renews a Lease until the signal aborts or the Lease is gone. */
+export async function renewLease(api: KubeApi, namespace: string, name: string, signal: AbortSignal): Promise<void> {
+  for (;;) {
+    await pause(api.clock, RENEW_MS, signal);
+    if (signal.aborted) return;
+    const request = {
+      method: "PATCH",
+      path: `${objectPath("Lease", namespace, name)}?fieldManager=nomos-run`,
+      headers: { "content-type": "application/merge-patch+json" },
+      body: JSON.stringify({ spec: leaseSpec(api) }),
+      signal,
+    };
+    // The next round tries again. The watch of the pods reports a cluster that stays away.
+    if ((await api.callUnless([404], "renew the run's Lease", request).catch(() => undefined)) === null) return;
+  }
+}

@@ -1,0 +1,122 @@
+import { errorText } from "../../core/errors.ts";
+import { waitFor } from "../../core/wait.ts";
+import { RUN_LABEL } from "../docker/runs/labels.ts";
+import { systemClock } from "../machine/system-clock.ts";
+import type { Removed } from "../processes/present-runs.ts";
+import { quoteWord } from "../programs/command-words.ts";
+import type { KubeApi } from "./api.ts";
+import type { Variables } from "./kubeconfig-files.ts";
+import { deleteLabelled, deleteObject, listMetadata, type ObjectKind, PART_LABEL, type RunPart } from "./resources.ts";
+import type { RightsMode } from "./rights.ts";
+import { connectToPlace, type PlaceRecord, type RunPlace } from "./run-place.ts";
+
+/** In the order of removal. Controllers go first, since they would replace pods. */
+const OF_NETWORK = [
+  "StatefulSet",
+  "Pod",
+  "NetworkPolicy",
+  "Service",
+  "Secret",
+  "PersistentVolumeClaim",
+  "Lease",
+] as const;
+const OF_JOB = ["Job", "RoleBinding", "Role", "ServiceAccount"] as const;
+const LOOK_MS = 200;
+/** Time for a request of a process that has died to take effect. */
+const LANDING_MS = 2_000;
+/** A sweep gives up when nothing has disappeared for this long. */
+const STUCK_MS = 75_000;
+
+export interface ObjectName {
+  readonly kind: ObjectKind;
+  readonly name: string;
+}
+
+/** The objects to look at: all of a run, or those of one part. */
+type Scope = RunPlace & { readonly part?: RunPart };
+
+/** Returns the id of an object in the inventory. */
+export function objectId(namespace: string, { kind, name }: ObjectName): string {
+  return kind === "Namespace" ? `Namespace ${name}` : `${kind} ${namespace}/${name}`;
+}
+
+/** Returns the kinds of objects that a run may have. */
+export function kindsOf({ ownsNamespace, startsJob }: RightsMode): readonly ObjectKind[] {
+  return [...(ownsNamespace ? (["Namespace"] as const) : []), ...(startsJob ? OF_JOB : []), ...OF_NETWORK];
+}
+
+function selectorOf({ runId, part }: Scope): string {
+  return `${RUN_LABEL}=${runId}${part ? `,${PART_LABEL}=${part}` : ""}`;
+}
+
+/** Lists the objects that have a run's label. */
+export async function objectsOf(
+  api: KubeApi,
+  scope: Scope,
+): Promise<readonly (ObjectName & { readonly isLeaving: boolean })[]> {
+  const lists = kindsOf(scope).map(async (kind) => {
+    const found = await listMetadata(api, kind, scope.namespace, selectorOf(scope));
+    const own = found.filter(({ name }) => kind !== "Namespace" || name === scope.namespace);
+    return own.map(({ name, deletionTimestamp }) => ({ kind, name, isLeaving: deletionTimestamp !== undefined }));
+  });
+  return (await Promise.all(lists)).flat();
+}
+
+/**
+ * Removes the objects that have a run's label, until two checks in a row find none.
+ * @throws CodedError NR-K8S-*
+ */
+export async function sweepCluster(api: KubeApi, scope: Scope): Promise<Removed> {
+  const { clock, context } = api;
+  const seen = new Set<string>();
+  let left: Awaited<ReturnType<typeof objectsOf>> = [];
+  for (let emptyLooks = 0, changedAt = clock.now(); emptyLooks < 2 && clock.now() - changedAt < STUCK_MS; ) {
+    const before = left.length;
+    left = await objectsOf(api, scope);
+    if (left.length < before) changedAt = clock.now();
+    emptyLooks = left.length === 0 ? emptyLooks + 1 : 0;
+    for (const object of left) seen.add(objectId(scope.namespace, object));
+    const kinds = new Set(left.filter(({ isLeaving }) => !isLeaving).map(({ kind }) => kind));
+    // The Lease goes last, so that `clean` finds a run whose sweep broke off.
+    if (left.some(({ kind }) => kind !== "Lease")) kinds.delete("Lease");
+    for (const kind of kinds) {
+      if (kind === "Namespace") await deleteObject(api, kind, scope.namespace, scope.namespace);
+      else await deleteLabelled(api, kind, scope.namespace, selectorOf(scope));
+    }
+    if (left.length > 0) await clock.sleep(Math.min(2_000, LOOK_MS + 10 * seen.size));
+  }
+  return {
+    removed: seen.size - left.length,
+    left: left.map((object) => ({
+      what: objectId(scope.namespace, object),
+      remove: `kubectl --context ${quoteWord(context.name)} -n ${scope.namespace} delete ${object.kind.toLowerCase()} ${object.name}`,
+    })),
+  };
+}
+
+/** Runs `nomos-run sweep-cluster RECORD`, which the guardian starts when the runner is gone. @returns the exit code */
+export async function runClusterSweep(
+  [written = ""]: readonly string[],
+  env: Variables,
+  say: (line: string) => void,
+): Promise<number> {
+  const record = JSON.parse(written) as PlaceRecord & Scope;
+  const landed = systemClock.sleep(LANDING_MS);
+  const api = await waitFor<KubeApi>({
+    clock: systemClock,
+    what: `the cluster of run ${record.runId}`,
+    timeoutMs: STUCK_MS,
+    intervalMs: 1_000,
+    look: () =>
+      connectToPlace(record, env, systemClock).then(
+        (value) => ({ done: true, value }),
+        (thrown: unknown) => ({ done: false, seen: errorText(thrown) }),
+      ),
+  });
+  const first = await sweepCluster(api, record);
+  await landed;
+  const { removed, left } = await sweepCluster(api, record);
+  say(`removed ${first.removed + removed} objects of run ${record.runId} from ${record.server}`);
+  for (const { what, remove } of left) say(`could not remove ${what}: ${remove}`);
+  return left.length === 0 ? 0 : 1;
+}

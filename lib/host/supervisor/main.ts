@@ -1,0 +1,97 @@
+import { once } from "node:events";
+import { copyFileSync, existsSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { parseArgs } from "node:util";
+import { gunzipSync } from "node:zlib";
+import { systemClock } from "../machine/system-clock.ts";
+import { timeServer } from "../machine/time-server.ts";
+import { awaitPeers } from "./peers.ts";
+import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./protocol.ts";
+import { supervisorServer } from "./server.ts";
+import { SupervisedProgram, type SupervisorWorld } from "./supervised-program.ts";
+
+/** It outlasts a restart of the container, but not the pod. */
+const STARTED_MARK = "/tmp/.nomos-run-started";
+/** Time for the last output to reach the runner. */
+const FAREWELL_MS = 100;
+
+/**
+ * Runs `nomos-run supervise`, the first process of a pod. That process can't be paused or killed from inside its
+ * container, so the node must be its child.
+ * @returns the exit code
+ */
+export async function runSupervisor(
+  args: readonly string[],
+  world: SupervisorWorld,
+  terminate: AbortSignal,
+): Promise<number> {
+  const text = { type: "string" } as const;
+  const { values } = parseArgs({
+    args: [...args],
+    strict: false,
+    options: { start: text, release: text, install: text },
+  });
+  if (typeof values.install === "string") return install(values.install);
+  if (!existsSync(SECRET.folder)) {
+    world.output.write("nomos-run supervise runs only in the pods that --deployer k8s creates\n");
+    return 64;
+  }
+  const autostart = values.start as Autostart;
+  const boot = readBoot(String(values.release), world.env);
+  const program = new SupervisedProgram(world);
+  const server = supervisorServer({ program, folder: world.folder, token: readSecret(SECRET.token), port: boot?.port });
+  await once(server.listen(SUPERVISOR_PORT), "listening");
+  await timeServer("127.0.0.1", SUPERVISOR_PORT);
+
+  if (boot && (autostart === "always" || (autostart === "once" && !existsSync(STARTED_MARK)))) {
+    world.output.write("[nomos-run] waiting for the pods of the other nodes\n");
+    await awaitPeers(boot.after, terminate);
+    writeFileSync(STARTED_MARK, "");
+    if (!terminate.aborted) program.start(1, boot.launch);
+  }
+  const exit = await program.changes
+    .until(() => autostart === "always" && program.state.exit, terminate)
+    .catch(() => null);
+  if (exit) return exit.code ?? 1;
+
+  // The kubelet kills both processes at the end of the pod's grace period.
+  program.signal("SIGTERM");
+  program.signal("SIGCONT");
+  await program.changes.until(() => !program.isRunning);
+  await systemClock.sleep(FAREWELL_MS);
+  return 0;
+}
+
+function readSecret(name: string): Buffer | null {
+  const path = join(SECRET.folder, name);
+  return existsSync(path) ? readFileSync(path) : null;
+}
+
+/** Reads the first start. Replaces placeholders with the addresses of Services, which the kubelet passes as variables. */
+function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
+  const packed = readSecret(SECRET.boot);
+  if (!packed) return null;
+  const text = gunzipSync(packed).toString();
+  const boot = JSON.parse(text) as Boot;
+  const { placeholders } = boot;
+  if (!placeholders) return boot;
+  const addressOf = (found: string) => {
+    if (placeholders[found] === undefined) return found;
+    const service = `${release}-${placeholders[found]}`;
+    const address = env[`${service.toUpperCase().replaceAll("-", "_")}_SERVICE_HOST`];
+    if (address === undefined) throw new Error(`the Service ${service} doesn't exist yet`);
+    return address;
+  };
+  return JSON.parse(text.replaceAll(/(?<!\d)\d{1,3}(?:\.\d{1,3}){3}/g, addressOf)) as Boot;
+}
+
+/** Copies this program with its C libraries and their loader, so that it can run in any other image. */
+function install(folder: string): number {
+  copyFileSync(process.execPath, join(folder, "nomos-run"));
+  for (const library of new Set(readFileSync("/proc/self/maps", "utf8").match(/\/\S+\.so[.\d]*$/gm))) {
+    // A library of a distribution has its whole version in its name, but programs ask for the first number only.
+    const name = basename(library).replace(/(\.so\.\d+)[.\d]*$/, "$1");
+    copyFileSync(library, join(folder, name.startsWith("ld-") ? "ld.so" : name));
+  }
+  return 0;
+}

@@ -1,0 +1,112 @@
+import { spawn } from "node:child_process";
+import { mkdirSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { Changes } from "../../core/changes.ts";
+import { systemCode } from "../../core/errors.ts";
+import type { ProcessSignal } from "../../model/spawner.ts";
+import { systemClock } from "../machine/system-clock.ts";
+import { readSystemFile } from "../machine/system-file.ts";
+import { processTable } from "../processes/process-table.ts";
+import { processUsage } from "../processes/process-usage.ts";
+import { selfCommand } from "../runtime/self.ts";
+import type { Launch, ProgramState, SupervisorCalls } from "./protocol.ts";
+import { RecentOutput } from "./recent-output.ts";
+
+/** A shell's exit code for a program that doesn't exist. */
+const NOT_STARTED = 127;
+/** Time for the last output after the exit. A process that left the group may hold the pipes for ever. */
+const DRAIN_MS = 500;
+
+/** The program of a pod, over all its starts. */
+export class SupervisedProgram {
+  readonly output = new RecentOutput();
+  /** Reports new output and new states. */
+  readonly changes = new Changes();
+  state: ProgramState = { start: 0, exit: null };
+  readonly #world: SupervisorWorld;
+  #pid: number | undefined;
+
+  constructor(world: SupervisorWorld) {
+    this.#world = world;
+  }
+
+  get isRunning(): boolean {
+    return this.state.start > 0 && this.state.exit === null;
+  }
+
+  /** Writes the files and starts the program, unless this start was made before. */
+  start(start: number, { program, args, env, files }: Launch): void {
+    if (start <= this.state.start) return;
+    if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
+    const { folder } = this.#world;
+    for (const { path, content, encoding } of files) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true });
+      writeFileSync(join(folder, path), content, encoding);
+    }
+    const line = program === null ? selfCommand(args) : { command: program, args };
+    const killsBefore = memoryKills();
+    const child = spawn(line.command, line.args, {
+      cwd: folder,
+      env: { ...this.#world.env, ...env },
+      detached: true,
+      stdio: ["ignore", "pipe", "pipe"],
+    });
+    this.#pid = child.pid;
+    this.#enter({ start, exit: null });
+    const pipes = [child.stdout, child.stderr];
+    for (const pipe of pipes) pipe.on("data", (bytes: Buffer) => this.#print(bytes));
+    child.once("error", (error) => this.#print(Buffer.from(`[nomos-run] can't start the program: ${error.message}\n`)));
+    child.once("exit", () => {
+      // Its own children would keep its ports.
+      this.signal("SIGKILL");
+      this.#pid = undefined;
+      void systemClock.sleep(DRAIN_MS).then(() => pipes.map((pipe) => pipe.destroy()));
+    });
+    child.once("close", (code, signal) => {
+      const outOfMemory = signal === "SIGKILL" && memoryKills() > killsBefore;
+      this.#enter({ start, exit: { code: child.pid === undefined ? NOT_STARTED : code, signal, outOfMemory } });
+    });
+  }
+
+  /** Signals the program and its children. Returns false if it has ended. */
+  signal(signal: ProcessSignal): boolean {
+    try {
+      return this.#pid !== undefined && process.kill(-this.#pid, signal);
+    } catch (thrown) {
+      if (systemCode(thrown) === "ESRCH") return false;
+      throw thrown;
+    }
+  }
+
+  look(): ReturnType<SupervisorCalls["look"]> {
+    const found = this.#pid === undefined ? null : processTable.look(this.#pid);
+    if (!found) return null;
+    return { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}`, usage: processUsage(found.pid) };
+  }
+
+  #print(bytes: Buffer): void {
+    this.#world.output.write(bytes);
+    this.output.append(bytes);
+    this.changes.notify();
+  }
+
+  #enter(state: ProgramState): void {
+    this.state = state;
+    this.changes.notify();
+  }
+}
+
+/** A supervisor's connections to its process. */
+export interface SupervisorWorld {
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly folder: string;
+  /** The container's log. */
+  readonly output: { write(text: string | Uint8Array): unknown };
+}
+
+/** Returns how many processes the kernel has killed in this container for lack of memory, in cgroups v2 or v1. */
+function memoryKills(): number {
+  const text =
+    readSystemFile("/sys/fs/cgroup/memory.events") ?? readSystemFile("/sys/fs/cgroup/memory/memory.oom_control");
+  return Number(/^oom_kill (\d+)$/m.exec(text ?? "")?.[1] ?? 0);
+}

@@ -1,0 +1,38 @@
+import { existsSync } from "node:fs";
+import { CodedError } from "../../core/errors.ts";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { hasKubeconfig, kubeconfigPaths } from "../../host/kubernetes/kubeconfig-files.ts";
+import { checkRights } from "../../host/kubernetes/rights.ts";
+import { type Finding, found, LOOK_MS, missing, type Surroundings } from "./finding.ts";
+
+/** Checks what a run needs from a cluster: a context, an API server that answers, and rights. */
+export async function lookAtKubernetes({ env, clock }: Surroundings): Promise<readonly Finding[]> {
+  const paths = kubeconfigPaths(env);
+  if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
+  const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];
+  // Most machines have no cluster, and the library takes long to load.
+  const { KubeApi } = await import("../../host/kubernetes/api.ts");
+  const namespace = env["K8S_RUNNER_NAMESPACE"] || undefined;
+  const check = async () => {
+    const api = await KubeApi.connect(env, clock);
+    findings.push(
+      found("cluster", `${api.version}, context ${api.context.name}, at ${withoutUrlPasswords(api.context.server)}`),
+    );
+    await checkRights(api, namespace ?? "nomos-run", { ownsNamespace: namespace === undefined, startsJob: false });
+  };
+  try {
+    await withDeadline({ clock, what: "the cluster's answer", timeoutMs: LOOK_MS }, check);
+    return [
+      ...findings,
+      found(
+        "rights",
+        namespace === undefined ? "enough for a new namespace for each run" : `enough in the namespace ${namespace}`,
+      ),
+    ];
+  } catch (thrown) {
+    if (!(thrown instanceof CodedError)) throw thrown;
+    const mend = thrown.code === "NR-K8S-RIGHTS" ? "nomos-run task k8s-rbac" : (thrown.hint ?? "kubectl cluster-info");
+    return [...findings, missing(findings.length === 1 ? "cluster" : "rights", thrown.message, mend)];
+  }
+}

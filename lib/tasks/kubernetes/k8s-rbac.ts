@@ -1,0 +1,47 @@
+import type { Task } from "../../model/task.ts";
+import { task } from "../../plan/task.ts";
+import { matching, yesOrNo } from "../option-checks.ts";
+
+const NAME = "nomos-run";
+const GROUP = "rbac.authorization.k8s.io";
+const LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?";
+
+const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rbac", {
+  description: "Print the rights that runs on Kubernetes need, for kubectl apply",
+  options: {
+    namespace: {
+      summary: "the namespace that all runs use (each run creates its own)",
+      variable: "K8S_RUNNER_NAMESPACE",
+      check: matching(new RegExp(`^${LABEL}$`), "is not a valid namespace"),
+    },
+    "in-cluster": { summary: "yes: add the rights for --in-cluster", default: "no", check: yesOrNo },
+    user: { summary: "a user who gets the rights" },
+    account: {
+      summary: "a service account that gets the rights, as NAMESPACE:NAME",
+      check: matching(new RegExp(`^${LABEL}:[a-z0-9.-]+$`), "must have the form NAMESPACE:NAME"),
+    },
+  },
+  steps: ({ options }) => [`print a ${options.namespace === undefined ? "ClusterRole" : "Role"}`],
+  recipe: "1",
+  async run({ options, note }) {
+    // Loaded here: every plan knows this task, but few run it.
+    const { rulesFor } = await import("../../host/kubernetes/rights.ts");
+    const { default: yaml } = await import("yaml");
+    const { namespace, user, account } = options;
+    const kind = namespace === undefined ? "ClusterRole" : "Role";
+    const head = { apiVersion: `${GROUP}/v1`, kind, metadata: { name: NAME, namespace } };
+    const rules = rulesFor({ ownsNamespace: namespace === undefined, startsJob: options["in-cluster"] === "yes" });
+    const [home, name] = account?.split(":") ?? [];
+    const subjects = [
+      ...(user === undefined ? [] : [{ kind: "User", apiGroup: GROUP, name: user }]),
+      ...(name === undefined ? [] : [{ kind: "ServiceAccount", namespace: home, name }]),
+    ];
+    const binding = { ...head, kind: `${kind}Binding`, roleRef: { apiGroup: GROUP, kind, name: NAME }, subjects };
+    for (const object of [{ ...head, rules }, ...(subjects.length > 0 ? [binding] : [])]) {
+      note(`---\n${yaml.stringify(object, { version: "1.1", aliasDuplicateObjects: false }).trimEnd()}`);
+    }
+  },
+});
+
+/** Prints a Role or ClusterRole, and a binding if somebody is named. */
+export const k8sRbac: Task = { ...definition, prints: true };

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { must } from "../../../lib/core/errors.ts";
+import { createKubernetesDeployer } from "../../../lib/deployers/kubernetes/kubernetes.ts";
+import { readPlace } from "../../../lib/host/kubernetes/run-place.ts";
+import type { NodeEnd, RunningNode } from "../../../lib/model/cluster.ts";
+import type { KubernetesSettings } from "../../../lib/model/kubernetes.ts";
+import { KUBERNETES_DEFAULTS } from "../../../lib/model/kubernetes.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
+import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
+import { eventually } from "../../support/eventually.ts";
+import type { BackendRun } from "../../unit/deployers/processes/conformance.ts";
+import { conformance } from "../../unit/deployers/processes/conformance.ts";
+import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
+import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
+import { kubectl } from "./cluster-world.ts";
+
+await loadImage(`program=${process.execPath}`);
+
+const deployer = createKubernetesDeployer({ env: CLUSTER_ENV, openTransport });
+const startWith = (settings: Partial<KubernetesSettings>, plan: Plan) =>
+  startOn(deployer, { ...plan, kubernetes: { ...KUBERNETES_DEFAULTS, ...settings } });
+
+/** Runs JavaScript in a node's container, whose image has Node. */
+function inPod({ handle }: RunningNode, code: string): Promise<string> {
+  const [, pod, namespace] = /pod ((.*)-validator-\d+-0)$/.exec(handle) ?? [];
+  return kubectl(`exec -i -n ${namespace} -c node ${pod} -- /usr/bin/node`, `const fs = require("node:fs"); ${code}`);
+}
+
+const PID = `fs.readdirSync("/proc").find((pid) => pid > 1 && fs.readFileSync("/proc/" + pid + "/cmdline").includes("node.mts"))`;
+
+conformance({
+  name: "k8s",
+  start: (plan) => startWith({}, plan),
+  crash: async (node) => void (await inPod(node, `process.kill(Number(${PID}), "SIGKILL")`)),
+});
+
+async function firstNode({ cluster }: BackendRun, starts: number): Promise<RunningNode> {
+  const node = cluster.node("validator-0") as RunningNode;
+  await eventually(
+    `start ${starts}`,
+    async () => assert.equal((await node.client.mempool()).pendingItems, starts),
+    30_000,
+  );
+  return node;
+}
+
+describe("pods", { concurrency: 2 }, () => {
+  for (const outages of ["process", "pod"] as const) {
+    it(`stops, kills and wipes the ${outages} of one node, and leaves the others' pods alone`, async () => {
+      await using run = await startWith({ outages }, standInPlan(3));
+      const { control } = run.cluster;
+      const { namespace } = must(readPlace(run.folder), "the run's place");
+      const list = async (kind: string) =>
+        (
+          await kubectl(
+            `get ${kind} -n ${namespace} --no-headers -o custom-columns=:metadata.uid,:status.containerStatuses[0].restartCount`,
+          )
+        ).split("\n");
+      await firstNode(run, 1);
+      const [pods, claims] = [await list("pods"), await list("pvc")];
+
+      await control.stop("validator-0");
+      assert.equal((await run.cluster.observe("validator-0")).alive, false);
+      assert.deepEqual(await list("pods"), outages === "pod" ? pods.slice(1) : pods);
+      await control.start("validator-0");
+      await firstNode(run, 2);
+
+      await control.kill("validator-0");
+      assert.equal(await run.cluster.hasState?.("validator-0"), true);
+      await control.wipe("validator-0");
+      assert.equal(await run.cluster.hasState?.("validator-0"), false);
+      if (outages === "pod") assert.deepEqual(await list("pvc"), claims.slice(1));
+      await control.start("validator-0");
+      await firstNode(run, 1);
+      assert.deepEqual((await list("pods")).slice(1), pods.slice(1));
+      assert.deepEqual([await run.sweep(), await run.left()], [[], []]);
+      assert.equal(
+        readFileSync(join(run.folder, "logs/validator-0.log"), "utf8"),
+        "start 1\nended in order\nstart 2\nstart 1\nended in order\n",
+      );
+    });
+  }
+
+  it("shows a pause in the process's state, and takes no orders without the token", async () => {
+    await using run = await startWith({}, standInPlan(1));
+    const node = await firstNode(run, 1);
+    const state = () => inPod(node, `console.log(fs.readFileSync("/proc/" + ${PID} + "/status", "utf8"))`);
+    await run.cluster.control.pause("validator-0");
+    const order = `fetch("http://127.0.0.1:18083/signal", { method: "POST", body: '{"start":1,"signal":"SIGCONT"}' }).then((r) => r.text()).then(console.log)`;
+    assert.equal(await inPod(node, order), "the token is wrong");
+    assert.match(await state(), /^State:\tT/m);
+    await run.cluster.control.resume("validator-0");
+    assert.match(await state(), /^State:\t[RS]/m);
+    for (const path of ["/../../secrets", "/%2e%2e/log", "/a\\..\\.."]) {
+      assert.equal(
+        (await openTransport(node.bound).request({ server: "api", method: "GET", path, timeoutMs: 5_000 })).status,
+        400,
+        path,
+      );
+    }
+  });
+
+  it("names the limit of a node that runs out of memory, and can start it again", async () => {
+    const plan = standInPlan(1);
+    await using run = await startWith({}, { ...plan, topology: { ...plan.topology, limits: { memoryMiB: 200 } } });
+    const { bound } = await firstNode(run, 1);
+    const ended = new Promise<NodeEnd>((resolve) => run.cluster.onEnd(resolve));
+    await openTransport(bound).request({ server: "api", method: "POST", path: "/", timeoutMs: 5_000 });
+    assert.equal((await ended).why, "SIGKILL, out of memory: its container's limit is 200 MiB");
+    await run.cluster.control.start("validator-0");
+    await firstNode(run, 2);
+  });
+
+  it("leaves a node down whose container the cluster has restarted", async () => {
+    await using run = await startWith({}, standInPlan(1));
+    const node = await firstNode(run, 1);
+    const ended = new Promise<NodeEnd>((resolve) => run.cluster.onEnd(resolve));
+    await inPod(node, 'process.kill(1, "SIGTERM")').catch(() => undefined); // The command may end with its container.
+    assert.equal((await ended).expected, false);
+    await eventually("the new container", async () =>
+      assert.equal(await inPod(node, `console.log(String(${PID}))`), "undefined"),
+    );
+    await run.cluster.control.start("validator-0");
+    await firstNode(run, 2);
+  });
+});

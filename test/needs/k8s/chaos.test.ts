@@ -1,0 +1,47 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import test from "node:test";
+import { clusterScript } from "../../cluster/cluster.ts";
+import { awaitEvent, latestRun, scenario } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import { FAST, INSIDE, kubectl, ON_K8S, passes, threeNodes } from "./cluster-world.ts";
+
+test("passes the chaos scenario at its real duration", (t) =>
+  undisturbed(t, async (cwd) => {
+    const { events, stdout, folder } = await passes(t, cwd, [scenario("chaos"), ...ON_K8S]);
+    assert.ok(events.filter(({ type }) => type === "fault.healed").length >= 4);
+    assert.match(stdout, /kubernetes: context \S+ \(https:\S+, v1\.\S+\), new namespace nomos-run-/);
+    const first = (wanted: string) => events.findIndex(({ type }) => type === wanted);
+    assert.ok(first("task.note") < first("inventory.created"), "the context is shown before anything is created");
+    assert.equal(readdirSync(join(folder, "logs")).length, 5);
+  }));
+
+test("lets a node resync on a new volume, and another join in a new pod", (t) =>
+  undisturbed(t, async (cwd) => {
+    const calls = `.topologyWith((t) => t.validators(4)).withKubernetes({ outages: "pod" }).enableNodeControl().withRunDuration("280s")
+      .chaosWith((chaos) => chaos.join({ at: "4s", targets: "validator-3" }).wipe({ at: "110s", for: "4s", targets: "validator-1" }))`;
+    const { events } = await passes(t, cwd, [threeNodes(cwd, calls), ...FAST]);
+    const seen = events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
+    assert.match(seen[1] ?? "", /^validator-1 has processed \d+ blocks since its start/);
+  }));
+
+test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
+  undisturbed(t, async (cwd) => {
+    const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
+    const restarting = async () => {
+      await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
+      await clusterScript("inside", "pkill", "-KILL", "kube-apiserver");
+      await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
+      const name = `nomos-run-${basename(latestRun(cwd))}`;
+      return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
+    };
+    const [{ events, folder }, ofCluster] = await Promise.all([
+      passes(t, cwd, [threeNodes(cwd, calls), ...FAST]),
+      restarting(),
+    ]);
+    assert.ok(events.some(({ type }) => type === "backend.away"));
+    const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
+    assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
+  }),
+);

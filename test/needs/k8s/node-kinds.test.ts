@@ -1,0 +1,67 @@
+import assert from "node:assert/strict";
+import { statSync } from "node:fs";
+import { basename, join } from "node:path";
+import test from "node:test";
+import type { RootFile } from "../../../lib/host/docker/images/root-files.ts";
+import { writeImageArchive } from "../../../lib/host/docker/images/write-archive.ts";
+import { IN_IMAGES, KZG_FILE } from "../../../lib/nodes/nomos/places.ts";
+import { loadImage } from "../../cluster/cluster.ts";
+import { latestRun, readReport, scenario, scratch } from "../../support/program.ts";
+import { STAND_IN, standInProgram, standInRecipe } from "../../support/stand-in-image.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import { INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
+
+async function loaded(folder: string, files: readonly RootFile[]): Promise<string> {
+  const name = await writeImageArchive(join(folder, "image.tar"), await standInRecipe(files));
+  await loadImage(`archive=${join(folder, "image.tar")}`);
+  return name;
+}
+
+/** The images are only in the cluster. */
+const NO_DOCKER = { DOCKER_HOST: "unix:///nowhere.sock" };
+
+test("passes the scenario custom-node-kind", async (t) => {
+  await loadImage("program=/usr/bin/etcd");
+  await undisturbed(
+    t,
+    async (cwd) => void (await passes(t, cwd, [scenario("custom-node-kind"), ...ON_K8S], NO_DOCKER)),
+  );
+});
+
+test("checks and runs real nodes from an image, and restarts one", async (t) => {
+  const image = await loaded(scratch(t), [await standInProgram("logos-blockchain-node", "main.ts")]);
+  const calls = `.inscriptionsWith((messages) => messages.rate(1)).enableNodeControl().withRunDuration("30s")
+    .chaosWith((chaos) => chaos.restart({ at: "5s", targets: "validator-1" }))`;
+  await undisturbed(t, async (cwd) => {
+    const args = [threeNodes(cwd, calls), ...ON_K8S, "--set", "consensus.f=0.5"];
+    const { events, folder } = await passes(t, cwd, args, { ...NO_DOCKER, LOGOS_BLOCKCHAIN_NODE_IMAGE: image });
+    assert.equal(readReport(folder).nodeKind, "logos");
+    assert.ok(events.some(({ type }) => type === "fault.healed"));
+  });
+});
+
+test("gives the nodes of December 2025 their KZG file from the machine", INSIDE, async (t) => {
+  const cwd = scratch(t);
+  const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
+  const circuits = join(STAND_IN, "nomos/circuits");
+  const image = await loaded(cwd, [await named("nomos-node"), await named("nomos-executor")]);
+  const env = {
+    ...NO_DOCKER,
+    NOMOS_TESTNET_IMAGE: image,
+    NOMOS_CIRCUITS: circuits,
+    NOMOS_KZG_MODE: "hostPath",
+    NOMOS_KZG_DIR_REL: circuits,
+  };
+  const up = await withKubeconfig(t, cwd, ["up", threeNodes(cwd), ...ON_K8S, "--node-kind", "nomos"], env);
+  try {
+    assert.equal(up.code, 0, up.stderr);
+    const name = `nomos-run-${basename(latestRun(cwd))}`;
+    const size = await kubectl(
+      `exec -i -n ${name} -c node ${name}-validator-0-0 -- /usr/bin/node`,
+      `console.log(require("node:fs").readFileSync("${IN_IMAGES.kzgFile}").length)`,
+    );
+    assert.equal(Number(size), statSync(join(circuits, KZG_FILE)).size);
+  } finally {
+    await withKubeconfig(t, cwd, ["down", "latest"]);
+  }
+});

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { connect } from "node:net";
+import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import test from "node:test";
+import type { Binding } from "../../../lib/model/binding.ts";
+import { KUBECONFIG } from "../../cluster/cluster.ts";
+import { scenario, scratch } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import {
+  clusterEntry,
+  FAST,
+  givenNamespace,
+  kubeconfigOf,
+  kubectl,
+  objectsIn,
+  passes,
+  tokenWithRights,
+  withKubeconfig,
+} from "./cluster-world.ts";
+
+test("runs the demo with only the ClusterRole", async (t) => {
+  const token = await tokenWithRights(t, await givenNamespace(t));
+  await undisturbed(t, async (cwd) => {
+    const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_DEBUG: "1" };
+    const { folder } = await passes(
+      t,
+      cwd,
+      ["demo", "-t", "10", "-v", "1", "-e", "1", "k8s", "--profile", "fast"],
+      env,
+    );
+    assert.equal(spawnSync("grep", ["-rqF", token, folder]).status, 1, "the token is in no file");
+  });
+});
+
+test("runs with only the Role in a restricted namespace, and leaves it as it was", async (t) => {
+  const namespace = await givenNamespace(t);
+  await kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
+  const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
+  await kubectl(`create secret generic mine-other -n ${namespace}`);
+  await kubectl(`label secret mine-other -n ${namespace} app.kubernetes.io/instance=mine`);
+  const before = await objectsIn(namespace);
+  await undisturbed(t, async (cwd) => {
+    const env = {
+      KUBECONFIG: await kubeconfigOf(cwd, { token }),
+      K8S_RUNNER_NAMESPACE: namespace,
+      K8S_RUNNER_RELEASE: "mine",
+    };
+    const doctor = await withKubeconfig(t, cwd, ["doctor", "k8s"], env);
+    assert.match(doctor.stdout, /\+ cluster +v1\.\S+, context tester.*\n +\+ rights +enough in the namespace/);
+    assert.equal(doctor.code, 0);
+    await passes(t, cwd, [scenario("partition"), ...FAST, "--set", "kubernetes.storageMiB=64"], env);
+  });
+  assert.equal(await objectsIn(namespace), before);
+});
+
+test("runs as a Job, shows its events and fetches its folder", async (t) => {
+  const namespace = await givenNamespace(t);
+  const token = await tokenWithRights(t, namespace, `namespace=${namespace}`, "--in-cluster");
+  const before = await objectsIn(namespace);
+  await undisturbed(t, async (cwd) => {
+    const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_NAMESPACE: namespace };
+    const { stdout, folder } = await passes(t, cwd, [scenario("transactions"), ...FAST, "--in-cluster"], env);
+    assert.match(stdout, /the judged window opens/);
+    const { nodes } = JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding;
+    assert.deepEqual(
+      nodes.map(({ reach }) => reach?.host),
+      nodes.map(({ host }) => host),
+    );
+    assert.ok(existsSync(join(folder, "report.html")) && statSync(join(folder, "logs/validator-0.log")).size > 0);
+    assert.equal((await withKubeconfig(t, cwd, ["recheck", "latest"])).code, 0);
+  });
+  assert.equal(await objectsIn(namespace), before);
+});
+
+test("logs in by plugin through a proxy, and again when the token has expired", async (t) => {
+  const cwd = scratch(t);
+  const token = await tokenWithRights(t, await givenNamespace(t));
+  const entry = await clusterEntry();
+  const server = new URL(entry["server"] ?? "");
+  let tunnels = 0;
+  const proxy = createServer().on("connect", (_request, socket) => {
+    tunnels++;
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    pipeline(socket, connect(Number(server.port || 443), server.hostname), socket).catch(() => undefined); // The client has left.
+  });
+  t.after(() => proxy.close());
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  writeFileSync(join(cwd, "ca.crt"), atob(entry["certificate-authority-data"] ?? ""));
+  const plugin = `#!/bin/sh
+case "$KUBERNETES_EXEC_INFO" in *k8s.io/v1*) ;; *) exit 1 ;; esac
+if [ -e "$0.used" ]; then token=${token}; else token=expired; touch "$0.used"; fi
+echo "{\\"status\\": {\\"token\\": \\"$token\\"}}"`;
+  writeFileSync(join(cwd, "login"), plugin, { mode: 0o755 });
+  const cluster = {
+    "certificate-authority-data": undefined,
+    "certificate-authority": "ca.crt",
+    "proxy-url": `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+  };
+  const first = await kubeconfigOf(
+    cwd,
+    { exec: { apiVersion: "client.authentication.k8s.io/v1", command: "./login" } },
+    cluster,
+  );
+  await undisturbed(t, async (elsewhere) => {
+    const { stdout } = await passes(t, elsewhere, [scenario("smoke"), ...FAST], {
+      KUBECONFIG: `${cwd}/none:${first}:${KUBECONFIG}`,
+    });
+    assert.match(stdout, /context tester/);
+  });
+  assert.ok(tunnels > 0 && tunnels < 100, `${tunnels} connections`);
+});

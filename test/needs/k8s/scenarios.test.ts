@@ -1,0 +1,22 @@
+import test from "node:test";
+import { scenario } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import { FAST, passes } from "./cluster-world.ts";
+
+/** The others are in the tests of chaos, node kinds and rights. */
+const SHIPPED = [
+  "data-availability",
+  "rolling-restart",
+  "late-join",
+  "slow-links",
+  "custom-expectation",
+  "custom-workload",
+  "ramp",
+  "sustained-load",
+  "find-limit",
+];
+
+for (const name of SHIPPED) {
+  test(`passes the scenario ${name}`, (t) =>
+    undisturbed(t, async (cwd) => void (await passes(t, cwd, [scenario(name), ...FAST]))));
+}
