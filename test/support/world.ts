@@ -26,7 +26,7 @@ export function markedProcesses(runId = ""): string[] {
 }
 
 /** Returns processes whose environment contains a text, as `pid command`. */
-function processesWith(text: string): string[] {
+export function processesWith(text: string): string[] {
   return readdirSync("/proc")
     .filter((name) => /^\d+$/.test(name))
     .flatMap((pid) => {

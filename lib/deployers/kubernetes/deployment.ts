@@ -5,6 +5,7 @@ import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
 import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
 import { usesPodAccount } from "../../host/kubernetes/kubeconfig-files.ts";
 import { kubeObject } from "../../host/kubernetes/resources.ts";
+import { keepHeapLean } from "../../host/runtime/lean-heap.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext, Deployment } from "../../model/deployer.ts";
@@ -17,7 +18,7 @@ import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
 import { startKeeper } from "./keeper.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
-import { boundToService, serviceOf } from "./objects.ts";
+import { boundToService, memberName, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
 import { type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { releaseNames } from "./settings.ts";
@@ -27,6 +28,8 @@ import { Tenancy } from "./tenancy.ts";
 const CHAIN_START_AFTER_MS = 4_000;
 /** Time for the news of ends that the cluster's lists already show. */
 const NOTICE_MS = 2_000;
+/** The files of each node list all others, so larger networks leave hundreds of megabytes of garbage. */
+const MANY_NODES = 200;
 const PROGRESS_MS = 2_000;
 
 /** @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED */
@@ -38,8 +41,10 @@ export function checkSettings(env: Variables): void {
 /** Opens a run's deployment in a Kubernetes cluster. */
 export function openKubernetes(context: DeployContext, { env, openTransport }: KubernetesDeployerOptions): Deployment {
   const { runId, plan, clock, folder, nodeKind, events, needs } = context;
+  if (plan.topology.nodes.length > MANY_NODES) keepHeapLean();
   const lost = Promise.withResolvers<CodedError>();
   const cutsItself = nodeKind.applies?.includes("link.partition") ?? false;
+  const isInside = usesPodAccount(env);
   const logs: PodLog[] = [];
   let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
   let enforcement: Enforcement = "none";
@@ -50,7 +55,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     if (reserved) return reserved.tenancy;
     const tenancy = await Tenancy.connect({ ...context, env, part: "network" });
     signal.throwIfAborted();
-    reserved = { tenancy, forwards: new Forwards(tenancy.api) };
+    reserved = { tenancy, forwards: new Forwards(tenancy.api, tenancy.place.namespace) };
     tenancy.broken.signal.addEventListener("abort", () => lost.resolve(tenancy.broken.signal.reason));
     await tenancy.claim([...plan.topology.nodes.map(({ name }) => name), ...Object.values(HELPER_PODS)]);
     return tenancy;
@@ -105,20 +110,17 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
           text: `partitions use ${partitionMeans(enforcement, cutsItself, nodeKind.name)}`,
         });
       }
-      const isInside = usesPodAccount(env);
       const reserveOne = async (node: PlannedNode): Promise<BoundNode> => {
         const { metadata, spec } = await tenancy.apply<V1Service>(serviceOf(tenancy.release, node, nodeKind.name));
         const bound = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
-        return isInside
-          ? bound
-          : { ...bound, reach: await forwards.open(tenancy.place.namespace, `${metadata?.name}-0`) };
+        return isInside ? bound : { ...bound, reach: await forwards.open(`${metadata?.name}-0`) };
       };
       const bound = await telling(() => "creating Services", fewAtOnce(plan.topology.nodes, reserveOne));
       return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind), nodes: bound };
     },
 
     async deploy(binding, signal) {
-      const { tenancy } = must(reserved, "the run's namespace");
+      const { tenancy, forwards } = must(reserved, "the run's namespace");
       const { release, place } = tenancy;
       const openLog = (node: string) => {
         const log = new PodLog(
@@ -130,6 +132,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         logs.push(log);
         return log;
       };
+      const transportTo = (node: BoundNode) =>
+        isInside ? openTransport(node) : forwards.proxy.transport(node.name, `${memberName(release, node.name)}-0`);
       const all = plan.topology.nodes.length;
       nodes = await telling(
         () => `created ${logs.length} of ${all} StatefulSets`,
@@ -142,7 +146,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         nodes,
         events,
         clock,
-        connect: (bound) => nodeKind.connect(bound, openTransport(bound)),
+        connect: (bound) => nodeKind.connect(bound, transportTo(bound)),
         ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
       });
       const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");

@@ -80,8 +80,8 @@ export async function runKeeper(
 ): Promise<void> {
   const { place, lease, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Kept;
   const api = await connectToPlace(place, env, systemClock);
-  const forwards = new Forwards(api);
-  if (!usesPodAccount(env)) for (const { pod, reach } of nodes) await forwards.open(place.namespace, pod, reach);
+  const forwards = new Forwards(api, place.namespace);
+  if (!usesPodAccount(env)) for (const { pod, reach } of nodes) await forwards.open(pod, reach);
   rmSync(join(folder, FILE));
   const over = new AbortController();
   const following = nodes.map(async ({ name, pod, read }) => {

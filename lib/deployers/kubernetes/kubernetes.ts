@@ -8,7 +8,7 @@ import { checkSettings, openKubernetes } from "./deployment.ts";
 export interface KubernetesDeployerOptions {
   /** Environment with KUBECONFIG, and with everything that login plugins need. */
   readonly env: Variables;
-  /** Opens a connection for requests to a node. */
+  /** Opens a connection to a node, for a runner inside the cluster. */
   readonly openTransport: (node: BoundNode) => Transport;
 }
 

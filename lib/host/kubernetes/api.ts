@@ -1,6 +1,8 @@
 import { type Agent, type IncomingMessage, request as plainRequest } from "node:http";
 import { type RequestOptions, request as secureRequest } from "node:https";
+import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
+import { createSecureContext } from "node:tls";
 import type { Clock } from "../../core/clock.ts";
 import { errorText, systemCode } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
@@ -9,6 +11,7 @@ import { VERSION } from "../runtime/build-stamp.ts";
 import { type ApiAnswer, answerError, connectionError, loginError } from "./errors.ts";
 import { type KubeContext, loadContext } from "./kubeconfig.ts";
 import type { Variables } from "./kubeconfig-files.ts";
+import { SharedStreams } from "./shared-streams.ts";
 
 /** Time for the first answer, so that an unreachable cluster is reported quickly. */
 const FIRST_ANSWER_MS = 3_000;
@@ -47,6 +50,7 @@ export class KubeApi {
   aheadMs = 0;
   readonly #env: Variables;
   readonly #listener: ApiListener;
+  readonly #streams = new SharedStreams();
   #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
   #awaySince: number | null = null;
   #lastAway = Number.NEGATIVE_INFINITY;
@@ -113,9 +117,7 @@ export class KubeApi {
 
   /** Yields the documents of a stream with one on each line. @throws CodedError NR-K8S-* */
   async *stream<T>(what: string, request: ApiRequest): AsyncGenerator<T> {
-    const response = await this.open(request);
-    const status = response.statusCode ?? 0;
-    if (status !== 200) throw answerError(what, this.context, { status, text: await readAll(response) });
+    const response = await this.#openStream(what, request);
     let rest = "";
     for await (const chunk of response.setEncoding("utf8") as AsyncIterable<string>) {
       const lines = chunk.split("\n");
@@ -123,6 +125,23 @@ export class KubeApi {
       rest = lines.pop() ?? "";
       for (const line of lines) yield JSON.parse(line) as T;
     }
+  }
+
+  async #openStream(what: string, request: ApiRequest): Promise<Readable> {
+    const { server, config } = this.context;
+    if (
+      server.startsWith("https:") &&
+      !config.getCurrentCluster()?.proxyUrl &&
+      process.versions["deno"] === undefined
+    ) {
+      this.#listener.request?.(`GET ${request.path}`);
+      const shared = await this.#streams.open(new URL(server + request.path), await this.#options(), request);
+      if (shared) return shared;
+    }
+    const response = await this.open(request);
+    const status = response.statusCode ?? 0;
+    if (status === 200) return response;
+    throw answerError(what, this.context, { status, text: await readAll(response) });
   }
 
   #mayPass(status: number): boolean {
@@ -153,6 +172,7 @@ export class KubeApi {
 
   async #send({ method = "GET", path, headers, body, signal }: ApiRequest): Promise<IncomingMessage> {
     const options = await this.#options();
+    signal?.throwIfAborted();
     const { server } = this.context;
     const all = {
       "user-agent": `nomos-run/${VERSION}`,
@@ -170,8 +190,7 @@ export class KubeApi {
         const abort = () => sent.destroy(new Error("the request was cancelled"));
         signal?.addEventListener("abort", abort);
         sent.once("close", () => signal?.removeEventListener("abort", abort));
-        if (signal?.aborted) abort();
-        else sent.end(body);
+        sent.end(body);
       });
       if (this.#awaySince !== null && (response.statusCode ?? 0) < 300) {
         this.#listener.back?.(this.clock.now() - this.#awaySince);
@@ -211,5 +230,10 @@ async function logIn({ name, config }: KubeContext, clock: Clock): Promise<Reque
     );
   }
   Object.assign(options.agent as Agent, { keepAlive: true });
-  return options;
+  try {
+    // Otherwise each connection parses and holds its own copy of the certificates.
+    return Object.assign(options, { secureContext: createSecureContext(options) });
+  } catch {
+    throw loginError(name, "its client certificate or key is damaged");
+  }
 }

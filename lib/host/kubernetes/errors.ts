@@ -69,7 +69,6 @@ export function loginError(context: string, why: string): CodedError {
 /** Returns the error for a request that got no answer. */
 export function connectionError({ name, server }: KubeContext, cause: unknown): CodedError {
   const code = systemCode(cause) ?? "";
-  if (code.startsWith("ERR_OSSL")) return loginError(name, "its client certificate or key is damaged");
   const hint = /CERT|SIGNATURE/.test(code)
     ? "Check certificate-authority and tls-server-name in the kubeconfig."
     : "Check that the cluster runs, and that your VPN or proxy is up.";

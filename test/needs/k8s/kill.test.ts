@@ -7,7 +7,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
-import { markedProcesses } from "../../support/world.ts";
+import { markedProcesses, processesWith } from "../../support/world.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
 const KILLS = 15;
@@ -70,7 +70,7 @@ describe("other ends", { concurrency: 2 }, () => {
 
   it("cleans up the run of a vanished machine only when its Lease has expired", async (t) => {
     const { pid, runId, cwd } = await begun(t, "deploy: done");
-    const pids = [pid, ...markedProcesses(runId).map((line) => Number.parseInt(line, 10))];
+    const pids = [pid, ...processesWith(`=${runId}`).map((line) => Number.parseInt(line, 10))];
     for (const signal of ["SIGSTOP", "SIGKILL"]) for (const each of pids) process.kill(each, signal);
     const name = `nomos-run-${runId}`;
     const change = (spec: object) =>

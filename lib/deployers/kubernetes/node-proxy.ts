@@ -1,0 +1,123 @@
+import type { IncomingMessage } from "node:http";
+import { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { pause, withDeadline } from "../../core/wait.ts";
+import type { ApiRequest, KubeApi } from "../../host/kubernetes/api.ts";
+import { API_BACK_MS } from "../../host/kubernetes/api.ts";
+import { statusMessage } from "../../host/kubernetes/errors.ts";
+import { proxyPath } from "../../host/kubernetes/resources.ts";
+import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import { POD_PORTS } from "./objects.ts";
+
+/** Each request in progress takes a TLS connection, and a thousand nodes are all asked at the same moment. */
+const AT_ONCE = 64;
+/** After this time a request no longer counts, so that a paused node can't hold up the others. */
+const TURN_MS = 250;
+const RETRY_MS = 250;
+/** The longest answer accepted, as on other backends. */
+const MOST_BYTES = 64 * 2 ** 20;
+
+/** Sends requests to nodes through the API server's proxy. Unlike a port-forward, that outlasts a pod. */
+export class NodeProxy {
+  readonly #api: KubeApi;
+  readonly #namespace: string;
+  readonly #waiting: (() => void)[] = [];
+  #freeTurns = AT_ONCE;
+
+  constructor(api: KubeApi, namespace: string) {
+    this.#api = api;
+    this.#namespace = namespace;
+  }
+
+  /** Returns the node's answer. Rejects if the API server answers in its place. */
+  async send(
+    pod: string,
+    port: number,
+    request: ApiRequest,
+  ): Promise<{ status: number; type: string | undefined; body: Readable }> {
+    const { path, body } = request;
+    const headers = {
+      ...request.headers,
+      ...(body !== undefined && { "content-length": String(Buffer.byteLength(body)) }),
+    };
+    const answer = await this.#inTurn({ ...request, headers, path: proxyPath(this.#namespace, pod, port) + path });
+    const head = { status: answer.statusCode ?? 502, type: answer.headers["content-type"] };
+    if (head.status < 400) return { ...head, body: answer };
+    const bytes = await buffer(answer);
+    const isShed = head.status === 429 && bytes.includes("Too many requests, please try again later");
+    const refusal = isShed ? "the API server is overloaded" : statusMessage(bytes.toString());
+    if (refusal !== null) throw new Error(refusal);
+    return { ...head, body: Readable.from([bytes], { objectMode: false }) };
+  }
+
+  /** Returns the runner's transport to a node. */
+  transport(node: string, pod: string): Transport {
+    const exchange = async (
+      { server, method, path, body }: NodeRequest,
+      signal: AbortSignal,
+    ): Promise<NodeResponse> => {
+      const answer = await this.send(pod, POD_PORTS[`${server}Port`], {
+        method,
+        path,
+        signal,
+        ...(body !== undefined && { body }),
+      });
+      let text = "";
+      for await (const chunk of answer.body.setEncoding("utf8")) {
+        text += chunk;
+        if (text.length > MOST_BYTES)
+          throw new CodedError("NR-NODE-ANSWER", `the answer of ${node} to ${path} is longer than 64 MiB`);
+      }
+      return { status: answer.status, text };
+    };
+    const request = async (asked: NodeRequest) => {
+      const { method, path, timeoutMs, signal } = asked;
+      const limit = {
+        clock: this.#api.clock,
+        what: `${method} ${path} to ${node}`,
+        timeoutMs,
+        code: "NR-NODE-TIMEOUT",
+        ...(signal && { signal }),
+      } as const;
+      try {
+        return await withDeadline(limit, (inner) => exchange(asked, inner));
+      } catch (cause) {
+        signal?.throwIfAborted();
+        if (systemCode(cause)?.startsWith("NR-NODE")) throw cause;
+        const hint = "The node is down or still starting. Its log in the run folder says which.";
+        throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node} through the API server: ${errorText(cause)}`, {
+          hint,
+          cause,
+        });
+      }
+    };
+    return { request, close: async () => undefined };
+  }
+
+  async #inTurn(request: ApiRequest): Promise<IncomingMessage> {
+    if (this.#freeTurns > 0) this.#freeTurns--;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    const answered = new AbortController();
+    void pause(this.#api.clock, TURN_MS, answered.signal).then(() => {
+      const next = this.#waiting.shift();
+      if (next) next();
+      else this.#freeTurns++;
+    });
+    return await this.#whenBack(request).finally(() => answered.abort("it is answered"));
+  }
+
+  /** Holds a request while the API server restarts, if it is safe to send again. */
+  async #whenBack(request: ApiRequest): Promise<IncomingMessage> {
+    const { clock } = this.#api;
+    for (const deadline = clock.now() + API_BACK_MS; ; await clock.sleep(RETRY_MS, request.signal)) {
+      try {
+        return await this.#api.open(request);
+      } catch (thrown) {
+        const isAway = thrown instanceof CodedError && thrown.code === "NR-K8S-UNREACHABLE";
+        const isSafe = isAway && (request.method === "GET" || systemCode(thrown.cause) === "ECONNREFUSED");
+        if (!isSafe || clock.now() >= deadline) throw thrown;
+      }
+    }
+  }
+}
