@@ -50,8 +50,8 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       );
     }
     case "keep-cluster": {
-      const { runKeeper } = await import("./lib/deployers/kubernetes/keeper.ts");
-      await runKeeper(rest, process.env, terminationOf(process, EXIT_FAULT), (line) => console.log(line));
+      const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
+      await runRelay(rest, process.env, terminationOf(process, EXIT_FAULT), (line) => console.log(line));
       return 0;
     }
     case "sweep-cluster": {

@@ -166,6 +166,9 @@ const ALONE = /^test\/runs\/alone\//;
 /** Tests of whole runs that must keep their pace. Nothing runs beside them. */
 const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
 
+/** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
+const SHARES_CLUSTER = /\/(chaos|helm|load-scenarios|node-kinds|rights|scenarios)\.test\.ts$/;
+
 /** Splits files into those that match and the others. */
 function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
   const { yes = [], no = [] } = Object.groupBy(files, (file) => (pattern.test(file) ? "yes" : "no"));
@@ -194,8 +197,12 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   await computing;
   await tests(each(components), processors + 1);
   await tests(each(paced), 1);
-  if (inCluster.length > 0)
-    await withCluster(() => tests(each(inCluster), 1)).catch((thrown) => fail(`the test cluster: ${thrown}`));
+  if (inCluster.length === 0) return;
+  const [sharing, sole] = split(inCluster, SHARES_CLUSTER);
+  await withCluster(async () => {
+    await tests(each(sharing), 2);
+    await tests(each(sole), 1);
+  }).catch((thrown) => fail(`the test cluster: ${thrown}`));
 }
 
 // Every test file is a process that compiles the same sources.

@@ -27,9 +27,9 @@ export async function readUpRun(folder: string, env: World["env"]): Promise<UpRu
   const runId = basename(folder);
   const { lock } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);
-  // Pods are reached through the ports of their keeper.
-  const keepers = up?.processes.filter(({ node }) => node === "keeper") ?? [];
-  const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...keepers];
+  // Pods are reached through the ports of their relay.
+  const relays = up?.processes.filter(({ node }) => node === "relay") ?? [];
+  const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...relays];
   if (nodes.length === 0) {
     throw new CodedError("NR-ATTACH-NETWORK", `no node of run ${runId} is up`, {
       hint: "Start one with nomos-run up FILE; nomos-run ps lists those that are up.",

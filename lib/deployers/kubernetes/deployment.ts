@@ -16,11 +16,11 @@ import { IN_PODS } from "./boot.ts";
 import { deliverPods, fewAtOnce, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
-import { startKeeper } from "./keeper.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
 import { boundToService, memberName, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
 import { type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
+import { startRelay } from "./relay.ts";
 import { releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
 
@@ -158,7 +158,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
 
     async handOver() {
       await leave();
-      if (reserved) await startKeeper(context, reserved.tenancy, nodes, env);
+      if (reserved) await startRelay(context, reserved.tenancy, nodes, env);
     },
 
     async sweep() {

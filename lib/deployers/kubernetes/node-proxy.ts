@@ -100,6 +100,7 @@ export class NodeProxy {
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const answered = new AbortController();
     void pause(this.#api.clock, TURN_MS, answered.signal).then(() => {
+      if (!answered.signal.aborted) this.#api.checkSilence();
       const next = this.#waiting.shift();
       if (next) next();
       else this.#freeTurns++;

@@ -1,4 +1,4 @@
-import type { V1Pod, V1PodStatus } from "@kubernetes/client-node";
+import type { V1ContainerStatus, V1Pod, V1PodStatus } from "@kubernetes/client-node";
 import { Changes } from "../../core/changes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
@@ -57,7 +57,9 @@ export class SupervisedPod {
   }
 
   get handle(): string {
-    const id = this.#instance?.status.containerStatuses?.[0]?.containerID?.replace(/^.*\/\//, "").slice(0, 12);
+    const id = containerOf(this.#instance?.status)
+      ?.containerID?.replace(/^.*\/\//, "")
+      .slice(0, 12);
     return `${id === undefined ? "" : `container ${id} of `}pod ${this.supervisor?.pod}`;
   }
 
@@ -72,7 +74,7 @@ export class SupervisedPod {
   /** Asks the kernel about the program; null if it isn't running, or its container ends meanwhile. */
   async look(): Promise<ReturnType<SupervisorCalls["look"]>> {
     const instance = this.#instance;
-    const isDown = () => instance?.gone.signal.aborted || !instance?.status.containerStatuses?.[0]?.state?.running;
+    const isDown = () => instance?.gone.signal.aborted || !containerOf(instance?.status)?.state?.running;
     if (!instance || isDown()) return null;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#tenancy.signal, over.signal]);
@@ -114,10 +116,10 @@ export class SupervisedPod {
   /** Resolves when this start has ended: alone, with its container or with its pod. */
   async exitOf(start: number): Promise<ProgramExit> {
     const instance = must(this.#instance, `the pod of ${this.name}`);
-    const restarts = instance.status.containerStatuses?.[0]?.restartCount ?? 0;
+    const restarts = containerOf(instance.status)?.restartCount ?? 0;
     const told = () => (instance.state?.start === start ? instance.state.exit : null);
     const withContainer = (): ProgramExit | null => {
-      const { state, lastState, restartCount = 0 } = instance.status.containerStatuses?.[0] ?? {};
+      const { state, lastState, restartCount = 0 } = containerOf(instance.status) ?? {};
       const end = state?.terminated ?? (state?.waiting || restartCount > restarts ? lastState?.terminated : undefined);
       // The kernel kills all processes of a container when its first one ends.
       return end || instance.gone.signal.aborted
@@ -163,7 +165,7 @@ export class SupervisedPod {
         instance.state = state;
         this.#changes.notify();
       };
-      if (instance.status.podIP && instance.status.containerStatuses?.[0]?.state?.running) {
+      if (instance.status.podIP && containerOf(instance.status)?.state?.running) {
         instance.following ??= instance.supervisor.follow(receive, AbortSignal.any([left, instance.gone.signal]));
       }
     }
@@ -209,16 +211,22 @@ export class SupervisedPod {
     if (!this.#instance) return "the cluster hasn't created it";
     const { status, supervisor } = this.#instance;
     if (!this.#isWanted || status.phase !== "Running")
-      return `it is ${status.containerStatuses?.[0]?.state?.waiting?.reason ?? status.phase}`;
+      return `it is ${containerOf(status)?.state?.waiting?.reason ?? status.phase}`;
     return supervisor.trouble ?? "it can't reach the other pods; a NetworkPolicy of the namespace may block them";
   }
 }
 
-function removedError(name: string, { message, conditions, containerStatuses }: V1PodStatus = {}): CodedError {
+/** Finds our container. A cluster may add others to each pod. */
+function containerOf(status: V1PodStatus | undefined): V1ContainerStatus | undefined {
+  return status?.containerStatuses?.find(({ name }) => name === "node");
+}
+
+function removedError(name: string, status: V1PodStatus = {}): CodedError {
+  const { message, conditions } = status;
   const why =
     message ??
     conditions?.find(({ type }) => type === "DisruptionTarget")?.message ??
-    containerStatuses?.[0]?.state?.terminated?.reason;
+    containerOf(status)?.state?.terminated?.reason;
   return new CodedError(
     "NR-K8S-REMOVED",
     `the cluster or another program ended the pod of ${name}${why ? `: ${why}` : ""}`,

@@ -29,8 +29,6 @@ import { type PodSettings, podSettings, releaseNames } from "./settings.ts";
 
 /** From this difference on, the runner and the nodes disagree about the slot. */
 const MOST_SKEW_MS = 2_000;
-/** Shorter breaks are connections that closed while they were idle. */
-const LEAST_AWAY_MS = 500;
 
 export interface TenancyOptions
   extends Pick<DeployContext, "runId" | "plan" | "folder" | "clock" | "spawner" | "inventory" | "events"> {
@@ -79,11 +77,12 @@ export class Tenancy {
     const { env, clock, events, folder, plan } = options;
     const log = (line: string) =>
       appendFileSync(join(folder, "kubernetes.log"), `${(clock.now() / 1_000).toFixed(3)} ${line}\n`);
+    let tenancy: Tenancy | undefined;
     const api = await KubeApi.connect(env, clock, {
       ...(readEnvironment(env).values.logRequests && { request: log }),
-      back: (ms) => ms >= LEAST_AWAY_MS && events.emit("backend.away", { ms: Math.round(ms) }),
+      away: (ms) => !tenancy?.left.aborted && events.emit("backend.away", { ms: Math.round(ms) }),
     });
-    const tenancy = new Tenancy(api, await podSettings(plan, env, clock), options);
+    tenancy = new Tenancy(api, await podSettings(plan, env, clock), options);
     const { context, server, namespace, ownsNamespace } = tenancy.place;
     const text = `context ${context} (${server}, ${api.version}), ${ownsNamespace ? "new namespace" : "namespace"} ${namespace}`;
     events.emit("task.note", { task: "kubernetes", text });

@@ -25,6 +25,7 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
   if (!scheduled) return [];
   const closed = events.find((event) => event.type === "window.closed") ?? events.at(-1);
   const since = events.filter(({ seq }) => seq > scheduled.seq && seq <= (closed?.seq ?? 0));
+  const judgedSeq = events.find((event) => event.type === "expectation.judged")?.seq ?? Number.POSITIVE_INFINITY;
   const wholeMs = (closed?.t ?? 0) - scheduled.t;
   return [
     ...stalls(
@@ -36,17 +37,19 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
       scheduled.slotMs,
     ),
     // The runner also needs the nodes after the window, to read their state.
-    ...events.flatMap((event) =>
-      event.type === "backend.away"
-        ? [`the cluster's API server was away for ${seconds(event.ms)} (until ${seconds(event.t)})`]
-        : [],
-    ),
+    ...absences(events.filter((event) => event.type === "backend.away").filter(({ seq }) => seq < judgedSeq)),
     ...unwatchedLoad(events.find((event) => event.type === "machine.load")),
     ...starvation(
       since.filter((event) => event.type === "machine.waits"),
       { wholeMs, slotMs: scheduled.slotMs, load: events.find((event) => event.type === "machine.load") },
     ),
   ];
+}
+
+function absences(events: readonly EventOf<"backend.away">[]): string[] {
+  const last = events.at(-1);
+  const total = events.reduce((sum, { ms }) => sum + ms, 0);
+  return last ? [`the cluster's API server didn't answer for ${seconds(total)} (until ${seconds(last.t)})`] : [];
 }
 
 function stalls(events: readonly EventOf<"machine.stalled">[], wholeMs: number): string[] {

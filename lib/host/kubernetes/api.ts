@@ -22,6 +22,10 @@ export const API_BACK_MS = 60_000;
 /** A restarted API server refuses requests until it has read the roles. */
 const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
+/** Shorter breaks are connections that closed while they were idle. */
+const LEAST_AWAY_MS = 1_000;
+/** An API server that takes this long to tell its version counts as away. */
+const SILENT_MS = 2_000;
 const LOGIN_MS = 30_000;
 /** Pause between two checks whether the credentials have expired. */
 const RECHECK_MS = 10_000;
@@ -37,8 +41,8 @@ export interface ApiRequest {
 export interface ApiListener {
   /** Called for each request that is sent. */
   request?(line: string): void;
-  /** Called when the API server answers again after this many ms. */
-  back?(awayMs: number): void;
+  /** Called about once a second while the API server doesn't answer, with the time since the last call. */
+  away?(ms: number): void;
 }
 
 /** The connection to an API server. The library provides credentials, TLS and proxies; its clients open a connection for each request. */
@@ -53,6 +57,7 @@ export class KubeApi {
   readonly #streams = new SharedStreams();
   #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
   #awaySince: number | null = null;
+  #checkedAt = Number.NEGATIVE_INFINITY;
   #lastAway = Number.NEGATIVE_INFINITY;
 
   private constructor(env: Variables, clock: Clock, listener: ApiListener) {
@@ -127,6 +132,22 @@ export class KubeApi {
     }
   }
 
+  /** Finds out whether the API server itself is silent, when a request that it should pass on takes long. */
+  checkSilence(): void {
+    const began = this.clock.now();
+    if (began - this.#checkedAt < SILENT_MS / 2) return;
+    this.#checkedAt = began;
+    this.#exchange({ path: "/version" }, SILENT_MS).catch(() => this.#noteAway(began));
+  }
+
+  #noteAway(since: number): void {
+    const now = this.clock.now();
+    this.#awaySince ??= since;
+    if (now - this.#awaySince < LEAST_AWAY_MS) return;
+    this.#listener.away?.(now - this.#awaySince);
+    this.#awaySince = now;
+  }
+
   async #openStream(what: string, request: ApiRequest): Promise<Readable> {
     const { server, config } = this.context;
     if (
@@ -180,7 +201,6 @@ export class KubeApi {
       ...headers,
       ...(options.headers as object),
     };
-    const began = this.clock.now();
     this.#listener.request?.(`${method} ${path}`);
     try {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
@@ -192,15 +212,13 @@ export class KubeApi {
         sent.once("close", () => signal?.removeEventListener("abort", abort));
         sent.end(body);
       });
-      if (this.#awaySince !== null && (response.statusCode ?? 0) < 300) {
-        this.#listener.back?.(this.clock.now() - this.#awaySince);
-        this.#awaySince = null;
-      }
+      if (this.#awaySince !== null) this.#noteAway(this.#awaySince);
+      if (!this.#mayPass(response.statusCode ?? 0)) this.#awaySince = null;
       return response;
     } catch (thrown) {
       signal?.throwIfAborted();
-      this.#awaySince ??= began;
       this.#lastAway = this.clock.now();
+      this.#noteAway(this.#lastAway);
       throw connectionError(this.context, thrown);
     }
   }

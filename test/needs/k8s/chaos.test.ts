@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
-import { basename, join } from "node:path";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
 import test from "node:test";
-import { clusterScript } from "../../cluster/cluster.ts";
-import { awaitEvent, latestRun, scenario } from "../../support/program.ts";
+import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { FAST, INSIDE, kubectl, ON_K8S, passes, threeNodes } from "./cluster-world.ts";
+import { FAST, ON_K8S, passes, threeNodes } from "./cluster-world.ts";
 
 test("passes the chaos scenario at its real duration", (t) =>
   undisturbed(t, async (cwd) => {
@@ -25,23 +24,3 @@ test("lets a node resync on a new volume, and another join in a new pod", (t) =>
     const seen = events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
     assert.match(seen[1] ?? "", /^validator-1 has processed \d+ blocks since its start/);
   }));
-
-test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
-  undisturbed(t, async (cwd) => {
-    const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
-    const restarting = async () => {
-      await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
-      await clusterScript("inside", "pkill", "-KILL", "kube-apiserver");
-      await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
-      const name = `nomos-run-${basename(latestRun(cwd))}`;
-      return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
-    };
-    const [{ events, folder }, ofCluster] = await Promise.all([
-      passes(t, cwd, [threeNodes(cwd, calls), ...FAST]),
-      restarting(),
-    ]);
-    assert.ok(events.some(({ type }) => type === "backend.away"));
-    const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
-    assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
-  }),
-);

@@ -3,7 +3,7 @@ import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { FAST, passes } from "./cluster-world.ts";
 
-/** The others are in the tests of chaos, node kinds and rights. */
+/** The others are in the tests of chaos, load, node kinds and rights. */
 const SHIPPED = [
   "data-availability",
   "rolling-restart",
@@ -12,8 +12,6 @@ const SHIPPED = [
   "custom-expectation",
   "custom-workload",
   "ramp",
-  "sustained-load",
-  "find-limit",
 ];
 
 for (const name of SHIPPED) {

@@ -28,12 +28,12 @@ interface Kept {
   }[];
 }
 
-/** In the run folder, since it may be too long for a command line. The keeper deletes it when its ports are open. */
+/** In the run folder, since it may be too long for a command line. The relay deletes it when its ports are open. */
 const FILE = ".kept.json";
 const TOKEN = "NOMOS_RUN_POD_TOKEN";
 
 /** Starts the process that keeps the Lease, the logs and the local ports of a network going. */
-export async function startKeeper(
+export async function startRelay(
   { folder, spawner, clock }: DeployContext,
   tenancy: Tenancy,
   nodes: readonly PodNode[],
@@ -53,7 +53,7 @@ export async function startKeeper(
   const logFile = join(folder, "guardian.log");
   const variables = { ...definedVariables(env), [TOKEN]: tenancy.token };
   await spawner.spawn({
-    name: "keeper",
+    name: "relay",
     role: "runner",
     ...selfCommand(["keep-cluster", folder]),
     cwd: folder,
@@ -72,7 +72,7 @@ export async function startKeeper(
 }
 
 /** Runs `nomos-run keep-cluster FOLDER` until it is terminated or the run's Lease is gone. */
-export async function runKeeper(
+export async function runRelay(
   [folder = ""]: readonly string[],
   env: Variables,
   terminate: AbortSignal,
