@@ -67,7 +67,7 @@ export function commandLines(): Code[] {
   const shown = pages()
     .flatMap(blocksOf)
     .filter(({ language }) => ["indented", "sh", "text"].includes(language))
-    .flatMap(({ at, text }) => text.split("\n").map((line) => ({ at, text: line.replace(/\s+#.*$| {2,}.*$/, "") })));
+    .flatMap(({ at, text }) => text.split("\n").map((line) => ({ at, text: line.replace(/\s+[#|].*$| {2,}.*$/, "") })));
   const inline = pages().flatMap((page) =>
     [...readFileSync(join(ROOT, page), "utf8").matchAll(/`(nomos-run [^`]+)`/g)].map(([, text = ""]) => ({
       at: page,
