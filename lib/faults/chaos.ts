@@ -6,6 +6,7 @@ import type { Objection, WorkloadKind } from "../model/workload.ts";
 import { heldMs, within } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { checkChaos } from "./checks/restarts.ts";
+import { unheardRestarts } from "./checks/unheard.ts";
 import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
 import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, kindOf } from "./kinds.ts";
@@ -49,7 +50,12 @@ export const chaos: WorkloadKind<ChaosOptions> = {
       const { warn }: FaultKind = FAULT_KINDS[fault.kind];
       return within(`options.faults.${i}`, warn?.(fault, plan, nodeKind) ?? []);
     });
-    return [...own, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
+    return [
+      ...own,
+      ...unheardRestarts(planned.schedule, plan, nodeKind),
+      ...lostBlobs(planned, plan),
+      ...skippedFaults(planned, plan),
+    ];
   },
 
   describe(options, plan) {

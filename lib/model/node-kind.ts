@@ -138,6 +138,8 @@ export interface NodeKind {
   readonly blobStep?: number;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
   readonly longestSilenceMs?: number;
+  /** Longest time in which a restarted node's blocks reach nobody, in ms. Absent if its peers hear it at once. */
+  readonly unheardMs?: number;
   /** Consensus parameters of plans that set none; absent when those of the embedded node fit. */
   readonly consensus?: Consensus;
   /** Finds what its nodes can't carry, with paths in the plan. */

@@ -97,7 +97,7 @@ export interface WorkloadKind<Options = unknown> {
   /** Finds all problems in a plan whose network and wallets are valid. */
   check(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
   /** Finds what can run, but may not show what the author wants to see. */
-  warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): readonly Objection[];
+  warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy" | "unheardMs">): readonly Objection[];
   /** Finds what it lacks on a network that the run attaches to; absent if it never writes to the chain. */
   attach?(options: Options, plan: Plan, means: AttachMeans): readonly Objection[];
   /** Returns lines for `nomos-run plan`. */

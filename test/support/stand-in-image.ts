@@ -24,6 +24,14 @@ export async function standInProgram(name: string, source: string, first = ""): 
   return { path: `/usr/bin/${name}`, mode: 0o755, content: outputFiles[0]?.text ?? "" };
 }
 
+/**
+ * Bundles the stand-in of `logos-blockchain-node` for a chain with a block in every other slot. Its silence after a restart
+ * must be shorter too, or it would outlast finality in some runs.
+ */
+export function quickLogosProgram(): Promise<RootFile> {
+  return standInProgram("logos-blockchain-node", "main.ts", 'process.env.STAND_IN_PAUSE_FACTOR = "0.05";');
+}
+
 /** Returns the recipe of an image with stand-ins. Like the Rust framework's test images, it has an entry point that we can't use. */
 export async function standInRecipe(own: readonly RootFile[]): Promise<NamedRecipe> {
   const node = { path: NODE, mode: 0o755, content: { file: process.execPath } };

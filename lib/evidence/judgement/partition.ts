@@ -1,3 +1,4 @@
+import { getOrMake } from "../../core/get-or-make.ts";
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { CountDistribution } from "../../core/statistics/count-distribution.ts";
 
@@ -49,4 +50,24 @@ export function longestSafePartition(split: Split & { readonly limit?: number })
     else unsafe = middle;
   }
   return safe;
+}
+
+/**
+ * Returns P(a node finalises a block of its own) while it hears the others, but they don't hear it. It gives up its
+ * branch whenever theirs is longer. `own` and `others` are the probabilities that a slot extends each branch.
+ */
+export function unheardFork(
+  { own, others, k }: Readonly<Record<"own" | "others" | "k", number>>,
+  slots: number,
+): number {
+  const known = new Map<string, number>();
+  const from = (left: number, mine: number, theirs: number): number => {
+    if (theirs > mine) return from(left, 0, 0);
+    if (mine > k) return 1;
+    if (mine + left <= k) return 0;
+    const after = (next: number) =>
+      others * from(left - 1, next, theirs + 1) + (1 - others) * from(left - 1, next, theirs);
+    return getOrMake(known, `${left} ${mine} ${theirs}`, () => own * after(mine + 1) + (1 - own) * after(mine));
+  };
+  return from(slots, 0, 0);
 }

@@ -50,6 +50,7 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
     predictableMessageIds: false,
     pushesMetrics: true,
     slotStepMs: 1_000,
+    unheardMs: 60_000,
     // With more blocks per slot, or fewer until finality, healthy nodes soon end on different chains.
     consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
     objections: logosObjections,

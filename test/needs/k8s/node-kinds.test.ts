@@ -7,7 +7,7 @@ import { writeImageArchive } from "../../../lib/host/docker/images/write-archive
 import { IN_IMAGES, KZG_FILE } from "../../../lib/nodes/nomos/places.ts";
 import { loadImage } from "../../cluster/cluster.ts";
 import { latestRun, readReport, scenario, scratch } from "../../support/program.ts";
-import { STAND_IN, standInProgram, standInRecipe } from "../../support/stand-in-image.ts";
+import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../support/stand-in-image.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
@@ -29,7 +29,7 @@ test("passes the scenario custom-node-kind", async (t) => {
 });
 
 test("checks and runs real nodes from an image, and restarts one", async (t) => {
-  const image = await loaded(scratch(t), [await standInProgram("logos-blockchain-node", "main.ts")]);
+  const image = await loaded(scratch(t), [await quickLogosProgram()]);
   const calls = `.inscriptionsWith((messages) => messages.rate(1)).enableNodeControl().withRunDuration("30s")
     .chaosWith((chaos) => chaos.restart({ at: "5s", targets: "validator-1" }))`;
   await undisturbed(t, async (cwd) => {

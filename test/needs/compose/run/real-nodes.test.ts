@@ -9,7 +9,7 @@ import { buildImage } from "../../../../lib/host/docker/images/image.ts";
 import { filesAt, type RootFile } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../../support/program.ts";
-import { STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
+import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
 
@@ -27,7 +27,7 @@ export default scenario("contained").topologyWith((t) => t.networkFull().validat
 test("runs real nodes in containers, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
     const env = {
-      LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await standInProgram("logos-blockchain-node", "main.ts")]),
+      LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await quickLogosProgram()]),
     };
     writeFileSync(join(cwd, "contained.scenario.ts"), SCENARIO);
     const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];

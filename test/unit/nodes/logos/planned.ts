@@ -10,6 +10,12 @@ const kind = createLogosKind({});
 const builtIn = registryOf([createLocalDeployer({ openTransport: () => assert.fail("nothing is started") })]);
 const registry = { ...builtIn, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
 
+/** Returns `message | hint` of each warning about a run of real nodes. */
+export function warningsForRealNodes(written: WrittenPlan): string[] {
+  const { warnings } = resolve(written, { drawnSeed: "1", nodeKind: kind.name }, registry);
+  return warnings.map(({ message, hint }) => `${message} | ${hint}`);
+}
+
 /** Plans a run of real nodes. Nothing is started, and no program is needed. */
 export function plannedForRealNodes(written: WrittenPlan, profile?: string): Plan {
   return resolve(written, { profile, drawnSeed: "1", nodeKind: kind.name }, registry).plan;
