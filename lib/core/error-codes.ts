@@ -103,6 +103,7 @@ export const ERROR_CODES = {
   "NR-K8S-CREDENTIALS": { class: "error", title: "The login to the cluster failed" },
   "NR-K8S-DENIED": { class: "refused", title: "The Kubernetes context is on the deny list" },
   "NR-K8S-IMAGE": { class: "error", title: "The cluster can't get an image" },
+  "NR-K8S-MACHINE": { class: "error", title: "The cluster has lost the machine of a pod" },
   "NR-K8S-NAME": { class: "error", title: "The namespace already has an object with one of the run's names" },
   "NR-K8S-NAMESPACE": { class: "error", title: "The namespace doesn't exist or is being deleted" },
   "NR-K8S-PARTITION": { class: "error", title: "The cluster can't partition these nodes" },

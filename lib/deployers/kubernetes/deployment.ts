@@ -19,7 +19,7 @@ import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
 import { boundToService, memberName, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
-import { type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
+import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { startRelay } from "./relay.ts";
 import { releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
@@ -152,7 +152,9 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");
       const up = () =>
         `${nodes.filter(({ pod }) => pod.supervisor?.trouble === null).length} of ${all} pods are running`;
-      await telling(up, Promise.all([cluster.startAll(signal), ...late.map(({ pod }) => pod.answers())]));
+      const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
+      const started = checkPodsMeet(tenancy, first, cluster.startAll(signal));
+      await telling(up, Promise.all([started, ...late.map(({ pod }) => pod.answers())]));
       return cluster;
     },
 

@@ -1,5 +1,6 @@
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
-import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
+import { CodedError } from "../../core/errors.ts";
+import { NODE_LABEL, RUN_LABEL } from "../../host/docker/runs/labels.ts";
 import type { KubeApi } from "../../host/kubernetes/api.ts";
 import { objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
 import type { RunPlace } from "../../host/kubernetes/run-place.ts";
@@ -20,17 +21,27 @@ export class PodWatch {
     return this.#events.get(uid);
   }
 
-  /** Watches until the signal aborts. @throws CodedError NR-K8S-* */
+  /** Watches until the signal aborts. @throws CodedError NR-K8S-*, also if the cluster loses the machine of a pod */
   async run(api: KubeApi, { namespace, runId }: RunPlace, signal: AbortSignal): Promise<void> {
     const nameOf = (pod: V1Pod) => pod.metadata?.labels?.[POD_LABEL] ?? "";
+    const nodeOf = new Map<string | undefined, string | undefined>();
+    const lost = Promise.withResolvers<never>();
+    const remember = ({ metadata }: V1Pod) => nodeOf.set(metadata?.uid, metadata?.labels?.[NODE_LABEL]);
     const pods: WatchListener<V1Pod> = {
       all: (found) => {
+        found.forEach(remember);
         const byName = new Map(found.map((pod) => [nameOf(pod), pod]));
         for (const [name, listener] of this.#listeners) listener(byName.get(name));
       },
-      changed: (pod, isDeleted) => this.#listeners.get(nameOf(pod))?.(isDeleted ? undefined : pod),
+      changed: (pod, isDeleted) => {
+        remember(pod);
+        this.#listeners.get(nameOf(pod))?.(isDeleted ? undefined : pod);
+      },
     };
     const note = (event: CoreV1Event) => {
+      const node = nodeOf.get(event.involvedObject.uid);
+      // Such a pod would seem to run for five more minutes, and its silence would count against the network.
+      if (event.reason === "NodeNotReady" && node !== undefined) lost.reject(machineError(node));
       // A later ordinary event shows that the obstacle is gone.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
       else this.#events.delete(event.involvedObject.uid);
@@ -39,10 +50,17 @@ export class PodWatch {
       all: (found) => found.forEach(note),
       changed: (event, isDeleted) => isDeleted || note(event),
     };
-    await Promise.all([
+    await Promise.race([
+      lost.promise,
       watchObjects(api, `${objectPath("Pod", namespace)}?labelSelector=${RUN_LABEL}%3D${runId}`, pods, signal),
       // Each stopped node fails its readiness probe.
       watchObjects(api, `${objectPath("Event", namespace)}?fieldSelector=reason!%3DUnhealthy`, events, signal),
     ]);
   }
+}
+
+function machineError(node: string): CodedError {
+  return new CodedError("NR-K8S-MACHINE", `the cluster has lost the machine of ${node}`, {
+    hint: "Check kubectl get nodes. A nodeSelector can keep pods off machines that the cloud may take back.",
+  });
 }

@@ -5,13 +5,15 @@ import type { DeployContext } from "../../model/deployer.ts";
 import { ANSWER_MS } from "../../nodes/real/ask-program.ts";
 import { namedImage } from "./node-images.ts";
 import { policyOf } from "./objects.ts";
-import { startHelper } from "./supervised-pod.ts";
+import { SupervisedPod, startHelper } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
 /** The pods that a run may start before its nodes. */
 export const HELPER_PODS = { check: "check", sender: "sender", receiver: "receiver" } as const;
 /** Time for a network plugin to apply a policy. */
 const POLICY_MS = 3_000;
+/** Time for each pod's Service to work, and for the first node to ask it. */
+const MEETING_MS = 250;
 
 /** The connections that a NetworkPolicy cuts. Kubernetes leaves that to the cluster's network plugin. */
 export type Enforcement = "all" | "new" | "none";
@@ -29,17 +31,41 @@ export async function probePolicies(tenancy: Tenancy): Promise<Enforcement> {
     }
     return false;
   };
-  if (!(await soon(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) {
-    throw new CodedError("NR-K8S-POLICY", `pods in the namespace ${tenancy.place.namespace} can't reach each other`, {
-      hint: "Use a namespace whose NetworkPolicies allow that.",
-    });
-  }
+  if (!(await soon(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) throw apartError(tenancy);
   await tenancy.apply(policyOf(release, sender, [receiver]));
   // One missed answer may only be late.
   const cutsNew = await soon(POLICY_MS, async () => !(await reaches("new")) && !(await reaches("new")));
   const cutsOpen = cutsNew && !(await reaches("kept"));
   await Promise.all([from.remove(), to.remove()]);
   return cutsOpen ? "all" : cutsNew ? "new" : "none";
+}
+
+/**
+ * Fails if nodes still wait for each other long after all their pods are up.
+ * @param started resolves when all nodes have started
+ * @throws CodedError NR-K8S-POLICY
+ */
+export async function checkPodsMeet(
+  tenancy: Tenancy,
+  pods: readonly SupervisedPod[],
+  started: Promise<unknown>,
+): Promise<void> {
+  const { clock } = tenancy.api;
+  const over = new AbortController();
+  const watch = async () => {
+    while (pods.some(({ supervisor }) => supervisor?.trouble !== null)) await clock.sleep(500, over.signal);
+    await clock.sleep(POLICY_MS + tenancy.release.settings.graceMs + pods.length * MEETING_MS, over.signal);
+    if (pods.every(({ supervisor }) => supervisor?.trouble === null)) throw apartError(tenancy);
+    // A pod has failed meanwhile, and will explain itself.
+    await started;
+  };
+  await Promise.race([started, watch()]).finally(() => over.abort("the wait is over"));
+}
+
+function apartError({ place }: Tenancy): CodedError {
+  return new CodedError("NR-K8S-POLICY", `pods in the namespace ${place.namespace} can't reach each other`, {
+    hint: "Use a namespace whose NetworkPolicies allow that. If the cluster is only slow, use --set kubernetes.graceMs=5m.",
+  });
 }
 
 /** Lets a node kind check its programs. Those in images are asked in a pod, since only the cluster may have the image. */

@@ -22,6 +22,9 @@ export const API_BACK_MS = 60_000;
 /** A restarted API server refuses requests until it has read the roles. */
 const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
+/** These causes come as internal errors, but seldom go away by themselves. They get only a few tries. */
+const LASTING = /failed calling webhook|failed to allocate a serviceIP/;
+const FEW_TRIES = 4;
 /** Shorter breaks are connections that closed while they were idle. */
 const LEAST_AWAY_MS = 1_000;
 /** An API server that takes this long to tell its version counts as away. */
@@ -97,7 +100,7 @@ export class KubeApi {
         return null;
       });
       if (answer && answer.status < 300) return JSON.parse(answer.text) as T;
-      if (answer && (isLast || !this.#mayPass(answer.status))) {
+      if (answer && (isLast || !this.#mayPass(answer.status, tries >= FEW_TRIES && LASTING.test(answer.text)))) {
         if (statuses.includes(answer.status)) return null;
         throw answerError(what, this.context, answer);
       }
@@ -165,8 +168,9 @@ export class KubeApi {
     throw answerError(what, this.context, { status, text: await readAll(response) });
   }
 
-  #mayPass(status: number): boolean {
+  #mayPass(status: number, isLasting = false): boolean {
     const isWarmingUp = this.clock.now() - this.#lastAway < WARM_UP_MS;
+    if (isLasting) return isWarmingUp;
     return status === 429 || status >= 500 || (isWarmingUp && (status === 401 || status === 403));
   }
 

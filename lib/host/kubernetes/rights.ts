@@ -34,7 +34,8 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
     rule("networking.k8s.io", ["networkpolicies"], [...MANAGE, "delete"]),
     rule("", ["persistentvolumeclaims"], ["list", "deletecollection"]),
     rule("", ["pods"], ["list", "watch", "deletecollection"]),
-    rule("", ["pods/proxy"], ["get", "create"]),
+    // Each HTTP method has its verb, and custom code may use any of them.
+    rule("", ["pods/proxy"], ["get", "create", "update", "patch", "delete"]),
     rule("", ["events"], ["list", "watch"]),
     ...(startsJob ? job : []),
   ];

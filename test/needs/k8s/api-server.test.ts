@@ -6,7 +6,7 @@ import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.
 import { clusterScript } from "../../cluster/cluster.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { FAST, INSIDE, kubectl, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
+import { assertGone, FAST, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
 test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
   undisturbed(t, async (cwd) => {
@@ -47,4 +47,23 @@ test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) =
   }
   assert.match(readReport(latestRun(cwd)).verdict, /^(passed|inconclusive)$/);
   assert.match(foldMachineTrouble(readEvents(latestRun(cwd))).join(), /the cluster's API server didn't answer for \d/);
+});
+
+test("ends with an error when the cluster loses the machine of a pod", INSIDE, async (t) => {
+  const cwd = scratch(t);
+  const running = withKubeconfig(t, cwd, [threeNodes(cwd, '.withRunDuration("100s")'), ...ON_K8S]);
+  await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
+  await clusterScript("inside", "pkill", "-STOP", "kubelet");
+  try {
+    // The cluster waits 50 s for a silent machine.
+    await awaitEvent(cwd, "the error", ({ type }) => type === "error", 90_000);
+  } finally {
+    await clusterScript("inside", "pkill", "-CONT", "kubelet");
+    await running;
+    await kubectl("wait --for=condition=Ready node --all --timeout=60s");
+  }
+  const { code, stdout } = await running;
+  assert.match(stdout, /NR-K8S-MACHINE.*the cluster has lost the machine of validator-\d/);
+  assert.equal(code, 3);
+  await assertGone(basename(latestRun(cwd)));
 });

@@ -15,6 +15,7 @@ import {
   FAST,
   givenNamespace,
   helm,
+  INSIDE,
   kubeconfigOf,
   kubectl,
   ON_K8S,
@@ -104,6 +105,40 @@ test("explains pods that can't become ready", async (t) => {
       refused(t, says, { K8S_RUNNER_NAMESPACE: namespace }, `{ grace: "1s", ${options} }`),
     );
   }
+});
+
+test("explains a namespace whose policy keeps the pods apart", INSIDE, async (t) => {
+  const namespace = await givenNamespace(t);
+  const spec = { podSelector: {}, policyTypes: ["Egress"] };
+  await kubectl(`create -n ${namespace} -f -`, JSON.stringify(kubeObject("NetworkPolicy", { name: "deny" }, { spec })));
+  const says = /NR-K8S-POLICY.*pods in the namespace \S+ can't reach each other/;
+  await takesLessThan(20_000, () =>
+    refused(t, says, { K8S_RUNNER_NAMESPACE: namespace }, '{ grace: "1s", timeout: "40s" }'),
+  );
+});
+
+test("reports an admission webhook that is down", async (t) => {
+  const namespace = await givenNamespace(t);
+  const webhook = {
+    name: "down.example.test",
+    admissionReviewVersions: ["v1"],
+    sideEffects: "None",
+    clientConfig: { service: { namespace, name: "missing" } },
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
+    rules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["CREATE"], resources: ["services"] }],
+  };
+  const kind = "ValidatingWebhookConfiguration";
+  t.after(() => kubectl(`delete ${kind} ${namespace}`));
+  await kubectl(
+    "create -f -",
+    JSON.stringify({
+      apiVersion: "admissionregistration.k8s.io/v1",
+      kind,
+      metadata: { name: namespace },
+      webhooks: [webhook],
+    }),
+  );
+  await quickly(t, /NR-K8S-REFUSED.*failed calling webhook "down.example.test"/, { K8S_RUNNER_NAMESPACE: namespace });
 });
 
 test("leaves a foreign claim, Secret and release of the same name untouched", async (t) => {

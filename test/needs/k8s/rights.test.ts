@@ -8,6 +8,9 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import test from "node:test";
+import { KubeApi } from "../../../lib/host/kubernetes/api.ts";
+import { proxyPath } from "../../../lib/host/kubernetes/resources.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { Binding } from "../../../lib/model/binding.ts";
 import { KUBECONFIG } from "../../cluster/cluster.ts";
 import { scenario, scratch } from "../../support/program.ts";
@@ -57,6 +60,16 @@ test("runs with only the Role in a restricted namespace, and leaves it as it was
     await passes(t, cwd, [scenario("partition"), ...FAST, "--set", "kubernetes.storageMiB=64"], env);
   });
   assert.equal(await objectsIn(namespace), before);
+});
+
+test("lets the Role send requests of every method to a node", async (t) => {
+  const namespace = await givenNamespace(t);
+  const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
+  const api = await KubeApi.connect({ KUBECONFIG: await kubeconfigOf(scratch(t), { token }) }, systemClock);
+  for (const method of ["GET", "POST", "PUT", "PATCH", "DELETE"]) {
+    const request = { method, path: `${proxyPath(namespace, "absent", 18_080)}/` };
+    await assert.rejects(api.call(method, request), /pods "absent" not found/);
+  }
 });
 
 test("runs as a Job, shows its events and fetches its folder", async (t) => {
