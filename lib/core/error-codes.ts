@@ -171,7 +171,7 @@ export const ERROR_CODES = {
   "NR-PLAN-NO-NODES": { class: "refused", title: "The network has no nodes" },
   "NR-PLAN-NO-TARGET": { class: "refused", title: "A fault has no node to hit" },
   "NR-PLAN-NODE-CONTROL": { class: "refused", title: "The plan needs node control, which is off" },
-  "NR-PLAN-NODE-KIND": { class: "refused", title: "Nodes of this kind can't carry the plan" },
+  "NR-PLAN-NODE-KIND": { class: "refused", title: "Nodes of this kind can't run the plan" },
   "NR-PLAN-NODE-INDEX": { class: "refused", title: "A setting names a node that doesn't exist" },
   "NR-PLAN-OPTION": { class: "refused", title: "Unknown option in the plan" },
   "NR-PLAN-PARTITION": { class: "refused", title: "A partition is long enough to split the chain for good" },

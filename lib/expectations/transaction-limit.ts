@@ -67,7 +67,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
         {
           code: "NR-PLAN-EXPECTATION",
           path: "options",
-          message: "transaction-limit has nothing to judge: the plan searches no limit",
+          message: "transaction-limit has nothing to judge: the plan doesn't search for a limit",
           hint: "Call findLimit on the transactions, or leave out the expectation.",
         },
       ];
@@ -98,7 +98,7 @@ function soughtIn(plan: Plan, options: Options): Sought | null {
 
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
   const sought = soughtIn(evidence.plan, options);
-  if (sought === null) return undecided("the plan searches no limit");
+  if (sought === null) return undecided("the plan doesn't search for a limit");
   const { search, withinMs, per, atLeast } = sought;
   const probes = foldProbes(evidence.events, window, search, withinMs);
   const interval = limitInterval(search, probes);

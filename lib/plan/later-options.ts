@@ -72,7 +72,7 @@ export function withOtherLimits(
     problems.push({
       code: "NR-PLAN-SET-PATH",
       at: set.at,
-      message: `${shown(set.path)} can't be set: the run has happened`,
+      message: `${shown(set.path)} can't be set for a run that has ended`,
       hint: "A recorded run can be judged by other limits: expectations.<name>.<option>.",
     });
   }

@@ -190,7 +190,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   "transaction-limit": {
     passes: { run: runs.searched, says: /transactions per block/ },
     fails: { run: runs.searched, options: { withinMs: 1 }, says: /at least 3 are required/ },
-    inconclusive: { run: runs.quiet, says: /the plan searches no limit/ },
+    inconclusive: { run: runs.quiet, says: /the plan doesn't search for a limit/ },
     tighter: { set: "withinMs", value: "1", to: "failed" },
   },
   "transaction-throughput": {

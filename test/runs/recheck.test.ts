@@ -253,7 +253,7 @@ describe("recheck", { concurrency: 2 }, () => {
     [
       "wallets.count=5",
       `  --set wallets.count=5  NR-PLAN-SET-PATH
-    "wallets.count" can't be set: the run has happened
+    "wallets.count" can't be set for a run that has ended
     A recorded run can be judged by other limits: expectations.<name>.<option>.`,
     ],
     [

@@ -57,11 +57,7 @@ function choose(
     const ids = runs.map(({ runId }) => runId);
     const hint =
       ids.length === 0 ? "There are no runs to remove." : `The nearest run to remove is ${nearest(written, ids)}.`;
-    throw new CodedError(
-      "NR-CLI-RUN-UNKNOWN",
-      `nothing on this machine or in its Docker Engine belongs to run ${written}`,
-      { hint },
-    );
+    throw new CodedError("NR-CLI-RUN-UNKNOWN", `no process, container or pod belongs to run ${written}`, { hint });
   }
   if (run.state === "elsewhere" && !force) {
     throw new CodedError(

@@ -18,7 +18,7 @@ export const initCommand: CommandDetail = {
     const target = resolve(folder, written);
     await makeFolder(target).catch((error: unknown) => {
       if (systemCode(error) !== "EEXIST" && systemCode(error) !== "ENOTDIR") throw writeError(target, error, "file");
-      throw new CodedError("NR-CLI-VALUE", `${written} is a file`, { hint: "Name a folder, or a new one." });
+      throw new CodedError("NR-CLI-VALUE", `${written} is a file`, { hint: "Name a new or existing folder." });
     });
     const shown = (name: string) => relative(folder, join(target, name));
     for (const [name, content] of [

@@ -23,8 +23,7 @@ export const psCommand: CommandDetail = {
     if (present.noCluster) notes.warn(`pods are not looked for: ${present.noCluster.message}`);
     const runs = present.runs.map(describe);
     if (args.has("json")) return output.write(`${JSON.stringify(runs, null, 2)}\n`);
-    if (runs.length === 0)
-      return output.write("no run has processes on this machine or containers in its Docker Engine\n");
+    if (runs.length === 0) return output.write("no run has processes, containers or pods\n");
     const rows = runs.map((run) => [
       run.run,
       run.state,

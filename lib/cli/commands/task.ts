@@ -238,7 +238,7 @@ async function knownTasks(written: string | undefined, world: World): Promise<Re
       if (other) {
         const where = other.file === null ? "a built-in task has that name" : `${other.file} defines it too`;
         throw new CodedError("NR-PLAN-DUPLICATE", `task ${name} of ${path}: ${where}`, {
-          hint: "Give it another name.",
+          hint: "Rename it.",
         });
       }
       known.set(name, { task, file: path });

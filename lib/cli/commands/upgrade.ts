@@ -82,7 +82,7 @@ function aboutOther(path: string, written: string): About {
     maxBuffer: 1 << 24,
   });
   const refused = (why: string, cause?: unknown) =>
-    new CodedError("NR-CLI-CHECKSUM", `${written} is what was published, but can't be asked what it is: ${why}`, {
+    new CodedError("NR-CLI-CHECKSUM", `${written} has the right checksum, but doesn't report its version: ${why}`, {
       hint: "It may be for another system, need chmod +x, or be older than this command.",
       ...(cause === undefined ? {} : { cause }),
     });

@@ -49,7 +49,7 @@ function unknown(wanted: string, { nodes, faults }: History): CodedError {
     wanted,
     [...nodes, ...faults].map(({ name }) => name),
   );
-  return new CodedError("NR-CLI-ARGUMENT", `the run has nothing with the name or id ${JSON.stringify(wanted)}`, {
+  return new CodedError("NR-CLI-ARGUMENT", `nothing in the run has the name or id ${JSON.stringify(wanted)}`, {
     hint: `${nearest}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
   });
 }

@@ -143,7 +143,7 @@ function attachedClient(client: NodeClient, node: string, allowWrites: boolean):
   if (allowWrites) return reading;
   const refuse = (what: string) => async (): Promise<never> => {
     throw new CodedError("NR-ATTACH-READ-ONLY", `${what} to ${node} was not sent: this run is read-only`, {
-      hint: "Use --allow-writes if the run may change the network.",
+      hint: "Use --allow-writes to let the run change the network.",
     });
   };
   return {

@@ -24,7 +24,7 @@ export function writeError(path: string, thrown: unknown, writer: Writer = "run"
     });
   }
   return new CodedError("NR-HOST-WRITE", `${path} can't be written: ${errorText(thrown)}`, {
-    hint: `Check that the folder exists and may be written to, or ${elsewhere}.`,
+    hint: `Check that the folder exists and is writable, or ${elsewhere}.`,
     cause: thrown,
   });
 }

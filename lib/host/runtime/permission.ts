@@ -12,7 +12,7 @@ export function permissionError(thrown: unknown): CodedError | undefined {
     if (error.name !== NOT_CAPABLE) continue;
     const [flag = "-A"] = /--allow-[a-z-]+/.exec(error.message) ?? [];
     const [wanted = ""] = error.message.split(", run again with");
-    return new CodedError("NR-HOST-PERMISSION", `Deno doesn't allow what this needs: ${wanted}`, {
+    return new CodedError("NR-HOST-PERMISSION", `Deno denied a permission: ${wanted}`, {
       hint: `Run it with ${flag}, or with -A: a run needs all of them.`,
       cause: thrown,
     });

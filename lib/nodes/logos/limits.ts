@@ -51,7 +51,7 @@ function ofConsensus({ consensus }: Plan): Objection[] {
     found.push({
       code: IMPOSSIBLE,
       path: "consensus.f",
-      message: "the active slot coefficient is 1, but nodes of the kind logos start only with less than 1",
+      message: "the active slot coefficient is 1, but nodes of the kind logos need a value below 1",
       hint: "Use 0.2, their default, or another number below 1.",
     });
   }

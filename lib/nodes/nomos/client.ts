@@ -66,7 +66,7 @@ export function createNomosClient(node: string, transport: Transport, common: ()
       if (length === 0 || length % CHUNK !== 0) {
         const message = `${node} can't disperse ${length} bytes: it takes whole chunks of ${CHUNK}`;
         const fitting = CHUNK * Math.max(1, Math.ceil(length / CHUNK));
-        throw new CodedError("NR-NODE-KIND", message, { hint: `Fill the data up to ${fitting} bytes.` });
+        throw new CodedError("NR-NODE-KIND", message, { hint: `Pad the data to ${fitting} bytes.` });
       }
       return { blob: await caller.call(ROUTES.disperse, request, { timeoutMs: DISPERSE_TIMEOUT_MS, ...options }) };
     },

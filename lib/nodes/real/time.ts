@@ -16,7 +16,7 @@ export async function timeServerFor({
   if (server !== null || !needs.includes("node.pause")) return server;
   throw new CodedError(
     "NR-NODE-KIND",
-    "real nodes need a time server after a pause, but these containers can't reach this machine's",
+    "real nodes need a time server after a pause, but these containers can't reach the one on this machine",
     {
       hint: "Remove the pause, or use --deployer local or a Docker Engine that runs as root on this machine.",
     },

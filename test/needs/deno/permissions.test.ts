@@ -19,7 +19,7 @@ for (const [i, flag] of ENOUGH_TO_PLAN.entries()) {
   test(`without ${flag}, the error names that flag`, (t) => {
     const { status, said } = allowed(t, ENOUGH_TO_PLAN.slice(0, i), ["plan", scenario("smoke")]);
     assert.equal(status, 3, said);
-    assert.match(said, /^error NR-HOST-PERMISSION: Deno doesn't allow what this needs: Requires \w+ access/);
+    assert.match(said, /^error NR-HOST-PERMISSION: Deno denied a permission: Requires \w+ access/);
     assert.match(said, new RegExp(`\\n {2}Run it with ${flag}, or with -A: a run needs all of them\\.\\n$`));
   });
 }
@@ -27,6 +27,6 @@ for (const [i, flag] of ENOUGH_TO_PLAN.entries()) {
 test("a run without permission to list processes says so", (t) => {
   const { status, said } = allowed(t, ENOUGH_TO_PLAN, ["run", scenario("smoke")]);
   assert.equal(status, 3, said);
-  assert.match(said, /error NR-HOST-PERMISSION in preflight: Deno doesn't allow what this needs:/);
+  assert.match(said, /error NR-HOST-PERMISSION in preflight: Deno denied a permission:/);
   assert.match(said, /Run it with --allow-\w+, or with -A/);
 });

@@ -91,7 +91,7 @@ test("refuses files that it can't check", (t) => {
     [
       ["--check", "text", "--sha256", sha256(text)],
       3,
-      /NR-CLI-CHECKSUM: text is what was published, but can't be asked/,
+      /NR-CLI-CHECKSUM: text has the right checksum, but doesn't report its version/,
     ],
   ] as const) {
     const result = nomosRun(folder, "upgrade", ...args);

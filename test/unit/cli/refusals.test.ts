@@ -397,7 +397,7 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "a run without processes",
     line: "clean no-such-run-at-all",
-    says: "error NR-CLI-RUN-UNKNOWN: nothing on this machine or in its Docker Engine belongs to run no-such-run-at-all",
+    says: "error NR-CLI-RUN-UNKNOWN: no process, container or pod belongs to run no-such-run-at-all",
   },
   // the environment
   {

@@ -32,7 +32,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "a block in each slot": [
     (r) => r.topologyWith((t) => t.activeSlotCoeff(1)),
-    "NR-PLAN-NODE-KIND the active slot coefficient is 1, but nodes of the kind logos start only with less than 1 | Use 0.2, their default, or another number below 1.",
+    "NR-PLAN-NODE-KIND the active slot coefficient is 1, but nodes of the kind logos need a value below 1 | Use 0.2, their default, or another number below 1.",
   ],
   "another rule for ties": [
     (r) => r.topologyWith((t) => t.tieBreak("smaller-id")),

@@ -120,7 +120,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "a report in a missing folder",
     line: "ok.scenario.ts --reporter junit=locked/no/report.xml",
     says: `error NR-HOST-WRITE: DIR/locked/no/report.xml can't be written: ENOENT: no such file or directory, open 'DIR/locked/no/report.xml'
-  Check that the folder exists and may be written to, or name another place.`,
+  Check that the folder exists and is writable, or name another place.`,
     code: 3,
   },
   {
