@@ -169,6 +169,9 @@ const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|c
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
 const SHARES_CLUSTER = /\/(chaos|helm|load-scenarios|node-kinds|rights|scenarios)\.test\.ts$/;
 
+/** Tests after which the cluster needs minutes to recover. */
+const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
+
 /** Splits files into those that match and the others. */
 function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
   const { yes = [], no = [] } = Object.groupBy(files, (file) => (pattern.test(file) ? "yes" : "no"));
@@ -199,9 +202,10 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   await tests(each(paced), 1);
   if (inCluster.length === 0) return;
   const [sharing, sole] = split(inCluster, SHARES_CLUSTER);
+  const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
   await withCluster(async () => {
     await tests(each(sharing), 2);
-    await tests(each(sole), 1);
+    await tests(each([...gentle, ...disrupting]), 1);
   }).catch((thrown) => fail(`the test cluster: ${thrown}`));
 }
 

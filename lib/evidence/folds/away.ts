@@ -13,6 +13,9 @@ export interface Span {
  */
 export const NOTICE_MS = 2_400;
 
+/** Time for an API server that is back to pass on requests again. */
+const RETURN_MS = 5_000;
+
 /** Reasons why a node takes no part; one may begin and end within another. */
 export type Cause = "ended" | "paused" | "silent" | "clock";
 
@@ -31,6 +34,7 @@ export function awayTimes(
     nodes.map(({ name }) => [`ended ${name}`, { cause: "ended", node: name, from: Number.NEGATIVE_INFINITY }]),
   );
   const spans = new Map<string, Absence[]>(nodes.map(({ name }) => [name, []]));
+  const blind = blindTimes(events);
   const offsets = new Map<string, number>();
   const begins = (cause: Cause, node: string, t: number) => {
     const key = `${cause} ${node}`;
@@ -39,7 +43,8 @@ export function awayTimes(
   const ends = (cause: Cause, node: string, t: number) => {
     const key = `${cause} ${node}`;
     const open = since.get(key);
-    if (open) spans.get(node)?.push({ cause, from: open.from, to: t });
+    const wasUnseen = open?.cause === "silent" && blind.some(({ from, to }) => from <= open.from && t <= to);
+    if (open && !wasUnseen) spans.get(node)?.push({ cause, from: open.from, to: t });
     since.delete(key);
   };
   for (const event of events) {
@@ -64,6 +69,20 @@ export function awayTimes(
   }
   for (const { cause, node, from } of since.values()) {
     spans.get(node)?.push({ cause, from, to: Number.POSITIVE_INFINITY });
+  }
+  return spans;
+}
+
+/** Returns the times when nodes seem silent because the runner's way to them, a cluster's API server, is away. */
+function blindTimes(events: readonly RunEvent[]): readonly Span[] {
+  const spans: { from: number; to: number }[] = [];
+  for (const event of events) {
+    if (event.type !== "backend.away") continue;
+    // A silence is dated back, and its first failed request may come just before the absence is noticed.
+    const span = { from: event.t - event.ms - 2 * NOTICE_MS, to: event.t + RETURN_MS };
+    const last = spans.at(-1);
+    if (last && span.from <= last.to) last.to = span.to;
+    else spans.push(span);
   }
   return spans;
 }

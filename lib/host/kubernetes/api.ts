@@ -135,6 +135,11 @@ export class KubeApi {
     }
   }
 
+  /** True if the API server has been unreachable at some time. */
+  get wasAway(): boolean {
+    return Number.isFinite(this.#lastAway);
+  }
+
   /** Finds out whether the API server itself is silent, when a request that it should pass on takes long. */
   checkSilence(): void {
     const began = this.clock.now();

@@ -70,7 +70,9 @@ export async function sweepCluster(api: KubeApi, scope: Scope): Promise<Removed>
   const { clock, context } = api;
   const seen = new Set<string>();
   let left: Awaited<ReturnType<typeof objectsOf>> = [];
-  for (let emptyLooks = 0, changedAt = clock.now(); emptyLooks < 2 && clock.now() - changedAt < STUCK_MS; ) {
+  // After the API server's restart, kubelets and controllers may wait two minutes before they watch it again.
+  const patienceMs = () => (api.wasAway ? 2 * STUCK_MS : STUCK_MS);
+  for (let emptyLooks = 0, changedAt = clock.now(); emptyLooks < 2 && clock.now() - changedAt < patienceMs(); ) {
     const before = left.length;
     left = await objectsOf(api, scope);
     if (left.length < before) changedAt = clock.now();

@@ -8,32 +8,6 @@ import { awaitEvent, latestRun, readEvents, readReport, scratch } from "../../su
 import { undisturbed } from "../../support/undisturbed.ts";
 import { assertGone, FAST, INSIDE, kubectl, ON_K8S, passes, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
-test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
-  undisturbed(t, async (cwd) => {
-    const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
-    const restarting = async () => {
-      await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
-      // The script that restarts it waits meanwhile, so that it is away on fast machines too.
-      await clusterScript(
-        "inside",
-        "sh",
-        "-c",
-        "p=$(ps -o ppid= -C kube-apiserver); kill -STOP $p; pkill -KILL kube-apiserver; sleep 3; kill -CONT $p",
-      );
-      await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
-      const name = `nomos-run-${basename(latestRun(cwd))}`;
-      return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
-    };
-    const [{ events, folder }, ofCluster] = await Promise.all([
-      passes(t, cwd, [threeNodes(cwd, calls), ...FAST]),
-      restarting(),
-    ]);
-    assert.ok(events.some(({ type }) => type === "backend.away"));
-    const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
-    assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
-  }),
-);
-
 test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) => {
   const cwd = scratch(t);
   const running = withKubeconfig(t, cwd, [threeNodes(cwd), ...FAST]);
@@ -67,3 +41,30 @@ test("ends with an error when the cluster loses the machine of a pod", INSIDE, a
   assert.equal(code, 3);
   await assertGone(basename(latestRun(cwd)));
 });
+
+// This comes last, since the cluster takes up to two minutes to recover.
+test("survives a restart of the API server without a gap in the logs", INSIDE, (t) =>
+  undisturbed(t, async (cwd) => {
+    const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
+    const restarting = async () => {
+      await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
+      // The script that restarts it waits meanwhile, so that it is away on fast machines too.
+      await clusterScript(
+        "inside",
+        "sh",
+        "-c",
+        "p=$(ps -o ppid= -C kube-apiserver); kill -STOP $p; pkill -KILL kube-apiserver; sleep 8; kill -CONT $p",
+      );
+      await awaitEvent(cwd, "the fault", ({ type }) => type === "fault.healed");
+      const name = `nomos-run-${basename(latestRun(cwd))}`;
+      return await kubectl(`logs -n ${name} ${name}-validator-0-0`);
+    };
+    const [{ events, folder }, ofCluster] = await Promise.all([
+      passes(t, cwd, [threeNodes(cwd, calls), ...FAST]),
+      restarting(),
+    ]);
+    assert.ok(events.some(({ type }) => type === "backend.away"));
+    const expected = ofCluster.replace(/^\[nomos-run\].*\n/, "");
+    assert.equal(readFileSync(join(folder, "logs/validator-0.log"), "utf8").slice(0, expected.length), expected);
+  }),
+);

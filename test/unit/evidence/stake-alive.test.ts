@@ -99,3 +99,14 @@ test("counts a node again only when all of its overlapping faults have ended", (
     "stopped while it is paused",
   );
 });
+
+test("counts a silent node as up only if an absent API server explains all of its silence", () => {
+  const silentUntil = (t: number) => (recording: Recording) => {
+    recording.at(20_000, "backend.away", { ms: 1_500 });
+    recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });
+    recording.at(30_000, "backend.away", { ms: 10_000 });
+    recording.at(t, "node.reachable", { node: "executor-0", reachable: true, why: "answers" });
+  };
+  assert.deepEqual(counts(silentUntil(31_000), [9, 12, 15]), [5, 5, 5]);
+  assert.deepEqual(counts(silentUntil(50_000), [20, 24]), [4, 4]);
+});
