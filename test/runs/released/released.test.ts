@@ -232,7 +232,7 @@ for (const { run, name, verdict } of RUNS) {
     assert.ok((await answer("why", run, blocks[0].id.slice(0, 8))).startsWith(`block ${blocks[0].id}\n`));
     assert.match(
       (await ask(["why", run, "validatr-1"], { cwd })).stderr,
-      /nothing with the name or id "validatr-1"[^]*validator-1/,
+      /nothing in the run has the name or id "validatr-1"[^]*validator-1/,
     );
   });
 }
