@@ -9,7 +9,7 @@ import { send } from "./send-report.ts";
 const print = (error: unknown) => void writeSync(process.stderr.fd, `${inspect(error)}\n`);
 
 if (isMainThread) {
-  // A reporter hears of a test only after its first wait, which a test that never gives way doesn't reach.
+  // Reporters see a test only after its first await, so they would miss a test that blocks the event loop.
   keepTracking(() => beforeEach((t) => send({ type: "began", name: t.name })));
   process.on("uncaughtExceptionMonitor", print).on("unhandledRejection", print);
 }

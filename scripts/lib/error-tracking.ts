@@ -1,6 +1,6 @@
 import { type AsyncHook, createHook } from "node:async_hooks";
 
-/** Follows asynchronous work, so that Node's test runner knows to which test an uncaught error belongs. */
+/** The async hook that Node's test runner uses to attribute an uncaught error to a test. */
 let tracking: AsyncHook | undefined;
 let untrackedWorks = 0;
 
@@ -20,8 +20,8 @@ export function keepTracking(start: () => void): void {
 }
 
 /**
- * Does work with so many promises that following them takes a quarter of its time, such as a simulation. An uncaught
- * error in it fails the test file instead of the test.
+ * Runs promise-heavy work, such as a simulation, without the async hook, which would take a quarter of the time. An
+ * uncaught error then fails the test file instead of the test.
  */
 export async function untracked<T>(work: () => Promise<T>): Promise<T> {
   if (untrackedWorks++ === 0) tracking?.disable();

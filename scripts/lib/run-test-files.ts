@@ -8,7 +8,7 @@ import type { TestReport } from "./send-report.ts";
 export interface Options {
   /** A process that takes longer is killed, with all that it started in its process group. */
   readonly limitMs: number;
-  /** True to leave the processors to other processes. */
+  /** True to run at a lower CPU priority. */
   readonly givesWay?: boolean;
   /** True to print each test and what it writes. */
   readonly prints?: boolean;
@@ -26,7 +26,7 @@ const ANNOUNCER = join(import.meta.dirname, "announce-tests.ts");
 /** The end of what a process wrote to stderr, in characters. It explains a failure outside of tests. */
 const KEPT = 4_000;
 
-/** Makes a test's process leave the processors to networks, which have to keep their pace. */
+/** Lowers a test's CPU priority, so that it doesn't slow down networks that run in real time. */
 const GIVE_WAY = ["--import", "data:text/javascript,import { setPriority } from 'node:os'; setPriority(5);"];
 
 /** Process groups of tests. A terminal's Ctrl-C doesn't reach them. */
@@ -87,7 +87,7 @@ export async function runTestFiles(files: readonly string[], options: Options): 
   clearTimeout(limit);
   groups.delete(group);
   await read;
-  // A process that a test left behind may hold its other end.
+  // A leftover process may keep the pipe open.
   child.stderr?.destroy();
   const name = files.join(" ");
   if (late) failures.push(`${name} did not end within ${limitMs / 1_000} s; the last test was: ${last}`);
@@ -99,6 +99,6 @@ function killGroup(group: number): void {
   try {
     process.kill(-group, "SIGKILL");
   } catch {
-    // It has just ended.
+    // The process group has already exited.
   }
 }

@@ -74,7 +74,7 @@ export const benched = simulated("benched", (written) =>
     .withRunDuration("20s"),
 );
 
-/** The quiet network, with answers of a Prometheus in the place of its looks at one node. They are 5 from 10 s to 20 s, else 1. */
+/** The quiet network, with one node's samples replaced by Prometheus results: 5 from 10 s to 20 s, otherwise 1. */
 export const queried = once(async () => {
   const { plan, events } = await quiet();
   const promql = {
@@ -137,7 +137,7 @@ export const stalled = simulated("stalled", (written) =>
     .withRunDuration("3m"),
 );
 
-/** The same at slot 8, before anything is final. */
+/** All nodes stall at slot 8, before anything is final. */
 export const stalledEarly = simulated("stalled-early", (written) =>
   written
     .topologyWith((t) => {

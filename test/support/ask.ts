@@ -2,7 +2,7 @@ import { inWorld } from "../../lib/cli/main.ts";
 import type { Output } from "../../lib/cli/output.ts";
 import type { World } from "../../lib/cli/world.ts";
 
-/** What a command line gave. */
+/** Exit code and output of a command. */
 export interface Answer {
   readonly code: number;
   readonly stdout: string;

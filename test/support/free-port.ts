@@ -6,10 +6,10 @@ import { createServer } from "node:net";
 const FIRST = 10_000;
 const COUNT = 7_000;
 
-/** Each process begins elsewhere, so that two of them don't choose the same port before they listen on it. */
+/** Each process starts at a different port, so that two of them don't race for the same one. */
 let next = process.pid * 97;
 
-/** Returns a port of 127.0.0.1 that is free, and that nobody takes by chance. */
+/** Returns a free port on 127.0.0.1, outside the ephemeral range. */
 export async function freePort(): Promise<number> {
   for (let tried = 0; tried < COUNT; tried++) {
     const port = FIRST + (next++ % COUNT);
@@ -28,7 +28,7 @@ async function isFree(port: number): Promise<boolean> {
     await once(datagrams, "listening");
     return true;
   } catch {
-    // Another program uses it.
+    // The port is in use, so try the next one.
     return false;
   } finally {
     stream.close();

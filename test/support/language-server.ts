@@ -13,7 +13,7 @@ interface Place {
   readonly character: number;
 }
 
-/** Asks TypeScript the questions of an editor, over the language server protocol. */
+/** Queries TypeScript's language server, as an editor does. */
 export class LanguageServer {
   readonly #child: ChildProcess;
   readonly #waiting = new Map<number, (answer: unknown) => void>();

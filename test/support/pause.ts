@@ -9,7 +9,7 @@ export async function pause(pid: number): Promise<void> {
   if (!(await pauseIfThere(pid))) throw new Error(`process ${pid} has ended`);
 }
 
-/** Does the same with a process that may have ended. Returns whether it is paused. */
+/** Like `pause`, but returns false if the process has already exited. */
 export async function pauseIfThere(pid: number): Promise<boolean> {
   try {
     process.kill(pid, "SIGSTOP");

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 
-/** The most attempts. A machine seldom delays all of them. */
+/** Maximum number of attempts. A busy machine rarely delays all of them. */
 const ATTEMPTS = 10;
 
 /**

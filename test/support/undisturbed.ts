@@ -8,11 +8,11 @@ import type { RunEvent } from "../../lib/model/events.ts";
 import { readEvents, readReport, scratch } from "./program.ts";
 
 const ATTEMPTS = 5;
-/** Rest after the first attempt, in ms; later ones are longer. Hosts that lend processor time grant more after a rest. */
+/** Backoff after the first attempt, in ms; later ones are longer. Burstable virtual machines regain CPU credit while idle. */
 const REST_MS = 10_000;
 /** If the machine's host takes a larger share of processor time than this, in percent, a run can't keep its pace. */
 const MOST_STOLEN_PERCENT = 5;
-/** Time around trouble of the machine in which requests may take too long. */
+/** Requests may be slow for this long before and after the machine stalls. */
 const AFTERMATH_MS = 5_000;
 
 /**
@@ -39,7 +39,7 @@ export async function undisturbed(
   }
 }
 
-/** Tells whether a check failed because a verdict or its exit code was inconclusive. */
+/** Returns true if a check failed because a verdict or its exit code was inconclusive. */
 function saysInconclusive(thrown: unknown): boolean {
   return thrown instanceof AssertionError && (thrown.actual === EXIT.inconclusive || thrown.actual === "inconclusive");
 }
@@ -54,12 +54,12 @@ function disturbanceBelow(cwd: string): string | undefined {
     .find(({ verdict, why, events }) => verdict === "inconclusive" && isDisturbed(events, why))?.why;
 }
 
-/** Tells whether a run recorded trouble of its machine, or that it was itself late with its work. */
+/** Returns true if the run recorded a machine problem, or if its load generator fell behind. */
 export function isDisturbed(events: readonly RunEvent[], why: string): boolean {
   return events.some(isTrouble) || why.includes("did not keep the planned rate");
 }
 
-/** Returns the events that trouble of the machine shortly before or after them doesn't explain. */
+/** Returns the events that didn't happen close to a machine problem. */
 export function unexplained<Event extends RunEvent>(chosen: readonly Event[], events: readonly RunEvent[]): Event[] {
   const troubles = events.filter((event) => event.type !== "machine.load" && isTrouble(event));
   return chosen.filter(({ t }) => !troubles.some((trouble) => Math.abs(trouble.t - t) < AFTERMATH_MS));

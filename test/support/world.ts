@@ -35,7 +35,7 @@ export function processesWith(text: string): string[] {
         const command = readFileSync(`/proc/${pid}/cmdline`, "latin1").replaceAll("\0", " ").trim();
         return marked && command !== "" ? [`${pid} ${command}`] : [];
       } catch {
-        // It ended after it was listed, or is a kernel thread.
+        // The process exited after it was listed, or is a kernel thread.
         return [];
       }
     })

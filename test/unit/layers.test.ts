@@ -60,7 +60,7 @@ function violation({ file, specifier, typeOnly }: Import): string | undefined {
   return "is not among the layer's packages";
 }
 
-/** Returns the files of a circle of imports, or an empty list if there is none. */
+/** Returns the files of an import cycle, or an empty list if there is none. */
 function circleIn(imported: ReadonlyMap<string, readonly string[]>): readonly string[] {
   const checked = new Set<string>();
   const follow = (path: readonly string[], file: string): readonly string[] => {
@@ -89,7 +89,7 @@ test("a layer imports only from itself, earlier layers and its own packages", ()
   assert.deepEqual(violations, []);
 });
 
-test("files don't import each other in a circle, not even with import()", () => {
+test("there are no circular imports, even through import()", () => {
   const imported = new Map(
     files.map((file) => [
       file,
@@ -101,7 +101,7 @@ test("files don't import each other in a circle, not even with import()", () => 
   assert.deepEqual(circleIn(imported), []);
 });
 
-test("a layer uses every package that it may use", () => {
+test("every package on a layer's allowlist is actually used", () => {
   for (const layer of LAYERS) {
     const used = new Set(
       files

@@ -19,7 +19,7 @@ const LONGEST_STARVED_MS = 8_000;
 /** Longest time for a guardian with little processor time to remove what its runner left. */
 const SWEEP_MS = 20_000;
 
-/** The same for a run with nodes that clear their marks. */
+/** Number of nodes in a run whose nodes clear their marks. */
 const NODES = 5;
 
 /** The ways to end a run. */
@@ -79,7 +79,7 @@ export async function endWithHidingNodes(t: TestContext, seed: string, n: number
   const cwd = scratch(t);
   const ways = Object.entries(HIDING);
   const [way = "", script = ""] = ways[n % ways.length] ?? [];
-  // In the command line of each, whatever else it loses.
+  // This unique number stays in each node's command line, however the node hides.
   const seconds = `1000000.${String(random.int(1, 1e9)).padStart(10, "0")}`;
   writeFileSync(join(cwd, "hiding.scenario.ts"), hidingScenario(script.replaceAll("SLEEP", `/bin/sleep ${seconds}`)));
   const run = start(t, ["hiding.scenario.ts"], { cwd });
@@ -147,7 +147,7 @@ function signal(pid: number, name: NodeJS.Signals): void {
   try {
     process.kill(pid, name);
   } catch {
-    // It has ended.
+    // The process has already exited.
   }
 }
 
@@ -180,7 +180,7 @@ function commandsWith(text: string): string[] {
         const command = readFileSync(`/proc/${pid}/cmdline`, "latin1").replaceAll("\0", " ");
         return command.includes(text) ? [`${pid} ${command}`] : [];
       } catch {
-        // It ended between the listing and the look.
+        // The process exited after it was listed.
         return [];
       }
     });

@@ -33,7 +33,7 @@ test("Ctrl-C to the process group ends the run cleanly, even if a parent passes 
       return { done: false, seen: said };
     },
   });
-  // If this test has stood still since, the moment in which signals count as one may be over.
+  // If this process stalled, another signal would count as a second Ctrl-C.
   if (systemClock.now() - unheardAt < NEXT_MOMENT_MS / 2) process.kill(run.pid, "SIGTERM");
   const { code, stderr } = await run.finished;
   assert.equal(code, 130, stderr);

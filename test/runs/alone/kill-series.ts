@@ -13,7 +13,7 @@ import { markedProcesses } from "../../support/world.ts";
 const LONGEST_LIFE_MS = 3_500;
 /** Longest time for the guardian to remove what its runner left, without the machine's delays. */
 const SWEEP_MS = 5_000;
-/** The same with these delays. */
+/** Timeout for the cleanup, including the machine's delays. */
 const LONGEST_SWEEP_MS = 60_000;
 
 type Program = Pick<StartOptions, "env" | "program">;
@@ -102,7 +102,7 @@ export function deputiesOf(id: string): number[] {
       try {
         return readFileSync(`/proc/${pid}/environ`, "latin1").includes(`NOMOS_RUN_DEPUTY_OF=${id}`);
       } catch {
-        // It ended between the listing and the look, or is a kernel thread.
+        // The process exited after it was listed, or is a kernel thread.
         return false;
       }
     })

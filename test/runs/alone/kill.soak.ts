@@ -12,18 +12,18 @@ const HIDING = countOf("NOMOS_RUN_TEST_HIDING", 20);
 /** Determines when and how these runs end. */
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? `soak-${wallNow()}`;
 
-test("a run killed at a random moment leaves nothing", async (t) => {
+test("a run killed at a random moment leaves no processes behind", async (t) => {
   for (let n = 0; n < RUNNER_KILLS; n++) await t.test(`kill ${n}`, (inner) => killRunner(inner, n));
 });
 
-test("a runner and guardian killed together leave nothing, or what clean removes if the deputy dies too", async (t) => {
+test("nothing leaks when the runner and the guardian are killed together; if the deputy dies too, clean removes the nodes", async (t) => {
   for (let n = 0; n < GUARDIAN_KILLS; n++) await t.test(`kill ${n}`, (inner) => killGuardianFirst(inner, n));
 });
 
-test(`a run whose guardian gets little processor time lists all that it leaves, seed ${SEED}`, async (t) => {
+test(`ps lists all leftovers of a run whose guardian is starved of CPU, seed ${SEED}`, async (t) => {
   for (let n = 0; n < STARVED; n++) await t.test(`end ${n}`, (inner) => endWithStarvedGuardian(inner, SEED, n));
 });
 
-test(`nodes that clear their marks are removed, or listed and then cleaned, seed ${SEED}`, async (t) => {
+test(`nodes that clear their environment are still found and removed, seed ${SEED}`, async (t) => {
   for (let n = 0; n < HIDING; n++) await t.test(`end ${n}`, (inner) => endWithHidingNodes(inner, SEED, n));
 });

@@ -7,18 +7,18 @@ const RUNNER_KILLS = process.env.CI === "true" ? 25 : 10;
 const GUARDIAN_KILLS = 5;
 const HARD_ENDS = 3;
 
-test("a run killed at a random moment leaves nothing", async (t) => {
+test("a run killed at a random moment leaves no processes behind", async (t) => {
   for (let n = 0; n < RUNNER_KILLS; n++) await t.test(`kill ${n}`, (inner) => killRunner(inner, n));
 });
 
-test("a runner and guardian killed together leave nothing, or what clean removes if the deputy dies too", async (t) => {
+test("nothing leaks when the runner and the guardian are killed together; if the deputy dies too, clean removes the nodes", async (t) => {
   for (let n = 0; n < GUARDIAN_KILLS; n++) await t.test(`kill ${n}`, (inner) => killGuardianFirst(inner, n));
 });
 
-test("a run whose guardian gets little processor time lists all that it leaves", async (t) => {
+test("ps lists all leftovers of a run whose guardian is starved of CPU", async (t) => {
   for (let n = 0; n < HARD_ENDS; n++) await t.test(`end ${n}`, (inner) => endWithStarvedGuardian(inner, "gate", n));
 });
 
-test("nodes that clear their marks are removed, or listed and then cleaned", async (t) => {
+test("nodes that clear their environment are still found and removed", async (t) => {
   for (let n = 0; n < HARD_ENDS; n++) await t.test(`end ${n}`, (inner) => endWithHidingNodes(inner, "gate", n));
 });

@@ -22,7 +22,7 @@ function folderWithScenario(t: TestContext): string {
 
 const isDrive = (event: { type: string; stage?: string }) => event.type === "stage.started" && event.stage === "drive";
 
-test("nohup keeps SIGHUP from a run, and SIGTERM still ends it", async (t) => {
+test("a run under nohup ignores SIGHUP but still stops on SIGTERM", async (t) => {
   const cwd = folderWithScenario(t);
   const line = `nohup "${EXECUTABLE}" tiny.scenario.ts --profile fast --duration 60s & echo $! > pid; wait $!`;
   const shell = start(t, ["-c", line], { cwd, program: ["bash"] });
@@ -39,7 +39,7 @@ test("nohup keeps SIGHUP from a run, and SIGTERM still ends it", async (t) => {
   assert.deepEqual([verdict, why], ["interrupted", "interrupted by SIGTERM"]);
 });
 
-test("a closing terminal ends its runs, except those started to outlive it", async (t) => {
+test("closing the terminal stops a run unless it was started with nohup, setsid or disown", async (t) => {
   const RUN = `"$PROGRAM" tiny.scenario.ts --profile fast; echo $? >code`;
   const LINES = [
     { by: "nohup", line: `nohup sh -c '${RUN}' &`, outlives: true },

@@ -120,7 +120,7 @@ describe("attach", { concurrency: 2 }, () => {
       assert.deepEqual(markedProcesses(network.run), []);
     }));
 
-  it("sends transactions from current notes when writes are allowed, also in a second run", async (t) => {
+  it("with --allow-writes, two runs in a row can send transactions from the same wallets", async (t) => {
     const cwd = folder(t);
     // Long enough slots for a busy machine.
     const env = { CONSENSUS_SLOT_TIME: "0.5" };

@@ -75,7 +75,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     assert.deepEqual(markedProcesses(network.run), []);
   }));
 
-it("only reads from nodes of December 2025, and needs no programs for it", (t) =>
+it("attaches read-only to December 2025 nodes without needing their binaries", (t) =>
   undisturbed(t, async (cwd) => {
     const path = join(cwd, "december.scenario.ts");
     const december = (load: string) => `import { scenario } from "nomos-run";

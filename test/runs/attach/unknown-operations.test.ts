@@ -47,7 +47,7 @@ async function foreignNode(t: TestContext): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-it("follows foreign nodes whose blocks have unknown operations, and says so once", (t) =>
+it("follows foreign nodes whose blocks have unknown operations, and warns once", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(
       join(cwd, "watch.scenario.ts"),

@@ -99,14 +99,14 @@ test("--until-failure stops after the first run that doesn't pass, and its seed 
   );
 });
 
-test("--until-failure counts the runs that it left out", async (t) => {
+test("--until-failure reports how many runs it skipped", async (t) => {
   const cwd = folderWith(t, "/-2$/");
   const { code, stdout } = await nomosRun(t, ["tiny.scenario.ts", ...SIM, "--until-failure", "--repeat", "5"], { cwd });
   assert.equal(code, 1);
   assert.deepEqual(summary(stdout, 1), ["1 failed, 1 passed, 3 not run"]);
 });
 
-test("list accepts a folder without runs", async (t) => {
+test("list succeeds when there are no runs", async (t) => {
   const cwd = scratch(t);
   const { code, stdout } = await nomosRun(t, ["list"], { cwd });
   const named = await nomosRun(t, ["list"], { cwd: "/", env: { NOMOS_RUN_OUT: join(cwd, ".nomos-run") } });

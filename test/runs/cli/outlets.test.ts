@@ -90,7 +90,7 @@ for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
   });
 }
 
-test("warns of traces and metrics that go nowhere, and prints the endpoints", async (t) => {
+test("warns when traces and metrics can't be delivered, and prints the endpoints", async (t) => {
   const url = `http://127.0.0.1:${await portOf(
     t,
     createServer((_request, response) => response.writeHead(400).end()),
@@ -109,7 +109,7 @@ test("warns of traces and metrics that go nowhere, and prints the endpoints", as
   );
 });
 
-test("refuses a port for metrics that is taken or malformed", async (t) => {
+test("refuses a metrics port that is in use or out of range", async (t) => {
   for (const port of [String(await portOf(t, createServer())), "70000"]) {
     const { code, stderr } = await run(t, {}, "--metrics-port", port);
     assert.equal(code, 64);

@@ -34,7 +34,7 @@ const judging = (act: string) => `.withExpectation({ name: "own", judge() { ${ac
 const SIM = ["own.scenario.ts", "--deployer", "sim"];
 
 describe("custom code", { concurrency: 2 }, () => {
-  it("can't make a run pass by ending the program, and its nodes are removed", async (t) => {
+  it("process.exit(0) in a workload ends the run with an error, and the nodes are removed", async (t) => {
     const cwd = folderWith(t, { calls: '.withWorkload({ name: "own", async start() { process.exit(0) } })' });
     const { code, stderr } = await nomosRun(t, ["own.scenario.ts", "--profile", "fast"], { cwd });
     assert.equal(code, 3);
@@ -52,7 +52,7 @@ describe("custom code", { concurrency: 2 }, () => {
     });
   });
 
-  it("can't make a run or a recheck pass by ending the program in a judgement", async (t) => {
+  it("process.exit(0) in an expectation ends a run or a recheck with an error", async (t) => {
     const exiting = folderWith(t, { calls: judging("process.exit(0)") });
     const { code, stderr } = await nomosRun(t, SIM, { cwd: exiting });
     assert.equal(code, 3);
@@ -71,7 +71,7 @@ describe("custom code", { concurrency: 2 }, () => {
     assert.match(again.stderr, /^error NR-HOST-SCENARIO-EXIT: /m);
   });
 
-  it("fails a run and a recheck by an unhandled rejection in a judgement", async (t) => {
+  it("an unhandled rejection in an expectation ends a run or a recheck with an error", async (t) => {
     const passed = '{ outcome: "passed", summary: "yes", figures: {}, limits: {}, findings: [] }';
     const cwd = folderWith(t, { calls: judging(`void Promise.reject(new Error("unheard")); return ${passed};`) });
     for (const args of [SIM, ["own.scenario.ts", "--profile", "fast"]]) {
@@ -91,13 +91,13 @@ describe("custom code", { concurrency: 2 }, () => {
     assert.match(again.stderr, /unheard/);
   });
 
-  it("can't choose the program's exit code", async (t) => {
+  it("an expectation can't override the exit code", async (t) => {
     const failed = 'return { outcome: "failed", summary: "no", figures: {}, limits: {}, findings: [] };';
     const cwd = folderWith(t, { calls: judging(`process.exitCode = 0; ${failed}`) });
     assert.equal((await nomosRun(t, SIM, { cwd })).code, 1);
   });
 
-  it("learns that ctx.clock.sleep takes milliseconds", async (t) => {
+  it("ctx.clock.sleep rejects a string and asks for milliseconds", async (t) => {
     const calls = '.withWorkload({ name: "own", async start(ctx) { await ctx.clock.sleep("5s") } })';
     for (const args of [SIM, ["own.scenario.ts", "--profile", "fast"]]) {
       await undisturbed(t, async (cwd) => {
@@ -109,7 +109,7 @@ describe("custom code", { concurrency: 2 }, () => {
     }
   });
 
-  it("is named even when it throws a value that can't be converted to text", async (t) => {
+  it("a thrown value that can't be converted to text is still reported", async (t) => {
     const judged = await nomosRun(t, SIM, { cwd: folderWith(t, { calls: judging("throw Object.create(null)") }) });
     assert.equal(judged.code, 2);
     assert.match(judged.stdout, /the judgement itself failed: a value that can't be converted to text/);
@@ -120,7 +120,7 @@ describe("custom code", { concurrency: 2 }, () => {
     }
   });
 
-  it("is refused if it ends the program while it loads", async (t) => {
+  it("a scenario file that calls process.exit while loading is refused", async (t) => {
     const cwd = folderWith(t, { above: "process.exit(0);" });
     const { code, stdout, stderr } = await nomosRun(t, ["own.scenario.ts"], { cwd });
     assert.equal(
@@ -132,7 +132,7 @@ describe("custom code", { concurrency: 2 }, () => {
     assert.deepEqual([code, stdout], [64, ""]);
   });
 
-  it("is refused if it leaves a rejection unhandled while it loads", async (t) => {
+  it("a scenario file that causes an unhandled rejection while loading is refused", async (t) => {
     for (const above of [
       'Promise.reject(new Error("unheard"));',
       'setTimeout(() => { throw new Error("unheard") }); await new Promise((done) => setTimeout(done, 500));',
@@ -168,7 +168,7 @@ describe("a run", { concurrency: 2 }, () => {
     assert.equal((await nomosRun(t, ["recheck", "latest"], { cwd })).code, 3);
   });
 
-  it("names a working folder that was deleted", async (t) => {
+  it("reports that the working directory has been deleted", async (t) => {
     const cwd = join(scratch(t), "gone");
     mkdirSync(cwd);
     const line = `rmdir "$PWD" && exec "$0" --version`;

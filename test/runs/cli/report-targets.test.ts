@@ -33,7 +33,7 @@ function tell(cwd: string, reporters: readonly string[], third?: string) {
 
 const typeOfLast = (lines: string) => (JSON.parse(lines.trimEnd().split("\n").at(-1) ?? "") as { type: string }).type;
 
-test("writes reports to the program's own outputs, to files that the caller opened, and to pipes", async (t) => {
+test("writes reports to stdout, stderr, inherited file descriptors and named pipes", async (t) => {
   const cwd = folder(t);
   execFileSync("mkfifo", [join(cwd, "pipe")]);
   const reader = spawn("sh", ["-c", "sleep 0.5; cat pipe"], { cwd, stdio: ["ignore", "pipe", "inherit"] });
@@ -53,7 +53,7 @@ test("writes reports to the program's own outputs, to files that the caller open
   }
 });
 
-test("refuses an impossible target before the run, and reports a failed write after it", (t) => {
+test("refuses an unusable report file before the run, and reports a failed write after it", (t) => {
   const cwd = folder(t);
   const refused = (reporter: string, said: RegExp) => {
     const { stderr, stdout } = tell(cwd, [reporter]);
@@ -75,7 +75,7 @@ test("refuses an impossible target before the run, and reports a failed write af
   assert.equal(status, 3);
 });
 
-test("NO_COLOR, FORCE_COLOR and TERM decide about colours as in other programs", () => {
+test("NO_COLOR, FORCE_COLOR and TERM control colours in the conventional way", () => {
   for (const [env, onTerminal, elsewhere] of [
     [{}, true, false],
     [{ NO_COLOR: "1", FORCE_COLOR: "1" }, false, false],

@@ -18,7 +18,7 @@ export default scenario("reported")
   .build();
 `;
 
-test("reports one run to people, programs, build servers and GitHub at once", (t) =>
+test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
   undisturbed(t, async (cwd) => {
     const summary = join(cwd, "summary.md");
     writeFileSync(join(cwd, "reported.scenario.ts"), SCENARIO);

@@ -66,7 +66,7 @@ describe("run", { concurrency: 2 }, () => {
       assert.deepEqual(markedProcesses(report.runId), []);
     }));
 
-  it("keeps nodes up on request, for ps, logs and clean", async (t) => {
+  it("--keep leaves the nodes running, and ps, logs and clean work on them", async (t) => {
     const cwd = quick(t);
     const kept = await nomosRun(t, ["run", "quick.scenario.ts", ...FAST, "--keep", "--out", "elsewhere"], { cwd });
     assert.equal(kept.code, 0, kept.stdout + kept.stderr);
@@ -116,7 +116,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.deepEqual(markedProcesses(runId), []);
   });
 
-  it("cleans a run in progress only with its name and --force", async (t) => {
+  it("clean removes a run in progress only when given its id and --force", async (t) => {
     const cwd = quick(t, "busy", workload("await ctx.clock.sleep(60_000, ctx.signal);"));
     const run = start(t, ["quick.scenario.ts", ...FAST, "--duration", "60s"], { cwd });
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");
@@ -135,7 +135,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.equal(readReport(latestRun(cwd)).verdict, "error");
   });
 
-  it("ends at once on a second Ctrl-C", async (t) => {
+  it("exits immediately on a second Ctrl-C", async (t) => {
     const cwd = quick(t, "stubborn", workload("await new Promise(() => undefined);"));
     const run = start(t, ["quick.scenario.ts", ...FAST, "--duration", "60s"], { cwd });
     await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");

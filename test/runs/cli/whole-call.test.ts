@@ -44,7 +44,7 @@ test("prints a command that repeats the run in a shell", async (t) => {
   assert.equal(readReport(latestRun(cwd)).planDigest, readReport(first).planDigest);
 });
 
-test("names runs by their varied values, sums them up, and repeats those that failed", async (t) => {
+test("labels matrix runs with their values, prints a summary, and reruns the failed ones", async (t) => {
   const cwd = withScenario(scratch(t));
   const matrix = ["--matrix", "seed=<good>,bad", "--matrix", "consensus.k=10,11", "--jobs", "2"];
   const reporters = ["junit=junit.xml", "json=all.json", "github"].flatMap((name) => ["--reporter", name]);
@@ -82,7 +82,7 @@ test("names runs by their varied values, sums them up, and repeats those that fa
   );
 });
 
-test("passes Ctrl-C on to its jobs, and starts no more", async (t) => {
+test("forwards Ctrl-C to running jobs and starts no new ones", async (t) => {
   const cwd = withScenario(scratch(t));
   const { child, finished } = start(t, [...RUN, "--duration", "10h", "--repeat", "5", "--jobs", "2"], { cwd });
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
@@ -93,7 +93,7 @@ test("passes Ctrl-C on to its jobs, and starts no more", async (t) => {
   assert.ok(readdirSync(join(cwd, ".nomos-run/runs")).length <= 2);
 });
 
-test("keeps the scenario without its secrets, so that a copied run can be judged, repeated and corrected", async (t) => {
+test("stores a redacted copy of the scenario, so that recheck and replay work on a copied run folder", async (t) => {
   const [home, cwd] = [withScenario(scratch(t)), scratch(t)];
   await nomosRun(t, [...RUN, "--seed", "bad"], { cwd: home, env: { MY_TOKEN: "canary-3-of-variable" } });
   cpSync(latestRun(home), join(cwd, "sent"), { recursive: true });

@@ -89,7 +89,7 @@ test("init overwrites nothing", (t) => {
   assert.equal(readFileSync(join(folder, "first.scenario.ts"), "utf8"), "mine");
 });
 
-test("types refreshes its own declarations and leaves other files alone", (t) => {
+test("the types command refreshes its own declarations and leaves other files alone", (t) => {
   const folder = initialised(t);
   const index = join(folder, DECLARATIONS, "nomos-run/lib/index.d.ts");
   const original = readFileSync(index, "utf8");

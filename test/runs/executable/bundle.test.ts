@@ -75,7 +75,7 @@ test("bundle packs a scenario, its imports, packages and assets into one file th
   assert.deepEqual(readdirSync(bundles), [name]);
 });
 
-test("packs equal files into equal archives", (t) => {
+test("bundle produces identical archives from identical files", (t) => {
   const folder = lab(t);
   for (const name of ["one", "two"]) {
     assert.equal(

@@ -33,7 +33,7 @@ function run(args: string[], env: Record<string, string> = {}, cwd = lab) {
   return spawnSync(executable, args, { cwd, env: { HOME: lab, ...env }, encoding: "utf8", timeout: 60_000 });
 }
 
-test("--version and --help print only what they should", () => {
+test("--version and --help print their text and nothing else", () => {
   const version = run(["--version"]);
   assert.deepEqual([version.status, version.stderr], [0, ""]);
   assert.match(version.stdout, /^nomos-run \d+\.\d+\.\d+/);
@@ -145,7 +145,7 @@ test("the build does nothing when nothing has changed", () => {
   assert.equal(statSync(executable).mtimeMs, before);
 });
 
-test("accepts a reader that closes the pipe early", async () => {
+test("exits cleanly when the reader closes the pipe early", async () => {
   writeFileSync(join(lab, "long.scenario.ts"), planOf("validators(1500)"));
   for (const args of ["--help", "plan long.scenario.ts --json"]) {
     const line = `{ "${executable}" ${args}; echo "ended with $?" >&2; } | head -1`;
@@ -156,7 +156,7 @@ test("accepts a reader that closes the pipe early", async () => {
   }
 });
 
-test("plans without the parts of Node that take long to load", () => {
+test("plan doesn't load Node's slow built-in modules", () => {
   const heavy = ["crypto", "net", "perf_hooks", "stream", "tty"];
   // Importing a module of Node would load others.
   const watch = `const { writeSync } = process.getBuiltinModule("node:fs");

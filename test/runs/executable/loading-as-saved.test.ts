@@ -7,7 +7,7 @@ import { scratch } from "../../support/program.ts";
 import { runAlone } from "../../support/run-alone.ts";
 import { asWindows1252, SAVED_AS } from "../../support/saved-as.ts";
 
-/** Letters of more than one byte, with an alias, an enum and a task, so that every part of the loader reads some. */
+/** Puts multibyte characters beside an alias, an enum and a task, so that every part of the loader has to decode them. */
 const FILES: Readonly<Record<string, string>> = {
   "a.scenario.ts": `import { scenario } from "nomos-run";
 import { count } from "@parts/count";

@@ -8,7 +8,7 @@ import { IMPORT, planNamed } from "../../support/loading-table.ts";
 import { scratch } from "../../support/program.ts";
 import { runAlone } from "../../support/run-alone.ts";
 
-test("a packed scenario includes its settings, and runs under a browser's name for a copy", (t) => {
+test("a packed scenario includes its settings, and runs after a browser has renamed the download", (t) => {
   const folder = scratch(t);
   writeFiles(folder, {
     "base.json": '{ "compilerOptions": { "paths": { "@lab/*": ["./lab#1/*"], "nomos-run": ["./types.d.ts"] } } }',
@@ -42,7 +42,7 @@ test("refuses to pack a scenario in UTF-16, and names its encoding", (t) => {
   assert.equal(status, 64);
 });
 
-test("verifies a downloaded executable whatever names it and its checksums were saved under", (t) => {
+test("verifies a downloaded executable even if it or its checksum file was renamed", (t) => {
   const folder = scratch(t);
   const about = runAlone(folder, "about", "--json").stdout;
   const path = join(folder, "nomos-run-9.9 (1).0-linux");

@@ -118,7 +118,7 @@ test("uses a cache behind a link that the user made", (t) => {
   assert.deepEqual(readdirSync(join(folder, "disk/nomos-run")).toSorted(), ["esbuild", "scenarios"]);
 });
 
-test("doesn't follow a link in the place of a file that it writes", (t) => {
+test("doesn't write through a symlink in the cache", (t) => {
   const folder = scratch(t);
   const victim = join(folder, "victim");
   writeFileSync(victim, "precious");
@@ -167,7 +167,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
     return { folder, noexec: { TMPDIR: join(folder, "tmp") } };
   };
 
-  test("uses the temporary folder instead of the cache, else Node's own compiler", (t) => {
+  test("falls back from the cache to the temporary folder, and then to Node's own compiler", (t) => {
     const { folder, noexec } = lab(t);
     writeFiles(folder, { "a.scenario.ts": UNPACKING, "b.scenario.ts": UNPACKING });
     assertPlanned(plan(folder));
@@ -186,7 +186,7 @@ describe("on file systems that forbid running programs", ROOT_ONLY, () => {
 });
 
 for (const count of [2, 20]) {
-  test(`starts ${count} times at once with an empty cache`, async (t) => {
+  test(`starts ${count} times concurrently with an empty cache`, async (t) => {
     const folder = scratch(t);
     writeFiles(folder, { "a.scenario.ts": UNPACKING });
     const start = () => {

@@ -56,7 +56,7 @@ done
   };
 }
 
-test("scripts that start at once install packages only once, and all get the pinned Node", async () => {
+test("concurrent scripts install packages only once, and all get the pinned Node", async () => {
   const { root, installs, pinned } = checkout("at-once");
   const results = await Promise.all([pinned(), pinned(), pinned()]);
   for (const [code, node] of results) {

@@ -56,7 +56,7 @@ error code: \\+ NR-NEW
   assert.match(given.stdout, /as --sha256 has it/);
 });
 
-test("recognises the same build", (t) => {
+test("upgrade recognises the build that is already installed", (t) => {
   const folder = scratch(t);
   copyFileSync(EXECUTABLE, join(folder, "copy"));
   const { status, stdout } = nomosRun(folder, "upgrade", "--check", "copy", "--sha256", sha256(EXECUTABLE));
@@ -80,7 +80,7 @@ test("doesn't run a file without the published checksum", (t) => {
   assert.equal(spawnSync("ls", [join(folder, "was-run")]).status, 2);
 });
 
-test("refuses files that it can't check", (t) => {
+test("upgrade refuses files that it can't verify", (t) => {
   const folder = scratch(t);
   const text = join(folder, "text");
   writeFileSync(text, "no program");

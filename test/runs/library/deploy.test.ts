@@ -92,7 +92,7 @@ describe("deploy", { concurrency: 2 }, () => {
     assert.deepEqual(markedProcesses(report.runId), []);
   });
 
-  it("says what a wait last saw, and fails the run when a node dies", async (t) => {
+  it("reports the last observed state when a wait times out, and fails the run when a node dies", async (t) => {
     const out = scratch(t);
     await using cluster = await deploy(plan(), { out, profile: "fast", seed: "dies" });
     await assert.rejects(cluster.waitForHeight(10_000, { within: "200ms" }), (error: Error & { code?: string }) => {

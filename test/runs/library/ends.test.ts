@@ -52,13 +52,13 @@ process.stdin.once("data", () => process.exit(7)).resume();
     assert.ok(markedProcesses(runId).length >= 3);
     if (end === "exit") child.stdin.write("now\n");
     else child.kill(end);
-    // The library handles no signals: the program dies of them as it would without the library.
+    // The library installs no signal handlers, so a signal kills the program as usual.
     assert.deepEqual(await closed, end === "exit" ? [7, null] : [null, end]);
     await gone(runId);
   }
 });
 
-it("killing the guardian ends the network, and waits report that", async (t) => {
+it("killing the guardian stops the network and rejects pending waits", async (t) => {
   const plan = scenario("orphan")
     .topologyWith((n) => n.networkStar().validators(2))
     .build();

@@ -20,7 +20,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { awaitEvent, latestRun, readReport, type Started, scratch, start } from "../../support/program.ts";
 import { timeOf } from "../../support/stopwatch.ts";
 
-/** The longest time until the program has ended after a Ctrl-C, without the machine's delays. */
+/** The program must exit within this time after Ctrl-C, not counting the machine's delays. */
 const HEARD_MS = 2_000;
 
 const HEAD = `import { writeFileSync } from "node:fs";
@@ -60,12 +60,12 @@ async function opens({ pid }: Started, path: string): Promise<void> {
   });
 }
 
-/** Returns where a link leads; null if it is gone. */
+/** Returns a symlink's target, or null if the link is gone. */
 function readLink(path: string): string | null {
   try {
     return readlinkSync(path);
   } catch {
-    // The program has closed it since the listing.
+    // The program closed the file after it was listed.
     return null;
   }
 }

@@ -32,7 +32,7 @@ export default scenario("own")
   return file;
 }
 
-test("passes although every node is restarted", (t) =>
+test("a run passes even if every node is restarted", (t) =>
   undisturbed(t, async (cwd) => {
     const file = scenarioWith(
       cwd,

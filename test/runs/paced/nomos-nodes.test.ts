@@ -14,7 +14,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
   .chaosWith((chaos) => chaos.restart({ at: "8s", targets: "validator-0" })).withRunDuration("60s").build();
 `;
 
-test("runs the nodes of December 2025, and restarts one", (t) =>
+test("runs December 2025 nodes and restarts one of them", (t) =>
   undisturbed(t, async (cwd) => {
     writeFileSync(join(cwd, "december.scenario.ts"), SCENARIO);
     for (const program of ["nomos-node", "nomos-executor"]) {

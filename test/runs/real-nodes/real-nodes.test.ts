@@ -16,7 +16,7 @@ function program(folder: string, asNode: string): string {
   return path;
 }
 
-/** Restarted nodes are mute for a minute or so, which this run has no time for. */
+/** Shortens the minute of silence after a restart, which is too long for this run. */
 const QUICK = `STAND_IN_PAUSE_FACTOR=0.05 exec ${STAND_IN} "$@"`;
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("real")
@@ -34,7 +34,7 @@ const count = (events: readonly RunEvent[], type: RunEvent["type"]) =>
   events.filter((event) => event.type === type).length;
 
 describe("real nodes", { concurrency: 3 }, () => {
-  it("carry transfers and inscriptions through a restart and a SIGKILL, whatever the runner's environment", (t) =>
+  it("transfers and inscriptions survive a restart and a SIGKILL, whatever the runner's environment", (t) =>
     undisturbed(t, async (cwd) => {
       writeFileSync(join(cwd, "real.scenario.ts"), SCENARIO);
       const env = {
@@ -58,7 +58,7 @@ describe("real nodes", { concurrency: 3 }, () => {
       assert.match(readFileSync(join(folder, "logs/validator-2.log"), "utf8"), / INFO .* entering Following phase/);
     }));
 
-  it("that end at their start show the end of their log", async (t) => {
+  it("the error for a node that crashes on startup quotes the end of its log", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "real.scenario.ts"), SCENARIO);
     const binary = program(cwd, 'echo starting; echo "thread main panicked" >&2; exit 101');
@@ -70,7 +70,7 @@ describe("real nodes", { concurrency: 3 }, () => {
     );
   });
 
-  it("can't run a scenario with blobs, and the refusal says what can", async (t) => {
+  it("a scenario with blobs is refused, and the hint names an alternative", async (t) => {
     const cwd = scratch(t);
     const env = { LOGOS_BLOCKCHAIN_NODE_BIN: STAND_IN };
     const { code, stderr } = await nomosRun(t, [scenario("data-availability")], { cwd, env });

@@ -31,14 +31,14 @@ function program(folder: string, asNode: string): string {
   return path;
 }
 
-/** Listens at the address of the node's API, as another program that was quicker. */
+/** Takes the node's API port before the node can bind it. */
 const TAKE_PORT = `
 const [, host, port] = /"listen_address": "(.*):(\\d+)"/.exec(require("node:fs").readFileSync("user.yaml", "utf8"));
 require("node:net").createServer().listen(port, host);
 `;
 
-describe("a run of real nodes says what is wrong", { concurrency: 3 }, () => {
-  it("when a node has the state of another network", async (t) => {
+describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
+  it("reports a node that has the state of another network", async (t) => {
     const cwd = scratch(t);
     const state = join(cwd, "kept");
     mkdirSync(state);
@@ -46,7 +46,7 @@ describe("a run of real nodes says what is wrong", { concurrency: 3 }, () => {
     assert.match(await whyOf(t, cwd, STAND_IN, state), /^validator-0 continues the chain of another network/);
   });
 
-  it("when another program takes the port of a node's API", async (t) => {
+  it("reports that another program has taken a node's API port", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "take-port.cjs"), TAKE_PORT);
     const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & sleep 1; exec ${STAND_IN} "$@"`;
@@ -55,7 +55,7 @@ describe("a run of real nodes says what is wrong", { concurrency: 3 }, () => {
     assert.match(why, /the last errors in its log:\n.*Failed to bind to address \S+: Address already in use/);
   });
 
-  it("when a node never answers", async (t) => {
+  it("reports a node that never answers", async (t) => {
     const cwd = scratch(t);
     const why = await whyOf(t, cwd, program(cwd, "exec sleep 600"));
     assert.match(why, /gave up waiting for validator-0 to be ready after \S+; last seen: can't reach validator-0/);

@@ -37,7 +37,7 @@ function outcomes(expectations: readonly { expectation: string; outcome: Outcome
 }
 
 for (const { run, name, verdict, scenario } of RUNS) {
-  test(`recheck ${BUILD}/${run}: ${verdict} as recorded, or with the reason for the change`, async (t) => {
+  test(`recheck ${BUILD}/${run} gives the recorded verdict, ${verdict}, or explains the change`, async (t) => {
     const cwd = stored(t);
     const recorded = readReport(join(RELEASED, run));
     const command = ["recheck", run, "--scenario", scenarioOf(scenario)];
@@ -74,7 +74,7 @@ for (const { run, name, verdict, scenario } of RUNS) {
   });
 }
 
-test("a run that failed because of a planted fault still fails", async (t) => {
+test("a stored run that failed because of a planted fault still fails on recheck", async (t) => {
   const { code, stdout } = await nomosRun(t, ["recheck", "sim-fail"], { cwd: stored(t) });
   assert.equal(code, 1);
   assert.match(stdout, /no-contradiction: validator-2 signed two blocks for one slot, 22 slots/);
@@ -192,7 +192,7 @@ function cutOff({ run, name, seed }: (typeof RUNS)[number]) {
   return [run, { verdict: "cut off", name: run === "local-pass" ? null : name, startedAt, seed }] as const;
 }
 
-test("a recorded plan keeps its digest unless its pieces have new options", () => {
+test("a recorded plan keeps its digest unless a workload or expectation has gained options", () => {
   const { registry } = builtIn();
   for (const { run } of RUNS) {
     const { plan, digest } = JSON.parse(readFileSync(join(RELEASED, run, "plan.lock.json"), "utf8")) as PlanLock;

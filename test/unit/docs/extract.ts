@@ -46,7 +46,7 @@ export function wholeScenarios(): Code[] {
     .filter(({ language, text }) => language === "ts" && /^export default/m.test(text));
 }
 
-/** Calls of a scenario that pages show without it: `.wallets(10)`. */
+/** Builder calls that the docs show outside a scenario: `.wallets(10)`. */
 export function fragments(): Code[] {
   return pages()
     .flatMap(blocksOf)
@@ -61,7 +61,7 @@ export function modules(): Code[] {
     .filter(({ language, at }) => language === "ts" && !others.has(at));
 }
 
-/** Lines that a reader is to type into a shell, from the program's name on; without what follows a `#`. */
+/** Shell commands in the docs, starting at the program's name and without trailing comments. */
 export function commandLines(): Code[] {
   const program = /^(?:nomos-run|scripts\/run|dist\/nomos-run) /;
   const shown = pages()

@@ -24,7 +24,7 @@ function examplesIn(text: string): readonly string[] {
   return [...text.matchAll(/^(?: {4}|`)(\..*\))`?$/gm)].map(([, call = ""]) => call);
 }
 
-/** A scenario that has all of what expectations and workloads ask for, but chaos. */
+/** A scenario with everything that expectations and workloads require, except chaos. */
 const wide = () =>
   api
     .scenario("documented")
@@ -57,7 +57,7 @@ for (const [page, kinds] of [
   });
 }
 
-test("docs/faults.md has a section with an example for every fault that chaos has", () => {
+test("docs/faults.md has a section with an example for every kind of fault", () => {
   const found = sections("faults.md", "###");
   const others = ["constructor", "apply", "maxUnavailable"];
   const faults = Object.getOwnPropertyNames(ChaosBuilder.prototype).filter((name) => !others.includes(name));
@@ -72,7 +72,7 @@ test("docs/faults.md has a section with an example for every fault that chaos ha
   }
 });
 
-test("docs/workloads.md has every option of traffic with its default", () => {
+test("docs/workloads.md lists every traffic option with its default", () => {
   const { transactions = "", "data-availability": blobs = "" } = Object.fromEntries(sections("workloads.md", "##"));
   for (const [text, { entries }] of [
     [transactions, TransactionsOptionsSchema],

@@ -13,7 +13,7 @@ import { commandLines, fragments, modules, wholeScenarios } from "../extract.ts"
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
-/** A whole file around a fragment: a scenario that has what any of them may speak of. */
+/** Wraps a fragment in a scenario that defines everything a fragment may refer to. */
 const around = (fragment: string) => `import { scenario } from "nomos-run";
 export default scenario("fragment")
   .topologyWith((t) => t.networkFull().validators(3).executors(1)).wallets(400).enableNodeControl()
@@ -54,7 +54,7 @@ test("all TypeScript in README and docs compiles", (t) => {
   assert.equal(status, 0, said);
 });
 
-test("whole scenarios in README and docs can be planned, and simulated where possible", async (t) => {
+test("complete scenarios in README and docs can be planned, and simulated where possible", async (t) => {
   const seen = new Set<string>();
   for (const { at, text } of wholeScenarios()) {
     await t.test(at, async (t) => {
@@ -101,7 +101,7 @@ test("the program accepts every command line in README and docs", async () => {
     try {
       readArguments(command, isFile ? [word, ...rest] : rest);
     } catch (error) {
-      // Running text may name a command without what it is for: `nomos-run plan --json`.
+      // Prose may mention a command without its arguments: `nomos-run plan --json`.
       const shortened = at.endsWith(".md") && error instanceof CodedError && error.message.endsWith("is missing");
       if (!shortened) throw new Error(`${at}: ${text}: ${String(error)}`, { cause: error });
     }

@@ -38,7 +38,7 @@ describe("ends a file at its limit that has", { concurrency: true, timeout: 120_
   }
 });
 
-test("ends although a process that a test left behind holds its stderr", { timeout: 60_000 }, (t) => {
+test("finishes even if a leftover process keeps stderr open", { timeout: 60_000 }, (t) => {
   const file = fileWith(
     t,
     `import { spawn } from "node:child_process";
