@@ -19,12 +19,13 @@ const WHOLE = {
 
 /** Module in which the command line starts. */
 const COMMAND_LINE = "lib/cli/main.ts";
+const PLAN = "lib/cli/commands/plan.ts";
 
 /**
  * Two parts that combine about eighty others: those that starting the command line needs, and those that planning needs
  * in addition, as every run does. Modules of one part use each other's exports directly, which is faster.
  */
-const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": "lib/cli/commands/plan.ts" };
+const TOGETHER = { "start.js": COMMAND_LINE, "plan.js": PLAN };
 
 /**
  * Packages that the command line loads on first use although it imports them at its start, by part. They take long to
@@ -39,6 +40,7 @@ const LAZY_PACKAGES = {
   tsconfig: "get-tsconfig",
   cac: "cac",
   tinybench: "tinybench",
+  yaml: "yaml",
   // This also chooses its CommonJS build. The other one would look for gRPC on the disk.
   "grpc-exporter": "@opentelemetry/exporter-trace-otlp-grpc",
 };
@@ -67,6 +69,8 @@ const LAZY_MODULES = {
   "nomos-network": "lib/nodes/nomos/network.ts",
   "nomos-program": "lib/nodes/nomos/program.ts",
   "nomos-proof": "lib/nodes/nomos/proof.ts",
+  "nomos-transaction": "lib/nodes/nomos/transaction.ts",
+  "present-runs": "lib/host/processes/present-runs.ts",
   "real-time": "lib/nodes/real/time.ts",
   "real-tracing": "lib/nodes/real/tracing.ts",
   "real-keys": "lib/nodes/real/keys.ts",
@@ -193,6 +197,7 @@ export async function bundle({ root, stamp }) {
     together,
     loads: {
       cli: loadOf([...started("cli.ts"), ...started(COMMAND_LINE)]),
+      plan: loadOf([...started("cli.ts"), ...started(COMMAND_LINE), ...started(PLAN)]),
       ...Object.fromEntries(
         Object.keys(WHOLE).map((name) => [
           name,

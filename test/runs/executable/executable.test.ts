@@ -51,6 +51,17 @@ test("a node loads less than 1 MB of code, a guardian less than 100 kB, --versio
   assert.deepEqual(Object.keys(record.loads["guardian"]?.packages ?? {}), ["nomos-run"]);
 });
 
+test("plan loads only the packages that it uses", () => {
+  assert.deepEqual(Object.keys(record.loads["plan"]?.packages ?? {}).toSorted(), [
+    "@noble/hashes",
+    "canonicalize",
+    "fastest-levenshtein",
+    "nomos-run",
+    "pure-rand",
+    "valibot",
+  ]);
+});
+
 test("ignores the user's Node options", () => {
   const { status, stdout, stderr } = run(["--version"], { NODE_OPTIONS: "--require /no/such/file --inspect" });
   assert.deepEqual([status, stderr], [0, ""]);
