@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { existsSync, globSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { resolve } from "node:path";
@@ -107,17 +107,17 @@ type Group = readonly string[];
 const each = (files: readonly string[]): Group[] => files.map((file) => [file]);
 
 /** Runs each group in a process of its own, and this many at the same time. */
-async function tests(groups: readonly Group[], concurrency: number, givesWay = false): Promise<void> {
+async function tests(groups: readonly Group[], concurrency: number, lowPriority = false): Promise<void> {
   const waiting = groups.values();
   const work = async () => {
-    for (const files of waiting) await testGroup(files, givesWay);
+    for (const files of waiting) await testGroup(files, lowPriority);
   };
   await Promise.all(Array.from({ length: concurrency }, work));
 }
 
-async function testGroup(files: Group, givesWay: boolean): Promise<void> {
+async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const started = performance.now();
-  const results = await runTestFiles(files, { limitMs: LIMIT_MS, givesWay, prints: values.only !== undefined });
+  const results = await runTestFiles(files, { limitMs: LIMIT_MS, lowPriority, prints: values.only !== undefined });
   passed += results.passed;
   failures.push(...results.failures);
   for (const skipped of results.skipped) {
@@ -157,13 +157,13 @@ if (unknown.length > 0) {
   process.exit(64);
 }
 
-/** Tests that start no process and open no socket. They take processor time only. */
+/** Tests that only compute: they run no node in real time and open no socket. */
 const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 /** Computed tests that take more than two seconds. */
 const LONG = /\/(simulated|long)\//;
-/** Tests of whole runs, which compare the machine before and after. No other test of processes runs beside them. */
+/** Tests that occupy a port on all addresses, or time their kills. No other test of processes runs beside them. */
 const ALONE = /^test\/runs\/alone\//;
-/** Tests of whole runs that must keep their pace. Nothing runs beside them. */
+/** Tests of whole runs that must keep up with real time. Only low-priority tests run beside them. */
 const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
 
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
@@ -188,18 +188,19 @@ function together(short: readonly string[]): Group[] {
 async function allTests(files: readonly string[], installed: readonly string[]): Promise<void> {
   const [computed, live] = split(files, COMPUTED);
   const [inCluster, onMachine] = split(installed, /^test\/needs\/k8s\//);
-  const [paced, unpaced] = split([...live, ...onMachine], PACED);
-  const [alone, others] = split(unpaced, ALONE);
-  const [components, processes] = split(others, NEEDS_COMPONENT);
+  const [pacedComponents, components] = split(onMachine, PACED);
+  const [paced, unpaced] = split(live, PACED);
+  const [alone, processes] = split(unpaced, ALONE);
   const [long, short] = split(computed, LONG);
   // A long test that starts last would leave processors idle.
   const computing = tests([...each(long), ...together(short)], processors, true);
   // Most tests of processes spend much of their time waiting.
-  await tests(each(processes), processors + 1);
+  await tests(each(processes), 2 * processors + 1);
   await tests(each(alone), 1);
+  await tests(each(paced), 1);
   await computing;
   await tests(each(components), processors + 1);
-  await tests(each(paced), 1);
+  await tests(each(pacedComponents), 1);
   if (inCluster.length === 0) return;
   const [sharing, sole] = split(inCluster, SHARES_CLUSTER);
   const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
@@ -216,17 +217,17 @@ const chosen = (files: readonly string[]) => files.filter((file) => file.include
 process.once("exit", killTests);
 for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(signal, () => process.exit(130));
 const checking = values.only === undefined ? staticChecks() : Promise.resolve();
-if (!values.quick) await checking;
 if (!values["checks-only"]) {
   const [, files] = split(chosen(globSync("test/**/*.test.ts")), NEEDS_COMPONENT);
   if (values.quick) {
     const [, short] = split(split(files, COMPUTED)[0], LONG);
-    await Promise.all([checking, tests(together(short), processors)]);
+    await tests(together(short), processors);
   } else {
-    execFileSync(process.execPath, ["build.mjs"], { stdio: "inherit" });
+    await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"])]);
     await allTests(files, chosen(componentTests(required)));
   }
 }
+await checking;
 console.log(`took ${seconds(performance.now() - started)}`);
 for (const failure of failures) console.log(`FAIL ${failure}`);
 console.log(`${passed} passed, ${failures.length} failed`);

@@ -9,7 +9,7 @@ export interface Options {
   /** A process that takes longer is killed, with all that it started in its process group. */
   readonly limitMs: number;
   /** True to run at a lower CPU priority. */
-  readonly givesWay?: boolean;
+  readonly lowPriority?: boolean;
   /** True to print each test and what it writes. */
   readonly prints?: boolean;
 }
@@ -26,8 +26,7 @@ const ANNOUNCER = join(import.meta.dirname, "announce-tests.ts");
 /** The end of what a process wrote to stderr, in characters. It explains a failure outside of tests. */
 const KEPT = 4_000;
 
-/** Lowers a test's CPU priority, so that it doesn't slow down networks that run in real time. */
-const GIVE_WAY = ["--import", "data:text/javascript,import { setPriority } from 'node:os'; setPriority(5);"];
+const LOW_PRIORITY = `--import=${join(import.meta.dirname, "low-priority.ts")}`;
 
 /** Process groups of tests. A terminal's Ctrl-C doesn't reach them. */
 const groups = new Set<number>();
@@ -39,11 +38,11 @@ export function killTests(): void {
 
 /** Runs test files one after the other in one new process. */
 export async function runTestFiles(files: readonly string[], options: Options): Promise<Results> {
-  const { limitMs, givesWay = false, prints = false } = options;
+  const { limitMs, lowPriority = false, prints = false } = options;
   const reporters = [REPORTER, ...(prints ? ["spec"] : [])];
   const args = [
     "--disable-warning=ExperimentalWarning",
-    ...(givesWay ? GIVE_WAY : []),
+    ...(lowPriority ? [LOW_PRIORITY] : []),
     `--import=${ANNOUNCER}`,
     ...reporters.flatMap((name) => [`--test-reporter=${name}`, "--test-reporter-destination=stdout"]),
     ...(files.length > 1 ? ["--test", "--test-isolation=none"] : []),

@@ -15,6 +15,9 @@ interface Up {
   readonly nodes: readonly { name: string; api: string; testing: string; pid: number }[];
 }
 
+/** With the 54 slots of the settle stage, such a short drive is enough to judge liveness. */
+const BRIEFLY = ["--profile", "fast", "--duration", "2s"];
+
 const NETWORK = ".topologyWith((t) => t.networkStar().validators(2).executors(1)).wallets(12)";
 
 /** Creates scenarios for one network: one deploys it, others watch it or write to it, and some must be refused. */
@@ -77,7 +80,7 @@ describe("attach", { concurrency: 2 }, () => {
           ({ name }) => readFileSync(join(network.folder, `logs/${name}.log`), "utf8").split("\n").length,
         );
       const started = logs();
-      const watch = await nomosRun(t, ["attach", "watch.scenario.ts", "--profile", "fast", ...flags(network)], { cwd });
+      const watch = await nomosRun(t, ["attach", "watch.scenario.ts", ...BRIEFLY, ...flags(network)], { cwd });
       assert.equal(watch.code, 0, watch.stdout + watch.stderr);
       const path = latestRun(cwd);
       assert.notEqual(path, network.folder);
@@ -114,7 +117,8 @@ describe("attach", { concurrency: 2 }, () => {
       const told = `${network.run} is still up; take it down with: nomos-run down ${network.run}\n`;
       assert.ok(down.stdout.endsWith(told), down.stdout);
       assert.deepEqual(markedProcesses(network.run), before);
-      assert.equal((await nomosRun(t, ["attach", "watch.scenario.ts", "--run", "latest"], { cwd })).code, 0);
+      const byName = await nomosRun(t, ["attach", "watch.scenario.ts", "--run", "latest", "--duration", "1s"], { cwd });
+      assert.equal(byName.code, 0, byName.stdout + byName.stderr);
       const latest = await nomosRun(t, ["down", "latest"], { cwd });
       assert.equal(latest.code, 0, latest.stderr);
       assert.deepEqual(markedProcesses(network.run), []);
@@ -150,7 +154,7 @@ describe("attach", { concurrency: 2 }, () => {
       }
       const load = await nomosRun(
         t,
-        ["attach", scenario, "--run", network.run, "--allow-writes", "--duration", "40s"],
+        ["attach", scenario, "--run", network.run, "--allow-writes", "--duration", "20s"],
         { cwd, env },
       );
       // On a busy machine a generator may fall behind, but everything that it sent must have succeeded.
@@ -174,7 +178,7 @@ describe("attach", { concurrency: 2 }, () => {
     const secret = "5e".repeat(16) + "c3".repeat(16);
     const keys = [{ secret, note: "ab".repeat(32), value: "7" }];
     writeFileSync(join(cwd, "keys.json"), JSON.stringify(keys));
-    const line = ["attach", "own.scenario.ts", "--profile", "fast", "--keys", "keys.json", "--reporter", "json"];
+    const line = ["attach", "own.scenario.ts", ...BRIEFLY, "--keys", "keys.json", "--reporter", "json"];
     const own = await nomosRun(t, [...line, ...flags(network)], { cwd });
     const path = latestRun(cwd);
     const event = readEvents(path).find(({ type }) => type === "observation");

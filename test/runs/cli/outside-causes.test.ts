@@ -10,7 +10,7 @@ const FAST = ["--profile", "fast", "--seed", "judged-right"];
 
 test("fails a run, and names the node, if a node is killed by hand", async (t) => {
   const cwd = scratch(t);
-  const run = start(t, [scenario("smoke"), ...FAST], { cwd });
+  const run = start(t, [scenario("smoke"), ...FAST, "--set", "consensus.k=10"], { cwd });
   const started = await awaitEvent(
     cwd,
     "a node",

@@ -16,16 +16,16 @@ const ENDLESS = {
   "a timer that nothing clears": 'test("last", () => void setInterval(() => undefined, 1_000));',
   "a test that waits forever, and ignores SIGTERM":
     'process.on("SIGTERM", () => undefined); test("last", () => new Promise(() => setInterval(() => undefined, 1_000)));',
-  "a test that never gives way": 'test("last", () => { for (;;); });',
-  "a process that it waits for":
+  "a test that blocks the event loop": 'test("last", () => { for (;;); });',
+  "a child process that never exits":
     'import { spawnSync } from "node:child_process"; test("last", () => void spawnSync("sleep", ["600"]));',
 };
 
-describe("ends a file at its limit that has", { concurrency: true, timeout: 120_000 }, () => {
+describe("the time limit", { concurrency: true, timeout: 120_000 }, () => {
   for (const [what, text] of Object.entries(ENDLESS)) {
-    test(what, async (t) => {
+    test(`kills a test file with ${what}`, async (t) => {
       const file = fileWith(t, `test("first", () => undefined);\n${text}`);
-      // On a slow machine, the file may not come to its last test within the first limit.
+      // On a slow machine, the file may not reach its last test within the first limit.
       for (const limitMs of [5_000, 15_000, 45_000]) {
         const { failures } = await runTestFiles([file], { limitMs });
         const [failure = "none", ...others] = failures;
@@ -33,7 +33,7 @@ describe("ends a file at its limit that has", { concurrency: true, timeout: 120_
         assert.ok(failure.startsWith(`${file} did not end within ${limitMs / 1_000} s; the last test was: `), failure);
         if (failure.endsWith(": last")) return;
       }
-      assert.fail("the file didn't come to its last test");
+      assert.fail("the file didn't reach its last test");
     });
   }
 });
@@ -97,3 +97,19 @@ const work = async () => { void ${error}; await new Promise(setImmediate); await
     assert.match(failures[0] ?? "", /a\.test\.mjs ended with 1\nError: lost\n {4}at /);
   });
 }
+
+test("lowers the priority of a test's process and of its session on request", { timeout: 60_000 }, async (t) => {
+  const file = fileWith(
+    t,
+    `import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { getPriority } from "node:os";
+test("nice", () => {
+  assert.equal(getPriority(), 10);
+  const canSet = process.getuid() === 0 && existsSync("/proc/self/autogroup");
+  if (canSet) assert.match(readFileSync("/proc/self/autogroup", "utf8"), / nice 10$/m);
+});`,
+  );
+  const { passed, failures } = await runTestFiles([file], { limitMs: 50_000, lowPriority: true });
+  assert.deepEqual([passed, failures], [1, []]);
+});

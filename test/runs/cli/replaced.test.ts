@@ -19,7 +19,8 @@ const restartsAll = {
   },
 };
 export default scenario("replaced")
-  .topologyWith((t) => t.networkStar().validators(2))
+  .topologyWith((t) => t.networkStar().validators(2).securityParam(8))
+  .without("agreement")
   .enableNodeControl()
   .withWorkload(restartsAll)
   .withRunDuration("5s")

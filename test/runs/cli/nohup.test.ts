@@ -8,9 +8,9 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { RecheckReport } from "../../../lib/report/recheck-text.ts";
 import { awaitEvent, EXECUTABLE, latestRun, nomosRun, readReport, scratch, start } from "../../support/program.ts";
 
-/** Two nodes for a few seconds. */
+/** One node for a few seconds. It has no forks, so its blocks can be final early. */
 const SCENARIO = `import { scenario } from "nomos-run";
-export default scenario("tiny").topologyWith((t) => t.networkStar().validators(2)).wallets(10).withRunDuration("40s").build();
+export default scenario("tiny").topologyWith((t) => t.validators(1).securityParam(3)).wallets(10).withRunDuration("40s").build();
 `;
 
 const CLI = join(import.meta.dirname, "../../../cli.ts");

@@ -1,0 +1,20 @@
+/** Lowers the CPU priority of a test's process, so that it doesn't slow down networks that run in real time. */
+import { existsSync, writeFileSync } from "node:fs";
+import { setPriority } from "node:os";
+import { isMainThread } from "node:worker_threads";
+import { systemCode } from "../../lib/core/errors.ts";
+
+/** Gives a tenth of the usual share. With less, tests could starve until their timeouts. */
+const NICE = 10;
+/** Linux may share the CPU equally among sessions, whatever their processes' priority. Each test has its own session. */
+const SESSION_PRIORITY = "/proc/self/autogroup";
+
+if (isMainThread) {
+  setPriority(NICE);
+  try {
+    if (existsSync(SESSION_PRIORITY)) writeFileSync(SESSION_PRIORITY, String(NICE));
+  } catch (thrown) {
+    // The kernel limits how often unprivileged users may write it. The test then just runs at normal priority.
+    if (systemCode(thrown) === undefined) throw thrown;
+  }
+}
