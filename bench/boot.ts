@@ -92,7 +92,7 @@ function bindingOf(run: Run): Binding | null {
   try {
     return JSON.parse(readFileSync(path, "utf8")) as Binding;
   } catch {
-    // It isn't written yet.
+    // The file hasn't been written yet.
     return null;
   }
 }
@@ -102,12 +102,12 @@ async function answers(url: string): Promise<unknown> {
     const response = await fetch(url, { signal: AbortSignal.timeout(1_000) });
     return response.ok ? await response.json() : null;
   } catch {
-    // It isn't listening yet.
+    // The node isn't listening yet.
     return null;
   }
 }
 
-/** Measures the ms from the reserve stage to a ready network. */
+/** Measures the time in ms from the reserve stage to a ready network. */
 async function runnerBoot(nodes: number): Promise<{ ms: number; run: Run }> {
   const run = startRun(nodes, SLOTS * SLOT_MS + 10_000);
   const ready = await awaitStage(run, "ready", "stage.ended");
@@ -116,8 +116,8 @@ async function runnerBoot(nodes: number): Promise<{ ms: number; run: Run }> {
 }
 
 /**
- * Starts the same processes with the same files but without the runner. Asks each every 25 ms until it has its peers.
- * Returns the ms.
+ * Starts the same processes with the same files but without the runner, and polls each every 25 ms until it has its
+ * peers. Returns the elapsed time in ms.
  */
 async function bareBoot(template: Run): Promise<number> {
   const folder = realpathSync(join(template.cwd, ".nomos-run/latest"));
@@ -154,10 +154,7 @@ async function bareBoot(template: Run): Promise<number> {
   return ms;
 }
 
-/**
- * Measures the ms from the first answer of the slowest of four nodes, as an observer sees it, to the end of the ready
- * stage.
- */
+/** Measures the time in ms from the first response of the slowest of four nodes to the end of the ready stage. */
 async function readyLag(): Promise<number> {
   const run = startRun(4, 60_000);
   const binding = await waitFor({

@@ -57,7 +57,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - started;
 }
 
-/** Asks every node every 25 ms until it has its peers. */
+/** Polls every node every 25 ms until it has its peers. */
 async function allReady({ nodes }: Binding): Promise<void> {
   await Promise.all(
     nodes.map(async ({ reach }, index) => {
@@ -76,7 +76,7 @@ async function answer(url: string): Promise<{ n_peers: number } | null> {
     const response = await fetch(url, { signal: AbortSignal.timeout(1_000) });
     return response.ok ? ((await response.json()) as { n_peers: number }) : null;
   } catch {
-    // It isn't listening yet.
+    // The node isn't listening yet.
     return null;
   }
 }
@@ -91,7 +91,7 @@ interface Template {
   })[];
 }
 
-/** Measures nomos-run, and records what it created for the other two. */
+/** Measures nomos-run, and records what it created so that the two baselines can create the same. */
 async function ours(round: number): Promise<Timed & { readonly template: Template }> {
   const runId = `bench-${process.pid}-${round}`;
   const folder = await mkdtemp(join(tmpdir(), `nomos-run-${runId}-`));
@@ -172,7 +172,7 @@ async function dockerCompose({ folder, binding }: Template): Promise<Timed> {
   return { bootMs, downMs };
 }
 
-/** Measures bare calls that create the same containers, all at once. */
+/** Measures bare calls that create the same containers concurrently. */
 async function bare({ binding, networks, containers }: Template): Promise<Timed> {
   const bootMs = await timed(async () => {
     await Promise.all(networks.map((network) => docker.createNetwork(network)));

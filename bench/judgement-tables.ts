@@ -141,12 +141,12 @@ function fixed(value: number, digits: number): string {
   return value.toFixed(digits);
 }
 
-/** Formats a computed probability. Rounding may have made it 1, which it never is. */
+/** Formats a computed probability, which is always below 1 even if rounding has made it 1. */
 function chance(value: number): string {
   return percent(Math.min(value, 1 - Number.EPSILON));
 }
 
-/** Formats a share with three digits. Shows "100 %" and "0 %" only for exactly those. */
+/** Formats a share with three digits. Shows "100 %" and "0 %" only for exact values. */
 function percent(share: number): string {
   if (share === 0 || share === 1) return `${share * 100} %`;
   if (share > 0.9995) return "> 99.9 %";

@@ -1,5 +1,5 @@
 /**
- * Measures how soon a run knows that its pods' nodes are ready. Compares that with a watch of its own, and with
+ * Measures how quickly a run detects that the nodes in its pods are ready. Compares that with a plain watch, and with
  * `helm install --wait` of the exported chart followed by polling. Prints one JSON object.
  *
  * usage: node bench/kubernetes.ts [--rounds 5]

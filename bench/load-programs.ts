@@ -44,13 +44,13 @@ const { values, positionals } = parseArgs({
 const PORT = Number(values.port);
 const MS = 1_000 * Number(values.seconds);
 const RATE = Number(values.rate);
-/** Number of exchanges before measuring. Until then, V8 is still optimising the program. */
+/** Number of warm-up exchanges, during which V8 is still optimising the program. */
 const WARM_UP = 70_000;
 /** Same as in the product's transport. */
 const CONNECTIONS = 32;
-/** Number of simultaneous transactions without a fixed rate. */
+/** Number of transactions in flight when there is no fixed rate. */
 const IN_FLIGHT = 64;
-/** Number of the generator's wallets without a fixed rate. */
+/** Number of wallets that the generator uses when there is no fixed rate. */
 const ROWS = 1_000;
 /**
  * Number of transfers signed ahead that a sender may use. The worker signs twice as many, because it wakes when half
@@ -81,14 +81,14 @@ async function withNode<T>(work: (node: RunningNode) => Promise<T>): Promise<T> 
   }
 }
 
-/** Actions around a sender's own work. */
+/** Hooks that run before and after a sender's timed work. */
 interface Around {
   /** Waits until there are transactions to send. */
   readonly before?: () => Promise<void>;
   readonly afterwards?: () => void;
 }
 
-/** Sends simultaneously and as fast as possible for each duration that the input gives, until the input ends. */
+/** For each duration read from standard input, sends concurrently and as fast as possible for that long. */
 async function sendWhenTold(send: (n: number) => Promise<unknown>, around: Around = {}): Promise<void> {
   let n = 0;
   const sideBySide = (more: () => boolean) =>
@@ -172,7 +172,7 @@ async function generatorWithStock(node: RunningNode): Promise<void> {
   }
 }
 
-/** Returns how late each turn of a loop is that only waits for its times, in ms. */
+/** Runs a loop that only waits for timers, and returns how late each iteration was, in ms. */
 async function timerLoop(): Promise<readonly number[]> {
   const lags: number[] = [];
   process.stdout.write("ready\n");

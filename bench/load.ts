@@ -3,7 +3,7 @@
  * a node. It measures the transactions per second of four senders: the generator signing each transaction as it sends
  * it (`inline`), the generator with transactions signed ahead by a worker (`ahead`; the worker sleeps meanwhile), a
  * bare undici loop with prepared bodies, and autocannon. It also measures how late the generator starts transactions at
- * a fixed rate. A bare timer loop runs at the same time, so both meet the same load on the machine.
+ * a fixed rate. A bare timer loop runs at the same time, so both see the same load on the machine.
  *
  * Rates are measured twice. With everything on one core (`taskset`) they show the work per transaction, whatever the
  * machine. With all cores, the sink's work doesn't use the sender's core, but signing does. The limits apply to the
@@ -33,12 +33,13 @@ const IN_FLIGHT = "64";
 const PROGRAMS = fileURLToPath(new URL("./load-programs.ts", import.meta.url));
 const SENDERS = ["bare", "inline", "ahead"] as const;
 /**
- * Number of turns per round. In each turn, each sender sends for `TURN_MS`, which its signed transactions suffice for.
+ * Number of turns per round. In a turn, each sender sends for `TURN_MS`, which is short enough not to run out of
+ * presigned transactions.
  */
 const TURNS = 10;
 const TURN_MS = 150;
 
-/** Starts another program. `core` is the only one that it may use; null for all. */
+/** Starts a program, pinned to `core` unless that is null. */
 function start(core: number | null, script: string, args: readonly string[]) {
   const command = [process.execPath, script, ...args];
   const [program, ...rest] = core === null ? command : ["taskset", "-c", String(core), ...command];
@@ -96,7 +97,7 @@ async function rates(core: number | null) {
     await withSink(core, async (port) => {
       const senders: Program[] = [];
       try {
-        // Starts one after the other: each is warm when it says that it is ready.
+        // Start the senders one at a time; each reports that it is ready once it has warmed up.
         for (const sender of SENDERS) {
           const program = start(core, PROGRAMS, [sender, "--port", port]);
           senders.push(program);

@@ -1,6 +1,6 @@
 /**
- * Measures what runs on real nodes cost this program: hashing their keys and notes, compared with a plain computation,
- * and noticing that they are ready, compared with a client that does nothing but ask. Prints one JSON object.
+ * Measures this program's overhead with real nodes: hashing their keys and notes, compared with a naive implementation,
+ * and detecting that they are ready, compared with a client that only polls. Prints one JSON object.
  *
  * usage: LOGOS_BLOCKCHAIN_NODE_BIN=FILE node bench/real-nodes.ts [--rounds 3]
  */
@@ -29,7 +29,7 @@ const power5 = (x: bigint) => {
 };
 const mix = (state: State) => state.map((element) => (element + sum(state)) % FIELD);
 
-/** Poseidon2 as its definition reads. */
+/** A naive Poseidon2 that follows the specification literally. */
 function plainPermute(state: State): State {
   const { first, partial, last } = constants();
   const full = (before: State, row: State) =>
@@ -63,7 +63,7 @@ function hashing() {
   };
 }
 
-/** Returns the ms from the first answer of the slowest node until the run knows that all are ready. */
+/** Returns the time in ms from the first response of the slowest node until the run knows that all are ready. */
 async function noticing(): Promise<number> {
   const cwd = mkdtempSync(join(tmpdir(), "nomos-run-bench-"));
   writeFileSync(join(cwd, "ready.scenario.ts"), SCENARIO);

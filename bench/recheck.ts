@@ -154,7 +154,7 @@ interface Measured {
   readonly output: string;
 }
 
-/** Runs a program to its end. Its peak memory is the last value that the kernel reported. */
+/** Runs a program to completion. Its peak memory is the last value that the kernel reported. */
 async function measure(program: string, args: readonly string[]): Promise<Measured> {
   const started = performance.now();
   const child = spawn(program, args, { stdio: ["ignore", "pipe", "inherit"] });
@@ -183,7 +183,7 @@ function peakMegabytes({ pid }: ChildProcess): number {
     const kib = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
     return (Number(kib ?? 0) * 1_024) / 1e6;
   } catch (error) {
-    // It has ended.
+    // The process has exited.
     if (systemCode(error) === "ENOENT" || systemCode(error) === "ESRCH") return 0;
     throw error;
   }

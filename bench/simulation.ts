@@ -30,7 +30,7 @@ interface Figures {
   readonly verdict: RunReport["verdict"];
   readonly why: string;
   readonly seconds: number;
-  /** Highest resident set, in MB. */
+  /** Peak resident set size, in MB. */
   readonly peakMb: number;
   readonly virtualSeconds: number;
 }

@@ -1,7 +1,7 @@
 /**
  * Measures how long the executable takes to start, compared with the Node inside it and with Deno running an equally
  * small file. Also measures how much longer planning many nodes takes, and the executable's size. Takes medians of
- * interleaved runs. Prints one JSON object, and fails over a limit.
+ * interleaved runs. Prints one JSON object, and fails if a limit is exceeded.
  *
  * usage: node bench/startup.ts [--pairs 30]
  */

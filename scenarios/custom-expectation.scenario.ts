@@ -9,7 +9,7 @@ export default scenario("custom-expectation")
   .transactionsWith((txs) => txs.rate(4)) // per block
   .withExpectation({
     name: "block-size",
-    options: { most: 40 }, // in the plan, where --set reaches it
+    options: { most: 40 }, // stored in the plan, so --set can override it
     judge({ plan, events }) {
       const most = Number(plan.expectations.find(({ name }) => name === "block-size")?.options["most"]);
       const blocks = events.filter((event) => event.type === "block.seen");

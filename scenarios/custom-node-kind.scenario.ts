@@ -136,7 +136,7 @@ interface Write {
 /** Writes one key after another, each to a different member, and reads it from the next member. */
 export const puts: CustomWorkload = {
   name: "puts",
-  options: { pauseMs: 200 }, // in the plan, where --set reaches it
+  options: { pauseMs: 200 }, // stored in the plan, so --set can override it
   expectations: () => [writesGoOn],
   async start({ clock, cluster, events, plan, signal }) {
     const pauseMs = Number(plan.workloads.find(({ name }) => name === "puts")?.options["pauseMs"]);

@@ -6,7 +6,7 @@ export default scenario("custom-workload")
   .enableNodeControl()
   .withWorkload({
     name: "in-turn",
-    options: { downMs: 4_000, pauseMs: 12_000 }, // in the plan, where --set reaches them
+    options: { downMs: 4_000, pauseMs: 12_000 }, // stored in the plan, so --set can override them
     needs: ["node.stop"],
     async start(ctx) {
       const { downMs, pauseMs } = ctx.plan.workloads.find(({ name }) => name === "in-turn")?.options ?? {};

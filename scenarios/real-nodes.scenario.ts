@@ -2,7 +2,7 @@ import { one, scenario } from "nomos-run";
 
 /**
  * Three plans that real nodes can run too: `--node-bin FILE` names their program. Choose one with
- * `scenarios/real-nodes.scenario.ts#chaos`. A fifth of their slots has a block, so it takes minutes to judge the pace.
+ * `scenarios/real-nodes.scenario.ts#chaos`. Only one slot in five has a block, so judging liveness takes minutes.
  */
 const network = (name: string, nodes: number) =>
   scenario(name)
@@ -10,7 +10,7 @@ const network = (name: string, nodes: number) =>
     .expectConsensusLiveness()
     .withRunDuration("8m");
 
-/** Runs the smallest useful network. It must make blocks at its full pace. */
+/** Runs the smallest useful network. It must produce blocks at the expected rate. */
 export default network("smoke", 3).build();
 
 /** Sends transfers, and writes messages to channels. Every accepted one must be in the chain at the end. */
@@ -20,7 +20,7 @@ export const transactions = network("transactions", 3)
   .inscriptionsWith((messages) => messages.rate(1).size(500))
   .build();
 
-/** Does the same while nodes restart, get killed and freeze. */
+/** Sends the same traffic while nodes restart, get killed and freeze. */
 export const chaos = network("chaos", 5)
   .wallets(30)
   .transactionsWith((txs) => txs.rate(2))

@@ -1,6 +1,6 @@
 import { scenario } from "nomos-run";
 
-/** Delays messages on links, then drops some. Blocks arrive late or not at first, but the chain must keep its pace. */
+/** Delays messages on links, then drops some. Blocks arrive late, but the chain must keep its block rate. */
 export default scenario("slow-links")
   .topologyWith((t) => t.networkFull().validators(4))
   .wallets(20)

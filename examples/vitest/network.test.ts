@@ -7,7 +7,7 @@ const plan = scenario("payments")
   .build();
 
 describe("payments", () => {
-  test("reach the chain while a node is down, and the node learns of them later", async () => {
+  test("are included while a node is down, and that node catches up later", async () => {
     await using cluster = await deploy(plan, { profile: "fast" });
     const [alice, bob] = cluster.wallets;
     if (!alice || !bob) throw new Error("the plan has wallets");

@@ -26,7 +26,7 @@ const doctor = task("doctor", {
   steps: ({ options }) => [`check what the backend ${options["backend"]} needs`],
   recipe: "1",
   async run({ env, folder, clock, options, note }) {
-    // Loaded here: every plan knows this task, but few run it.
+    // Imported lazily: every plan loads this task, but few run it.
     const { diagnose } = await import("./doctor/doctor.ts");
     const place = { env, folder, out: resolve(folder, ".nomos-run/runs"), clock };
     const diagnoses = await diagnose(place);
@@ -43,7 +43,7 @@ const doctor = task("doctor", {
 
 /** The task form of `nomos-run clean`. */
 const clean = task("clean", {
-  description: "Remove the processes and containers that ended runs and tasks left behind",
+  description: "Remove the processes and containers left behind by finished runs and tasks",
   options: {
     all: {
       summary: "yes: also remove those of runs that were kept on purpose",
@@ -66,13 +66,10 @@ const clean = task("clean", {
       note(`${runId}: ${removalText(removal) ?? "nothing was left"}`);
       const left = leftOf(removal);
       if (left.length === 0) continue;
-      throw new CodedError(
-        "NR-TASK-FAILED",
-        `${runId} could not be removed completely; still there: ${left.map(({ what }) => what).join(", ")}`,
-        {
-          hint: `Remove the rest with: ${left.map(({ remove }) => remove).join("; ")}`,
-        },
-      );
+      const rest = left.map(({ what }) => what).join(", ");
+      throw new CodedError("NR-TASK-FAILED", `${runId} could not be removed completely; still there: ${rest}`, {
+        hint: `Remove the rest with: ${left.map(({ remove }) => remove).join("; ")}`,
+      });
     }
     if (chosen.length === 0) note("nothing to remove");
   },

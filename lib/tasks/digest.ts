@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { ifExists } from "../host/files/paths.ts";
 
-/** Permission of the owner to execute a file, the only permission that counts as content. */
-const OWNER_RUNS = 0o100;
+/** The owner's execute bit, which is the only permission that affects a digest. */
+const OWNER_EXECUTE = 0o100;
 
 /**
  * Returns `sha256:<hex>` of a file, or of a folder with its names, contents, execute permissions and link targets.
@@ -15,29 +15,29 @@ const OWNER_RUNS = 0o100;
 export async function contentDigest(
   path: string,
   signal: AbortSignal,
-  leftOut: ReadonlySet<string> = new Set(),
+  excluded: ReadonlySet<string> = new Set(),
 ): Promise<string | null> {
-  const there = await ifExists(stat(path));
-  if (there === null) return null;
+  const root = await ifExists(stat(path));
+  if (root === null) return null;
   const hash = createHash("sha256");
-  const add = async (at: string, name: string, entry: typeof there) => {
+  const add = async (at: string, name: string, entry: typeof root) => {
     signal.throwIfAborted();
     if (entry.isDirectory()) {
       hash.update(`folder\0${name}\0`);
-      for (const inner of (await readdir(at)).filter((each) => !leftOut.has(each)).sort()) {
+      for (const inner of (await readdir(at)).filter((each) => !excluded.has(each)).sort()) {
         const below = join(at, inner);
         await add(below, `${name}/${inner}`, await lstat(below));
       }
     } else if (entry.isSymbolicLink()) {
       hash.update(`link\0${name}\0${await readlink(at)}\0`);
     } else {
-      const runs = (entry.mode & OWNER_RUNS) > 0;
+      const runs = (entry.mode & OWNER_EXECUTE) > 0;
       hash.update(`file\0${name}\0${runs ? "x" : "-"}\0${entry.size}\0`);
       if (!entry.isFile()) return;
       for await (const chunk of createReadStream(at, { signal })) hash.update(chunk as Buffer);
     }
   };
-  await add(path, "", there);
+  await add(path, "", root);
   return `sha256:${hash.digest("hex")}`;
 }
 

@@ -3,10 +3,10 @@ import { CodedError } from "../core/errors.ts";
 import type { Task } from "../model/task.ts";
 import { isSecret } from "../plan/task.ts";
 import { contentDigest, inputDigest } from "./digest.ts";
-import { isFolderInItsOwnRight, type Making, readRecord } from "./outputs.ts";
+import { isRealFolder, type Making, readRecord } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
 
-/** Tells whether a task's outputs are up to date. */
+/** Says whether a task's outputs are up to date, and why. */
 export interface Freshness {
   readonly fresh: boolean;
   /** The reason for running or skipping the task. */
@@ -24,53 +24,54 @@ export interface Freshness {
  */
 export async function freshnessOf(
   { task, given, inputs, outputs }: PreparedTask,
-  options: { readonly record: string | null; readonly force: boolean; readonly signal: AbortSignal },
+  force: boolean,
+  signal: AbortSignal,
 ): Promise<Freshness> {
-  const { record, force, signal } = options;
-  const files: Record<string, string> = {};
-  for (const path of inputs.files) files[path] = await inputDigest(path, signal);
-  // The result depends on which input a file is, but not on its path.
+  const files: string[] = [];
+  for (const path of inputs.files) files.push(await inputDigest(path, signal));
+  // The order of the input files matters, but their paths don't.
   const digest = digestOf({
     task: task.name,
     recipe: task.recipe,
-    options: Object.fromEntries(Object.entries(given.options).filter(([name, value]) => counts(task, name, value))),
+    options: Object.fromEntries(
+      Object.entries(given.options).filter(([name, value]) => affectsOutputs(task, name, value)),
+    ),
     values: inputs.values,
-    files: inputs.files.map((path) => files[path] as string),
+    files,
   });
   const stale = (why: string, makings: readonly Making[] = []) => ({ fresh: false, why, inputs: digest, makings });
-  if (record === null) return stale("it has no outputs, so it always runs");
+  if (Object.keys(outputs).length === 0) return stale("it has no outputs, so it always runs");
 
-  const known = await readRecord(record, task.name);
+  const known = await readRecord(task.name, outputs);
   const present: Record<string, string> = {};
   for (const [name, path] of Object.entries(outputs)) {
     const found = await contentDigest(path, signal);
-    if (found === null && (await isFolderInItsOwnRight(path))) throw foreign(task.name, path);
+    const isOurs = known.some((making) => making.outputs[name] === found);
+    if (!isOurs && (await isRealFolder(path))) throw foreign(task.name, path);
     if (found === null) continue;
     present[name] = found;
-    const isOurs = known.some((making) => making.outputs[name] === found);
-    if (!isOurs && (await isFolderInItsOwnRight(path))) throw foreign(task.name, path);
     if (!isOurs && !force) throw known.length === 0 ? foreign(task.name, path) : altered(task.name, path);
   }
   const makings = known.filter((making) => Object.keys(present).some((name) => making.outputs[name] === present[name]));
   if (force) return stale("--force was given", makings);
   const missing = Object.keys(outputs).filter((name) => present[name] === undefined);
   if (missing.length > 0) return stale(`${missing.map((name) => outputs[name]).join(" and ")} is missing`, makings);
-  const whole = makings.filter((making) =>
+  const complete = makings.filter((making) =>
     Object.keys(outputs).every((name) => making.outputs[name] === present[name]),
   );
-  if (whole.length === 0) return stale("it was interrupted while it replaced its outputs", makings);
-  if (!whole.some((making) => making.inputs === digest)) return stale("its inputs have changed", makings);
+  if (complete.length === 0) return stale("it was interrupted while replacing its outputs", makings);
+  if (!complete.some((making) => making.inputs === digest)) return stale("its inputs have changed", makings);
   return { fresh: true, why: "its outputs are up to date", inputs: digest, makings };
 }
 
 /** Returns true if an option affects the outputs. Secrets don't, and they are never recorded. */
-function counts({ options }: Task, name: string, value: string | undefined): boolean {
+function affectsOutputs({ options }: Task, name: string, value: string | undefined): boolean {
   return value !== undefined && !isSecret(name, options[name] ?? { summary: "" });
 }
 
 function foreign(task: string, path: string): CodedError {
   return new CodedError("NR-TASK-FOREIGN", `${path} already exists, but task ${task} didn't make it`, {
-    hint: "Move it away, or give the task another path. It was not changed.",
+    hint: "Move it elsewhere, or give the task another path. It was not changed.",
   });
 }
 

@@ -8,15 +8,15 @@ import { writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { identify, lookAt } from "../host/processes/processes.ts";
 
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
-/** Returns this process's mark in locks and names of unfinished outputs: `pid-start`. */
+/** Returns `pid-start`, which identifies this process in locks and in the names of unfinished outputs. */
 export function ownMark(): string {
   const { pid, startTicks } = must(identify(process.pid), "this process");
   return `${pid}-${startTicks}`;
 }
 
-/** Returns true if the process with a mark is running on this machine. */
+/** Returns true if the process with this mark is running on this machine. */
 export function markLives(mark: string): boolean {
   const [pid = 0, startTicks = 0] = mark.split("-").map(Number);
   return lookAt({ pid, startTicks }) !== null;
@@ -35,7 +35,7 @@ function isDead(owner: string): boolean {
 
 /**
  * Runs `work` under a lock, after waiting for any other process that holds it. The lock is a symbolic link whose target
- * names its owner, so it is created completely or not at all. Creates the lock's folder. Takes over the lock of a dead
+ * names its owner, so it is created atomically. Creates the lock's folder. Takes over the lock of a dead
  * owner.
  * @param onWait called once with the current owner
  * @throws CodedError NR-TASK-BUSY if the other process doesn't finish in time
@@ -52,7 +52,7 @@ export async function withLock<T>(
 ): Promise<T> {
   const { path, clock, timeoutMs, signal, onWait } = options;
   const own = `${ownMark()}@${hostname()}`;
-  let told = false;
+  let hasNotified = false;
   await makeFolder(dirname(path)).catch((error: unknown) => {
     throw writeError(path, error, "task");
   });
@@ -60,15 +60,15 @@ export async function withLock<T>(
     clock,
     what: `the lock ${path} of another process with the same task`,
     timeoutMs,
-    intervalMs: LOOK_MS,
+    intervalMs: POLL_MS,
     signal,
     code: "NR-TASK-BUSY",
     facets: { hint: `If that process no longer exists, remove the lock: rm ${path}` },
     look: async () => {
       const owner = await take(path, own);
       if (owner === null) return { done: true, value: null };
-      if (!told) onWait(owner);
-      told = true;
+      if (!hasNotified) onWait(owner);
+      hasNotified = true;
       return { done: false, seen: `held by pid ${owner}` };
     },
   });

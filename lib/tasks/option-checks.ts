@@ -1,7 +1,7 @@
-/** Checks an option's value. Returns its objection in words that follow "it", or undefined. */
+/** Checks an option's value. Returns what is wrong with it, phrased to follow "it", or undefined if it is valid. */
 type Check = (value: string) => string | undefined;
 
-/** @param objection for a value that the pattern doesn't match */
+/** @param objection the complaint about a value that doesn't match the pattern */
 export function matching(pattern: RegExp, objection: string): Check {
   return (value) => (pattern.test(value) ? undefined : objection);
 }

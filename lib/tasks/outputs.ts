@@ -1,12 +1,18 @@
-import { lstat, readdir, readFile, readlink, rename, rm } from "node:fs/promises";
+import { lstat, mkdtemp, readdir, readFile, readlink, rename, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
 import { basename, dirname, join } from "node:path";
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
 import { linkAtomically, writeFileAtomically } from "../host/files/atomic-files.ts";
+import { jsonOrNull } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { contentDigest } from "./digest.ts";
 import { markLives, ownMark } from "./lock.ts";
+import type { PreparedTask } from "./prepare.ts";
+
+/** Absolute paths by output name. */
+type Outputs = Readonly<Record<string, string>>;
 
 /**
  * Outputs are created beside their final paths and moved there at the end. A file is replaced with one rename. A folder
@@ -14,7 +20,9 @@ import { markLives, ownMark } from "./lock.ts";
  */
 export interface Staging {
   /** Temporary path of each output by name. */
-  readonly out: Readonly<Record<string, string>>;
+  readonly out: Outputs;
+  /** An empty folder for the task's own use. */
+  readonly scratch: string;
   /** Removes everything that wasn't moved to its final path. */
   remove(): Promise<void>;
 }
@@ -25,10 +33,12 @@ const PART = "part";
  * Creates temporary folders for new outputs, and removes what dead processes left. Needs the task's lock.
  * @throws CodedError NR-HOST-WRITE, NR-HOST-DISK-FULL
  */
-export async function stage(
-  outputs: Readonly<Record<string, string>>,
-): Promise<Staging & { readonly scratch: string }> {
+export async function stage(task: string, outputs: Outputs): Promise<Staging> {
   const paths = Object.entries(outputs);
+  if (paths.length === 0) {
+    const scratch = await mkdtemp(join(tmpdir(), `nomos-run-${task}-`));
+    return { out: {}, scratch, remove: () => rm(scratch, { recursive: true, force: true }) };
+  }
   const parts = new Map<string, string>();
   const remove = async () => {
     for (const part of parts.values()) await rm(part, { recursive: true, force: true });
@@ -55,22 +65,18 @@ export async function stage(
  * contains both.
  * @throws CodedError NR-TASK-OUTPUT if an output is missing
  */
-export async function commit(options: {
-  readonly task: string;
-  readonly outputs: Readonly<Record<string, string>>;
-  readonly staging: Staging;
-  readonly record: string;
-  readonly inputs: string;
-  readonly before: readonly Making[];
-  readonly signal: AbortSignal;
-}): Promise<void> {
-  const { task, outputs, staging, record, inputs, before, signal } = options;
+export async function commit(
+  { task: { name: task }, outputs }: PreparedTask,
+  staging: Staging,
+  { inputs, makings: before }: { readonly inputs: string; readonly makings: readonly Making[] },
+  signal: AbortSignal,
+): Promise<void> {
   const digests: Record<string, string> = {};
   for (const name of Object.keys(outputs)) {
     const made = staging.out[name] as string;
     const digest = await contentDigest(made, signal);
     if (digest === null) {
-      throw new CodedError("NR-TASK-OUTPUT", `task ${task} ended without making its output ${name}`, {
+      throw new CodedError("NR-TASK-OUTPUT", `task ${task} finished without creating its output ${name}`, {
         hint: `The task must create it at the path out.${name}.`,
       });
     }
@@ -78,14 +84,14 @@ export async function commit(options: {
   }
   const making: Making = { inputs, outputs: digests };
   // From here on, signals are ignored: a partial set of outputs would be useless.
-  await writeRecord(record, task, [making, ...before]);
+  await writeRecord(task, outputs, [making, ...before]);
   for (const [name, path] of Object.entries(outputs)) await place(staging.out[name] as string, path);
-  await writeRecord(record, task, [making]);
+  await writeRecord(task, outputs, [making]);
   for (const path of Object.values(outputs)) await sweep(path);
 }
 
-/** Returns true if a real folder is at a path. A task's output can't replace it. */
-export async function isFolderInItsOwnRight(path: string): Promise<boolean> {
+/** Returns true if a path is a folder and not a link to one. A task's output can't replace such a folder. */
+export async function isRealFolder(path: string): Promise<boolean> {
   return (await ifExists(lstat(path)))?.isDirectory() ?? false;
 }
 
@@ -128,7 +134,7 @@ async function sweep(path: string): Promise<void> {
   }
 }
 
-/** Returns true for names that files have until they are complete. */
+/** Returns true for the temporary name of a file that is being written atomically. */
 function isTemporary(name: string, start: string): boolean {
   return name.startsWith(start) && /^\d+\.[0-9a-f]{8}$/.test(name.slice(start.length));
 }
@@ -153,27 +159,22 @@ const record = v.object({
 });
 
 /** Returns the path of a hidden file beside an output, named after it. */
-export function besideOutput(output: string, ending: string): string {
+function besideOutput(output: string, ending: string): string {
   return join(dirname(output), `.${basename(output)}.${ending}`);
 }
 
-/** Reads the builds that outputs come from; none if this task didn't make them. */
-export async function readRecord(path: string, task: string): Promise<readonly Making[]> {
-  const text = await ifExists(readFile(path, "utf8"));
-  const read = v.safeParse(record, parsed(text ?? "null"));
+/** Returns the path of a task's record or lock, both of which are kept beside its first output. */
+export function taskFile(outputs: Outputs, kind: "json" | "lock"): string {
+  return besideOutput(Object.values(outputs)[0] as string, `task.${kind}`);
+}
+
+/** Reads the builds that the outputs come from; empty if this task didn't make them or the record is invalid. */
+export async function readRecord(task: string, outputs: Outputs): Promise<readonly Making[]> {
+  const text = await ifExists(readFile(taskFile(outputs, "json"), "utf8"));
+  const read = v.safeParse(record, jsonOrNull(text ?? ""));
   return read.success && read.output.task === task ? read.output.makings : [];
 }
 
-async function writeRecord(path: string, task: string, makings: readonly Making[]): Promise<void> {
-  await writeFileAtomically(path, `${JSON.stringify({ v: 1, task, makings }, null, 2)}\n`);
-}
-
-function parsed(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
-    // A record that was edited by hand is useless.
-    if (error instanceof SyntaxError) return null;
-    throw error;
-  }
+async function writeRecord(task: string, outputs: Outputs, makings: readonly Making[]): Promise<void> {
+  await writeFileAtomically(taskFile(outputs, "json"), `${JSON.stringify({ v: 1, task, makings }, null, 2)}\n`);
 }

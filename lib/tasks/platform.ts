@@ -1,7 +1,7 @@
 import { open } from "node:fs/promises";
 import { linuxProgram } from "../host/programs/elf.ts";
 
-/** A system and processor, with the name that releases of circuits use. */
+/** An operating system and architecture, named as in the releases of the circuits. */
 export type Platform = (typeof PLATFORMS)[number];
 export const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-x86_64", "macos-aarch64"] as const;
 
@@ -12,19 +12,15 @@ export function hostPlatform(): Platform | null {
   return PLATFORMS.find((platform) => platform === `${os}-${processor}`) ?? null;
 }
 
-/** Processors by Mach-O's cputype (mach/machine.h). */
+/** Architecture names by the Mach-O field cputype (mach/machine.h). */
 const CPU_TYPES: Readonly<Record<string, string>> = { 0x01000007: "x86_64", 0x0100000c: "aarch64" };
 
 /** Reads a program's platform from its first bytes; null for a script or anything else. */
 export async function programPlatform(path: string): Promise<string | null> {
   const linux = await linuxProgram(path);
   if (linux) return `linux-${linux.processor}`;
-  const file = await open(path);
-  try {
-    const head = Buffer.alloc(8);
-    await file.read(head, 0, head.length, 0);
-    return head.readUInt32LE(0) === 0xfeedfacf ? `macos-${CPU_TYPES[head.readUInt32LE(4)] ?? "other"}` : null;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path);
+  const head = Buffer.alloc(8);
+  await file.read(head, 0, head.length, 0);
+  return head.readUInt32LE(0) === 0xfeedfacf ? `macos-${CPU_TYPES[head.readUInt32LE(4)] ?? "other"}` : null;
 }

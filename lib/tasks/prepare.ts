@@ -39,7 +39,7 @@ export interface PreparedTask {
 export function prepareTask({ task, options, asked }: TaskRequest, place: TaskPlace): PreparedTask {
   const given: TaskGiven = { folder: place.folder, options: readOptions(task, options, place) };
   const hide = textRedactor(secretsOf(task, given));
-  const { inputs, outputs, tools } = asItSays(task, hide, () => ({
+  const { inputs, outputs, tools } = callDefinition(task, hide, () => ({
     inputs: task.inputs(given),
     outputs: task.outputs(given),
     tools: task.tools(given),
@@ -73,9 +73,7 @@ interface OptionValue {
 }
 
 /**
- * Returns a task's configuration for people and scripts: its options with their sources, its inputs, outputs, tools and
- * steps.
- *
+ * Returns a task's configuration for `--print-config`: its options and their sources, inputs, outputs, tools and steps.
  * @throws CodedError as {@link prepareTask}
  */
 export function taskConfiguration(request: TaskRequest, place: TaskPlace) {
@@ -88,16 +86,16 @@ export function taskConfiguration(request: TaskRequest, place: TaskPlace) {
 
 /** Returns a task's steps, one line each. @throws CodedError as {@link prepareTask} */
 export function stepsOf(task: Task, given: TaskGiven, hide: PreparedTask["hide"]): readonly string[] {
-  return asItSays(task, hide, () => hide(task.steps(given)));
+  return callDefinition(task, hide, () => hide(task.steps(given)));
 }
 
 /**
  * Calls a function from the task's definition, which may have a bug.
  * @throws CodedError NR-TASK-FAILED, or the task's own error
  */
-function asItSays<T>(task: Task, hide: PreparedTask["hide"], say: () => T): T {
+function callDefinition<T>(task: Task, hide: PreparedTask["hide"], call: () => T): T {
   try {
-    return say();
+    return call();
   } catch (thrown) {
     if (thrown instanceof CodedError) throw hiddenError(thrown, hide);
     const message = `the inputs, outputs or steps of task ${task.name} can't be determined: ${errorText(thrown)}`;
@@ -130,7 +128,8 @@ function readOptions(
   const names = Object.keys(known);
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown !== undefined) {
-    const hint = names.length === 0 ? "It has none." : `${theNearest(unknown, names)}It has ${names.join(", ")}.`;
+    const hint =
+      names.length === 0 ? "It takes no options." : `${theNearest(unknown, names)}It has ${names.join(", ")}.`;
     throw new CodedError("NR-TASK-OPTION", `task ${task.name} has no option ${unknown}`, { hint });
   }
   const read = Object.entries(known).map(([name, option]) => {
@@ -138,14 +137,11 @@ function readOptions(
     const secret = isSecret(name, option);
     const wrong = value === null ? undefined : objection(option, value);
     if (wrong !== undefined) {
-      throw new CodedError(
-        "NR-TASK-OPTION",
-        `task ${task.name} can't use ${name} ${secret ? "as it is" : JSON.stringify(value)}: it ${wrong}`,
-        {
-          at: !secret && (from === "command line" || from === "default") ? `${name}=${value}` : (from ?? name),
-          hint: `${name} is: ${option.summary}.`,
-        },
-      );
+      const shown = secret ? "as it is" : JSON.stringify(value);
+      throw new CodedError("NR-TASK-OPTION", `task ${task.name} can't use ${name} ${shown}: it ${wrong}`, {
+        at: !secret && (from === "command line" || from === "default") ? `${name}=${value}` : (from ?? name),
+        hint: `${name} is: ${option.summary}.`,
+      });
     }
     return [name, value ?? undefined] as const;
   });
@@ -158,9 +154,9 @@ function optionValue(
   given: Readonly<Record<string, string>>,
   { variables, env }: TaskPlace,
 ): OptionValue {
-  const { variable, default: usual, secret = false } = task.options[name] ?? {};
+  const { variable, default: defaultValue, secret = false } = task.options[name] ?? {};
   const written = given[name];
-  // An unset variable results in an empty text.
+  // A scenario that passes an unset variable yields an empty string.
   const isGiven = written !== undefined && !(secret && written === "");
   const meant = !isGiven ? null : meaningOf(task, name, written);
   if (meant !== null) return { value: meant, from: "command line" };
@@ -168,15 +164,11 @@ function optionValue(
     const set = variables[variable] ?? ownVariable(variable, env);
     if (set !== undefined) return set;
   }
-  if (usual !== undefined) return { value: usual, from: "default" };
+  if (defaultValue !== undefined) return { value: defaultValue, from: "default" };
   if (!secret && written === undefined) return { value: null, from: null };
-  throw new CodedError(
-    "NR-TASK-OPTION",
-    `task ${task.name} needs a value for ${name}, a secret that is never recorded`,
-    {
-      hint: variable === undefined ? "The scenario must pass it to setup(...)." : `Set ${variable}.`,
-    },
-  );
+  throw new CodedError("NR-TASK-OPTION", `task ${task.name} needs a value for the secret option ${name}`, {
+    hint: variable === undefined ? "The scenario must pass it to setup(...)." : `Set ${variable}.`,
+  });
 }
 
 /** Reads a variable that the task's author named. The program's own variables are read elsewhere. */
@@ -186,40 +178,37 @@ function ownVariable(name: string, env: TaskPlace["env"]): { value: string; from
 }
 
 /** A task to run, with its options. */
-export interface TaskRequest {
+export interface AskedTask {
   readonly task: Task;
   readonly options: Readonly<Record<string, string>>;
-  /** True if the task was requested itself; false if only another task needs it. */
+}
+
+interface TaskRequest extends AskedTask {
+  /** True if the task was requested itself; false if it is only a dependency. */
   readonly asked: boolean;
 }
 
 /**
- * Returns the requested tasks and those that they need, each after the ones that it needs. A needed task that was also
- * requested runs with its requested options.
- *
+ * Returns the requested tasks and their dependencies, with each task after its dependencies. A dependency that was also
+ * requested runs with the requested options.
  * @throws CodedError NR-TASK-UNKNOWN, NR-TASK-CYCLE
  */
-export function inOrder(
-  asked: readonly Omit<TaskRequest, "asked">[],
-  known: ReadonlyMap<string, Task>,
-): readonly TaskRequest[] {
+export function inOrder(asked: readonly AskedTask[], known: ReadonlyMap<string, Task>): readonly TaskRequest[] {
   const ordered: TaskRequest[] = [];
-  const placed = new Set<unknown>();
   const place = (request: TaskRequest, path: readonly string[]) => {
     const { name, needs } = request.task;
     if (path.includes(name)) {
       throw new CodedError("NR-TASK-CYCLE", `task ${[...path, name].join(" needs ")}`, {
-        hint: "Remove one of these needs.",
+        hint: "Remove one of these dependencies.",
       });
     }
-    if (placed.has(request)) return;
+    if (ordered.includes(request)) return;
     for (const need of needs) {
       const wanted = requests.filter(({ task }) => task.name === need);
       const task = findTask(need, known, `task ${name} needs ${need}`);
-      const found = wanted.length > 0 ? wanted : [{ task, options: {}, asked: false }];
-      for (const each of found) if (each.asked || !has(ordered, need)) place(each, [...path, name]);
+      for (const each of wanted) place(each, [...path, name]);
+      if (!ordered.some(({ task }) => task.name === need)) place({ task, options: {}, asked: false }, [...path, name]);
     }
-    placed.add(request);
     ordered.push(request);
   };
   const requests = asked.map((request) => ({ ...request, asked: true }));
@@ -227,16 +216,12 @@ export function inOrder(
   return ordered;
 }
 
-function has(requests: readonly TaskRequest[], name: string): boolean {
-  return requests.some(({ task }) => task.name === name);
-}
-
 /** Finds a task by name. @throws CodedError NR-TASK-UNKNOWN with the nearest name */
 export function findTask(name: string, known: ReadonlyMap<string, Task>, why?: string): Task {
   const task = known.get(name);
   if (task) return task;
   throw new CodedError("NR-TASK-UNKNOWN", `${why === undefined ? "" : `${why}, but `}there is no task ${name}`, {
-    hint: `${theNearest(name, [...known.keys()])}nomos-run task --list shows all.`,
+    hint: `${theNearest(name, [...known.keys()])}nomos-run task --list shows all tasks.`,
   });
 }
 
@@ -246,9 +231,9 @@ export function hiddenError(thrown: unknown, hide: <T>(value: T) => T): unknown 
   const { name, message, stack = "" } = thrown;
   const { hint, at, excerpt } = thrown as Partial<CodedError>;
   const cause = thrown.cause === undefined ? undefined : hiddenError(thrown.cause, hide);
-  const said = { message, stack, facets: { hint, at, excerpt } };
-  const shown = hide(said);
-  if (shown === said && cause === thrown.cause) return thrown;
+  const texts = { message, stack, facets: { hint, at, excerpt } };
+  const shown = hide(texts);
+  if (shown === texts && cause === thrown.cause) return thrown;
   const facets = Object.fromEntries(
     Object.entries({ ...shown.facets, cause }).filter(([, value]) => value !== undefined),
   );

@@ -1,26 +1,23 @@
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { once } from "node:events";
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import type { Task, TaskEvent } from "../model/task.ts";
-import { freshnessOf } from "./freshness.ts";
+import { type Freshness, freshnessOf } from "./freshness.ts";
 import { isAbandoned, withLock } from "./lock.ts";
-import { besideOutput, commit, stage } from "./outputs.ts";
+import { commit, type Staging, stage, taskFile } from "./outputs.ts";
 import {
+  type AskedTask,
   checkTools,
   hiddenError,
   inOrder,
   type PreparedTask,
   prepareTask,
-  secretsOf,
   type TaskPlace,
-  type TaskRequest,
 } from "./prepare.ts";
 import { openTaskContext } from "./task-context.ts";
 
-/** Time that a cancelled task has to end before it is abandoned. */
+/** How long a cancelled task may take to stop before it is abandoned. */
 const END_MS = 8_000;
 
 /** The settings for running tasks. */
@@ -31,12 +28,12 @@ export interface TaskRunner extends TaskPlace {
   readonly signal: AbortSignal;
   /** Id that marks the tasks' processes as part of a run. */
   readonly runId: string;
-  /** Runs the requested tasks even if they are up to date, but not the tasks that they need. */
+  /** Runs the requested tasks even if they are up to date, but doesn't force their dependencies. */
   readonly force: boolean;
   report(event: TaskEvent): void;
 }
 
-/** Tells whether a task would run, and why. */
+/** Says whether a task would run, and why. */
 export interface TaskOutlook {
   readonly prepared: PreparedTask;
   readonly runs: boolean;
@@ -47,10 +44,7 @@ export interface TaskOutlook {
  * Predicts what {@link runTasks} would do now. A task whose inputs another task has yet to make would run.
  * @throws CodedError like {@link runTasks} before it starts a task
  */
-export async function taskOutlooks(
-  asked: readonly Omit<TaskRequest, "asked">[],
-  runner: TaskRunner,
-): Promise<readonly TaskOutlook[]> {
+export async function taskOutlooks(asked: readonly AskedTask[], runner: TaskRunner): Promise<readonly TaskOutlook[]> {
   const outlooks: TaskOutlook[] = [];
   for (const prepared of prepareAll(asked, runner)) {
     const awaited = prepared.task.needs.filter((need) =>
@@ -71,11 +65,11 @@ export async function taskOutlooks(
 }
 
 /**
- * Runs tasks and those that they need, in order, and skips those that are up to date. Checks all options, tools and
+ * Runs tasks and their dependencies in order, skipping those that are up to date. Checks all options, tools and
  * names before the first task starts. Rejects with the first failure.
  * @throws CodedError NR-TASK-*, NR-HOST-*; the signal's reason if it aborts
  */
-export async function runTasks(asked: readonly Omit<TaskRequest, "asked">[], runner: TaskRunner): Promise<void> {
+export async function runTasks(asked: readonly AskedTask[], runner: TaskRunner): Promise<void> {
   const tasks = prepareAll(asked, runner);
   const hide = <T>(value: T) => tasks.reduce((left, task) => task.hide(left), value);
   const open = { ...runner, report: (event: TaskEvent) => runner.report(hide(event)) };
@@ -86,21 +80,14 @@ export async function runTasks(asked: readonly Omit<TaskRequest, "asked">[], run
   }
 }
 
-function prepareAll(asked: readonly Omit<TaskRequest, "asked">[], runner: TaskRunner): readonly PreparedTask[] {
+function prepareAll(asked: readonly AskedTask[], runner: TaskRunner): readonly PreparedTask[] {
   const prepared = inOrder(asked, runner.known).map((request) => prepareTask(request, runner));
   for (const each of prepared) checkTools(each, runner);
   return prepared;
 }
 
-/** Returns the path of the record of a task's outputs; null for a task without outputs. */
-function recordOf({ outputs }: PreparedTask): string | null {
-  const first = Object.values(outputs)[0];
-  return first === undefined ? null : besideOutput(first, "task.json");
-}
-
-function freshness(prepared: PreparedTask, runner: TaskRunner) {
-  const force = runner.force && prepared.asked;
-  return freshnessOf(prepared, { record: recordOf(prepared), force, signal: runner.signal });
+function freshness(prepared: PreparedTask, { force, signal }: TaskRunner): Promise<Freshness> {
+  return freshnessOf(prepared, force && prepared.asked, signal);
 }
 
 async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void> {
@@ -115,8 +102,8 @@ async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void>
     runner.report({ type: "ended", task: task.name, outcome, why, ms: Math.round(clock.now() - startedAt), outputs });
   try {
     signal.throwIfAborted();
-    const done = await within(task, runner, (inner) => make(prepared, { ...runner, signal: inner }));
-    ended(done.made ? "done" : "skipped", done.why);
+    const { fresh, why } = await within(task, runner, (inner) => make(prepared, { ...runner, signal: inner }));
+    ended(fresh ? "skipped" : "done", why);
   } catch (thrown) {
     const error = signal.aborted ? signal.reason : failure(thrown, task.name);
     ended(signal.aborted ? "cancelled" : "failed", errorText(error));
@@ -144,70 +131,48 @@ async function within<T>(
   }
 }
 
+type Made = Pick<Freshness, "fresh" | "why">;
+
 /** Runs the task unless it is up to date. */
-async function make(prepared: PreparedTask, runner: TaskRunner): Promise<{ made: boolean; why: string }> {
+async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
   const { task, outputs } = prepared;
-  const record = recordOf(prepared);
+  const { clock, signal } = runner;
   const progress = (text: string) =>
     runner.report({ type: "progress", task: task.name, text, done: null, total: null });
-  if (record === null) {
-    const scratch = await mkdtemp(join(tmpdir(), `nomos-run-${task.name}-`));
-    try {
-      await execute(prepared, runner, {}, scratch);
-    } finally {
-      await rm(scratch, { recursive: true, force: true });
-    }
-    return { made: true, why: "it has no outputs, so it always runs" };
+  const staged = async (work: (staging: Staging) => Promise<Made>) => {
+    const staging = await stage(task.name, outputs);
+    return await work(staging).finally(() => staging.remove());
+  };
+  if (Object.keys(outputs).length === 0) {
+    return await staged(async (staging) => {
+      await execute(prepared, runner, staging);
+      return { fresh: false, why: "it has no outputs, so it always runs" };
+    });
   }
   progress("checking its outputs");
-  const path = besideOutput(Object.values(outputs)[0] as string, "task.lock");
+  const path = taskFile(outputs, "lock");
   const before = await freshness(prepared, runner);
-  if (before.fresh && !(await isAbandoned(path))) return { made: false, why: before.why };
+  if (before.fresh && !(await isAbandoned(path))) return before;
   const onWait = (owner: string) => progress(`waiting for pid ${owner}, which is running the same task`);
-  return await withLock({ path, clock: runner.clock, timeoutMs: task.timeoutMs, signal: runner.signal, onWait }, () =>
-    makeUnderLock(prepared, runner, record, progress),
+  return await withLock({ path, clock, timeoutMs: task.timeoutMs, signal, onWait }, () =>
+    staged(async (staging) => {
+      // Another process may have built the outputs while this one waited for the lock.
+      const now = await freshness(prepared, runner);
+      if (now.fresh) return now;
+      await execute(prepared, runner, staging);
+      progress("moving the outputs into place");
+      await commit(prepared, staging, now, signal);
+      return now;
+    }),
   );
 }
 
-async function makeUnderLock(
-  prepared: PreparedTask,
-  runner: TaskRunner,
-  record: string,
-  progress: (text: string) => void,
-): Promise<{ made: boolean; why: string }> {
-  const { task, outputs } = prepared;
-  const staging = await stage(outputs);
-  try {
-    const { fresh, why, inputs, makings } = await freshness(prepared, runner);
-    if (fresh) return { made: false, why };
-    await execute(prepared, runner, staging.out, staging.scratch);
-    progress("moving the outputs to their paths");
-    await commit({ task: task.name, outputs, staging, record, inputs, before: makings, signal: runner.signal });
-    return { made: true, why };
-  } finally {
-    await staging.remove();
-  }
-}
-
-/** Runs the task's own code and ends everything that it leaves running. */
-async function execute(
-  { task, given, asked }: PreparedTask,
-  runner: TaskRunner,
-  out: Readonly<Record<string, string>>,
-  scratch: string,
-): Promise<void> {
-  const { context, close, explain } = openTaskContext({
-    task: task.name,
-    given,
-    secrets: secretsOf(task, given),
-    out,
-    scratch,
-    forced: runner.force && asked,
-    runner,
-  });
+/** Runs the task's own code, then kills any processes that it left running. */
+async function execute(prepared: PreparedTask, runner: TaskRunner, staging: Staging): Promise<void> {
+  const { context, close, explain } = openTaskContext(prepared, runner, staging);
   const { signal, clock } = runner;
   try {
-    const work = task.run(context);
+    const work = prepared.task.run(context);
     await Promise.race([work, abandoned(signal, clock)]);
     signal.throwIfAborted();
   } catch (thrown) {
@@ -219,10 +184,7 @@ async function execute(
 
 /** Rejects some time after an abort, in case the task's code ignores its signal. */
 async function abandoned(signal: AbortSignal, clock: Clock): Promise<never> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  if (signal.aborted) resolve();
-  signal.addEventListener("abort", () => resolve(), { once: true });
-  await promise;
+  if (!signal.aborted) await once(signal, "abort");
   await clock.sleep(END_MS);
   throw signal.reason;
 }
@@ -230,7 +192,7 @@ async function abandoned(signal: AbortSignal, clock: Clock): Promise<never> {
 function failure(thrown: unknown, task: string): CodedError {
   if (thrown instanceof CodedError) return thrown;
   return new CodedError("NR-TASK-FAILED", `task ${task} failed: ${errorText(thrown)}`, {
-    hint: "--debug shows where.",
+    hint: "Use --debug to see the stack trace.",
     cause: thrown,
   });
 }

@@ -7,37 +7,31 @@ import { quoteWord } from "../host/programs/command-words.ts";
 import { findShell } from "../host/programs/find-tool.ts";
 import { commandError, openShell } from "../host/programs/shell.ts";
 import type { Shell } from "../model/shell.ts";
-import type { TaskContext, TaskGiven } from "../model/task.ts";
+import type { TaskContext } from "../model/task.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
+import type { Staging } from "./outputs.ts";
+import { type PreparedTask, secretsOf } from "./prepare.ts";
 import type { TaskRunner } from "./run-tasks.ts";
 
 interface OpenContext {
   readonly context: TaskContext;
-  /** Ends everything that the task's commands left running. */
+  /** Kills everything that the task's commands left running. */
   close(): Promise<void>;
   /** Adds the failed command to an error. */
   explain(thrown: unknown): unknown;
 }
 
 /** Creates the context that a task's code gets. */
-export function openTaskContext(options: {
-  readonly task: string;
-  readonly given: TaskGiven;
-  /** Values of the task's secret options. */
-  readonly secrets: readonly string[];
-  readonly out: Readonly<Record<string, string>>;
-  readonly scratch: string;
-  readonly forced: boolean;
-  readonly runner: TaskRunner;
-}): OpenContext {
-  const { task, given, secrets, out, scratch, forced, runner } = options;
+export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { out, scratch }: Staging): OpenContext {
+  const { given } = prepared;
+  const task = prepared.task.name;
   const { clock, signal, runId, report } = runner;
   const runnerIdentity = identify(process.pid);
   const label = `task:${task}`;
-  const secretly = secretVariables(secrets);
+  const secretEnv = secretVariables(secretsOf(prepared.task, given));
   const env = {
     ...runner.env,
-    ...secretly,
+    ...secretEnv,
     // These marks let other commands find leftovers if this process is killed.
     ...markVariables({ runId, role: "runner", node: label, ...(runnerIdentity && { runner: runnerIdentity }) }),
   };
@@ -64,11 +58,11 @@ export function openTaskContext(options: {
     },
     context: {
       ...given,
-      $: withSecretWords(shell.$, secretly, env),
+      $: withSecretWords(shell.$, secretEnv, env),
       out,
       scratch,
       env,
-      forced,
+      forced: runner.force && prepared.asked,
       clock,
       signal,
       progress,
@@ -130,7 +124,7 @@ function withSecretWords(shell: Shell, variables: Readonly<Record<string, string
   const preset = shell as unknown as (settings: object) => Shell;
   return new Proxy(preset({ quote }), {
     apply(target, self, [first, ...rest]: [unknown, ...unknown[]]) {
-      // An environment that the task's author sets doesn't have them.
+      // If the task passes its own environment, add the secret variables to it.
       const own = Array.isArray(first) ? undefined : (first as { env?: Variables } | undefined)?.env;
       const settings = own === undefined ? first : { ...(first as object), env: { ...own, ...variables } };
       return Reflect.apply(target as unknown as () => unknown, self, [settings, ...rest]);

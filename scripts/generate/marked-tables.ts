@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { resolve } from "node:path";
 
-/** Functions that return a table's text, by the name in its mark. */
+/** Functions that return a table's text, by the name in its marker. */
 export type Tables = Readonly<Record<string, () => string>>;
 
 /** Returns a page of this repository with its tables filled in. @param page path from the root */
@@ -11,8 +11,8 @@ export function pageWithTables(page: string, tables: Tables): readonly [page: st
 }
 
 /**
- * Replaces each table of a page that stands between `<!-- table: NAME -->` and `<!-- /table -->`.
- * @throws Error if a table has no mark, or a mark no table
+ * Replaces each table of a page between `<!-- table: NAME -->` and `<!-- /table -->`.
+ * @throws Error if a table has no marker, or a marker has no table
  */
 export function fillTables(page: string, text: string, tables: Tables): string {
   const missing = new Set(Object.keys(tables));

@@ -5,7 +5,7 @@ import { formatDuration } from "../../lib/core/duration.ts";
 import { table } from "./marked-tables.ts";
 
 /**
- * Returns a table of the options in a schema called `schema`. Their meanings are the comments in the source. An option
+ * Returns a table of the options in a schema called `schema`. The descriptions come from its doc comments. An option
  * without a comment shares the row of the one before.
  * @param file file with the schema, from the root
  */
@@ -26,7 +26,7 @@ export function optionTable(file: string, entries: Readonly<Record<string, v.Gen
   );
 }
 
-/** Returns the comments above the entries of the schema, without their final point. */
+/** Returns the comments above the entries of the schema, without the final full stop. */
 function commentsIn(source: string): ReadonlyMap<string, string> {
   const body = /const schema = v\.strictObject\(\{\n([^]*?)\n\}\);/.exec(source)?.[1] ?? "";
   const comments = body.matchAll(/^ {2}\/\*\*([^]*?)\*\/\n {2}(\w+)/gm);

@@ -29,7 +29,7 @@ const DOCUMENTS: readonly (readonly [name: string, title: string, schema: v.Gene
   ["binding", "binding.json: where the nodes of a run were", BindingSchema],
 ];
 
-/** Returns the JSON schemas of a run folder's documents, by their file's path. */
+/** Returns the JSON schemas for the files in a run folder, by output path. */
 export function schemaFiles(): ReadonlyMap<string, string> {
   return new Map(
     DOCUMENTS.map(([name, title, schema]) => {

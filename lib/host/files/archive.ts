@@ -5,14 +5,17 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { type Writer, writeError } from "./disk-errors.ts";
 
 /** Limits on what an archive may hold: a small archive could otherwise fill the disk. */
-const MOST_BYTES = 64 * 2 ** 30;
-const MOST_ENTRIES = 1_000_000;
+const MAX_BYTES = 64 * 2 ** 30;
+const MAX_ENTRIES = 1_000_000;
+const ALLOWED_TYPES = ["File", "OldFile", "ContiguousFile", "Directory", "SymbolicLink", "Link"];
+/** Errors that are caused by the target disk, not by the archive. */
+const DISK_ERRORS = ["ENOSPC", "EDQUOT", "EROFS", "EACCES", "EPERM"];
 
 /**
  * Unpacks a tar archive, gzipped or not, into an existing folder. Refuses damaged archives and everything that could
  * touch files outside the folder: names and links that lead out of it, devices and pipes.
  * @param options.strip number of leading path segments to remove from each name; 0 by default
- * @param options.writer decides what the error for a full disk advises
+ * @param options.writer selects the hint that is shown if the disk is full
  * @throws CodedError NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function unpackTar(
@@ -23,8 +26,8 @@ export async function unpackTar(
   let entries = 0;
   let bytes = 0;
   let problem: string | null = null;
-  await refusing(path, folder, writer, () =>
-    extract({
+  try {
+    await extract({
       file: path,
       cwd: folder,
       strip,
@@ -34,16 +37,24 @@ export async function unpackTar(
       filter: (name, entry) => {
         entries += 1;
         bytes += entry.size;
-        if ("type" in entry) problem ??= oddEntry(entry.type, name);
-        if (entries > MOST_ENTRIES) problem ??= `it has more than ${MOST_ENTRIES} entries`;
-        if (bytes > MOST_BYTES) problem ??= `it unpacks to more than ${MOST_BYTES} bytes`;
+        if ("type" in entry && !ALLOWED_TYPES.includes(entry.type)) {
+          problem ??= `${name} is a ${entry.type}, not a file, folder or link`;
+        }
+        if (entries > MAX_ENTRIES) problem ??= `it has more than ${MAX_ENTRIES} entries`;
+        if (bytes > MAX_BYTES) problem ??= `it unpacks to more than ${MAX_BYTES} bytes`;
         // Nobody would catch an error thrown here, so skip all further entries instead.
         if (problem !== null) return false;
         onEntry?.(name);
         return true;
       },
-    }),
-  );
+    });
+  } catch (error) {
+    if (error instanceof CodedError) throw error;
+    if (DISK_ERRORS.includes(systemCode(error) ?? "")) throw writeError(folder, error, writer);
+    const entry = (error as { entry?: { path?: unknown } }).entry?.path;
+    const where = typeof entry === "string" ? `${entry}: ` : "";
+    throw refused(path, `${where}${errorText(error).replace(/^TAR_\w+: /, "")}`, error);
+  }
   if (problem !== null) throw refused(path, problem);
   if (entries === 0) throw refused(path, "it is empty or not a tar archive");
 }
@@ -59,30 +70,11 @@ export async function packTar(
   writer: Writer = "file",
 ): Promise<void> {
   for (const name of names) await lstat(join(folder, name));
+  const options = { file: path, cwd: folder, gzip: { level: 6 }, portable: true, noMtime: true, strict: true };
   try {
-    await create({ file: path, cwd: folder, gzip: { level: 6 }, portable: true, noMtime: true, strict: true }, [
-      ...names,
-    ]);
+    await create(options, [...names]);
   } catch (error) {
     throw writeError(path, error, writer);
-  }
-}
-
-function oddEntry(type: string, name: string): string | null {
-  if (["File", "OldFile", "ContiguousFile", "Directory", "SymbolicLink", "Link"].includes(type)) return null;
-  return `${name} is neither file, folder nor link but ${type}`;
-}
-
-async function refusing(path: string, folder: string, writer: Writer, work: () => Promise<unknown>): Promise<void> {
-  try {
-    await work();
-  } catch (error) {
-    if (error instanceof CodedError) throw error;
-    const code = systemCode(error) ?? "";
-    if (["ENOSPC", "EDQUOT", "EROFS", "EACCES", "EPERM"].includes(code)) throw writeError(folder, error, writer);
-    const entry = (error as { entry?: { path?: unknown } }).entry?.path;
-    const where = typeof entry === "string" ? `${entry}: ` : "";
-    throw refused(path, `${where}${errorText(error).replace(/^TAR_\w+: /, "")}`, error);
   }
 }
 

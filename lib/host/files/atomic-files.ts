@@ -3,13 +3,9 @@ import { basename, dirname, join } from "node:path";
 import { writeError } from "./disk-errors.ts";
 import { ifExists } from "./paths.ts";
 
-/** Returns an unused name in the folder of `path`: a rename can't move files between disks. */
-function besides(path: string): string {
-  return join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
-}
-
 async function moveIntoPlace(path: string, make: (temporary: string) => Promise<void>): Promise<void> {
-  const temporary = besides(path);
+  // Use the same folder, because a rename can't move files between disks.
+  const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
   try {
     await make(temporary);
     await rename(temporary, path);
@@ -29,13 +25,13 @@ export async function writeFileAtomically(path: string, content: string | Uint8A
 }
 
 /**
- * Makes `path` a symbolic link to `target`. Replaces an existing link, but no file or folder.
+ * Makes `path` a symbolic link to `target`. Replaces an existing link, but never a file or folder.
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function linkAtomically(target: string, path: string): Promise<void> {
-  const there = await ifExists(lstat(path)).catch((error: unknown) => {
+  const existing = await ifExists(lstat(path)).catch((error: unknown) => {
     throw writeError(path, error);
   });
-  if (there && !there.isSymbolicLink()) throw writeError(path, new Error("it exists and is not a symbolic link"));
+  if (existing && !existing.isSymbolicLink()) throw writeError(path, new Error("it exists and is not a symbolic link"));
   await moveIntoPlace(path, (temporary) => symlink(target, temporary));
 }

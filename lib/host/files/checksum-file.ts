@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 
 /** A line of a checksum file. */
 export interface Checksum {
-  /** In lower case. */
+  /** Lowercase hexadecimal digits. */
   readonly sha256: string;
   /** The name of the file; null when the line has none. */
   readonly name: string | null;
@@ -14,19 +14,19 @@ const GNU = /^\\?([0-9a-f]{64})(?: [ *](.+))?$/i;
 /** The format of `shasum --tag` and of the BSDs. */
 const TAGGED = /^SHA256 \((.+)\) = ([0-9a-f]{64})$/i;
 
-/** Marks that browsers and file managers add to the name of another copy: `name (1).tgz`, `name(1).tgz`, `name - Copy.tgz`. */
+/** Suffixes that mark a duplicate file: `name (1).tgz`, `name(1).tgz`, `name - Copy.tgz`. */
 const COPY_MARK = / ?\(\d+\)| - Copy| copy(?: \d+)?/;
 
 /** Usual names of a checksum file for many files. */
 const LISTS = ["SHA256SUMS", "SHA256SUMS.txt", "sha256sums.txt"];
 
-/** Paths of the checksum files beside a file: its own first, then those for many files. */
+/** Returns the checksum files next to a file: first `NAME.sha256`, then lists such as SHA256SUMS. */
 export function checksumFilesBeside(path: string): readonly string[] {
   const folder = dirname(path);
   const own = [basename(path), original(basename(path))].map((name) => `${name}.sha256`);
-  const there = readdirSync(folder);
+  const present = readdirSync(folder);
   return [...new Set([...own, ...LISTS])].flatMap((wanted) =>
-    there
+    present
       .filter((name) => name === wanted || original(name) === wanted)
       .sort((a, b) => a.length - b.length)
       .map((name) => join(folder, name)),
@@ -44,7 +44,7 @@ export function readChecksums(text: string): readonly Checksum[] {
   });
 }
 
-/** Finds a file's checksum by its name, then by its name without a copy mark; else takes one without a name. */
+/** Finds a file's checksum by its name, then by its name without a copy suffix. Falls back to an unnamed checksum. */
 export function checksumOf(path: string, checksums: readonly Checksum[]): Checksum | undefined {
   const named = (wanted: string) => checksums.find(({ name }) => name !== null && basename(name) === wanted);
   const name = basename(path);

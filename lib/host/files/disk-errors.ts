@@ -1,10 +1,10 @@
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 
-/** The way to write to another disk, by writer. */
+/** For each writer, how the user can make it write to another disk. */
 const ELSEWHERE = {
   run: "choose another folder with --out DIR",
   task: "choose another path if the task has an option for it (see nomos-run task --list)",
-  file: "name another place",
+  file: "choose another path",
 } as const;
 /** The part of the program that writes a file. */
 export type Writer = keyof typeof ELSEWHERE;

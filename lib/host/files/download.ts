@@ -5,17 +5,18 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { writeError } from "./disk-errors.ts";
+import { verifyDigest } from "./file-digest.ts";
 
 /** Maximum number of attempts. Later attempts resume the download if the server supports it. */
 const ATTEMPTS = 6;
-/** Pause before the second attempt. It doubles after each further one. */
-const FIRST_PAUSE_MS = 500;
-/** The longest pause that a server can ask for with Retry-After. */
-const LONGEST_PAUSE_MS = 60_000;
+/** Delay before the first retry. It doubles with each further retry. */
+const FIRST_BACKOFF_MS = 500;
+/** Upper limit on the delay that a server can request with Retry-After. */
+const MAX_RETRY_AFTER_MS = 60_000;
 /** An attempt fails after this long without data. */
 const SILENCE_MS = 30_000;
 /** Status codes worth another attempt: timeouts, too many requests, server errors (RFC 9110 and 6585). */
-const PASSING = new Set([408, 425, 429, 500, 502, 503, 504]);
+const RETRYABLE_STATUSES = new Set([408, 425, 429, 500, 502, 503, 504]);
 
 export interface DownloadOptions {
   readonly url: string;
@@ -24,53 +25,36 @@ export interface DownloadOptions {
   /** The expected SHA-256, in hexadecimal. */
   readonly sha256?: string | undefined;
   readonly headers?: Readonly<Record<string, string>>;
-  /** Sends the requests, perhaps through a proxy; Node's `fetch` by default. */
+  /** Sends the requests, possibly through a proxy; Node's `fetch` by default. */
   readonly fetch?: typeof fetch;
   readonly clock: Clock;
   readonly signal: AbortSignal;
-  /** For all attempts together; 30 minutes by default. */
+  /** Timeout for all attempts together; 30 minutes by default. */
   readonly timeoutMs?: number;
-  /** As {@link SILENCE_MS}. */
+  /** Overrides {@link SILENCE_MS}. */
   readonly silenceMs?: number;
   /** Called with the bytes received so far and the size of the file, if the server reports it. */
   readonly onProgress?: (done: number, total: number | null) => void;
-  /** Called with the reason before another attempt. */
+  /** Called with the reason before each retry. */
   readonly onRetry?: (why: string) => void;
 }
 
-/** A downloaded file. */
-export interface Downloaded {
-  readonly bytes: number;
-  /** In hexadecimal. */
-  readonly sha256: string;
-}
-
 /**
- * Downloads a file over HTTP. Tries again after broken or silent connections, incomplete answers and server errors, and
- * continues where the last attempt ended if the server still has the same file.
+ * Downloads a file over HTTP and returns its size and SHA-256. Retries after broken or stalled connections, incomplete
+ * responses and server errors, and resumes where it left off if the server still has the same file.
  * @throws CodedError NR-HOST-DOWNLOAD, NR-HOST-DOWNLOAD-MISSING, NR-HOST-CHECKSUM, NR-HOST-DISK-FULL, NR-HOST-WRITE,
  *   NR-CORE-DEADLINE
  */
-export async function download(options: DownloadOptions): Promise<Downloaded> {
+export async function download(options: DownloadOptions): Promise<{ bytes: number; sha256: string }> {
   const { url, path, clock, signal, timeoutMs = 30 * 60_000 } = options;
-  const file = await open(path, "w").catch((error: unknown) => {
+  await using file = await open(path, "w").catch((error: unknown) => {
     throw writeError(path, error, "task");
   });
   const part = new Part(file, path);
-  try {
-    await withDeadline({ clock, what: `fetching ${url}`, timeoutMs, signal, seen: () => part.seen }, (inner) =>
-      attempts({ ...options, signal: inner }, part),
-    );
-  } finally {
-    await file.close();
-  }
-  const sha256 = part.digest();
-  if (options.sha256 !== undefined && options.sha256.toLowerCase() !== sha256) {
-    throw new CodedError("NR-HOST-CHECKSUM", `${url} has the SHA-256 ${sha256}, not ${options.sha256} as expected`, {
-      hint: "The file was changed, or the checksum belongs to another file. Find out which before you use it.",
-    });
-  }
-  return { bytes: part.bytes, sha256 };
+  await withDeadline({ clock, what: `fetching ${url}`, timeoutMs, signal, seen: () => part.seen }, (inner) =>
+    withRetries({ ...options, signal: inner }, part),
+  );
+  return { bytes: part.bytes, sha256: verifyDigest(url, part.digest(), options.sha256) };
 }
 
 /** The part of the file received so far. */
@@ -108,6 +92,7 @@ class Part {
 
   async restart(): Promise<void> {
     this.bytes = 0;
+    this.validator = null;
     this.#hash = createHash("sha256");
     await this.#file.truncate(0);
   }
@@ -117,8 +102,8 @@ class Part {
   }
 }
 
-/** A failure that another attempt may get past. */
-class Passing extends Error {
+/** A temporary failure that is worth a retry. */
+class RetryableError extends Error {
   readonly pauseMs: number;
 
   constructor(message: string, pauseMs = 0, cause?: unknown) {
@@ -127,14 +112,14 @@ class Passing extends Error {
   }
 }
 
-async function attempts(options: DownloadOptions, part: Part): Promise<void> {
+async function withRetries(options: DownloadOptions, part: Part): Promise<void> {
   const { url, clock, signal, onRetry } = options;
   for (let attempt = 1; ; attempt++) {
     try {
       return await fetchOnce(options, part);
     } catch (thrown) {
       signal.throwIfAborted();
-      if (!(thrown instanceof Passing)) throw thrown;
+      if (!(thrown instanceof RetryableError)) throw thrown;
       part.problem = thrown.message;
       if (attempt === ATTEMPTS) {
         throw new CodedError("NR-HOST-DOWNLOAD", `${url} can't be fetched: ${thrown.message} (${ATTEMPTS} attempts)`, {
@@ -142,7 +127,7 @@ async function attempts(options: DownloadOptions, part: Part): Promise<void> {
           cause: thrown,
         });
       }
-      const pauseMs = Math.max(thrown.pauseMs, FIRST_PAUSE_MS * 2 ** (attempt - 1));
+      const pauseMs = Math.max(thrown.pauseMs, FIRST_BACKOFF_MS * 2 ** (attempt - 1));
       onRetry?.(`${thrown.message}; attempt ${attempt + 1} of ${ATTEMPTS} in ${formatDuration(pauseMs)}`);
       await clock.sleep(pauseMs, signal);
     }
@@ -157,7 +142,7 @@ async function fetchOnce(options: DownloadOptions, part: Part): Promise<void> {
     withDeadline({ clock, what: "an answer", timeoutMs: silenceMs, signal: given }, () => work).catch(
       (error: unknown) => {
         if (error instanceof CodedError && error.code === "NR-CORE-DEADLINE") {
-          throw new Passing(`nothing came for ${formatDuration(silenceMs)}`);
+          throw new RetryableError(`no data received for ${formatDuration(silenceMs)}`);
         }
         throw error;
       },
@@ -177,7 +162,7 @@ async function fetchOnce(options: DownloadOptions, part: Part): Promise<void> {
         },
       }),
     );
-    await judge(response, options, part, resumes);
+    await checkResponse(response, options, part, resumes);
     const reader = (response.body ?? new ReadableStream<Uint8Array>({ start: (stream) => stream.close() })).getReader();
     for (;;) {
       const { done, value } = await inTime(reader.read());
@@ -186,26 +171,31 @@ async function fetchOnce(options: DownloadOptions, part: Part): Promise<void> {
       onProgress?.(part.bytes, part.total);
     }
   } catch (thrown) {
-    if (thrown instanceof CodedError || thrown instanceof Passing) throw thrown;
+    if (thrown instanceof CodedError || thrown instanceof RetryableError) throw thrown;
     signal.throwIfAborted();
-    throw new Passing(networkText(thrown), 0, thrown);
+    throw new RetryableError(networkText(thrown), 0, thrown);
   } finally {
     own.abort("this attempt is over");
   }
   if (part.total !== null && part.bytes !== part.total) {
-    throw new Passing(`only ${part.bytes} of ${part.total} bytes arrived`);
+    throw new RetryableError(`only ${part.bytes} of ${part.total} bytes arrived`);
   }
 }
 
-/** Checks an answer's status and headers, and notes the file's size and validator. */
-async function judge(response: Response, { url }: DownloadOptions, part: Part, resumes: boolean): Promise<void> {
+/** Checks a response's status and headers, and records the file's size and validator. */
+async function checkResponse(
+  response: Response,
+  { url }: DownloadOptions,
+  part: Part,
+  resumes: boolean,
+): Promise<void> {
   const { status } = response;
   if (url.startsWith("https:") && !response.url.startsWith("https:")) {
     throw new CodedError("NR-HOST-DOWNLOAD", `${url} redirects to ${response.url}, which is not encrypted`, {
       hint: "If you trust the network, use that URL instead.",
     });
   }
-  if (PASSING.has(status)) throw new Passing(`the server answered ${status}`, retryAfterMs(response));
+  if (RETRYABLE_STATUSES.has(status)) throw new RetryableError(`the server answered ${status}`, retryAfterMs(response));
   if (status === 404 || status === 410) {
     throw new CodedError("NR-HOST-DOWNLOAD-MISSING", `${url} doesn't exist: the server answered ${status}`, {
       hint: "Check the version and the URL.",
@@ -213,40 +203,33 @@ async function judge(response: Response, { url }: DownloadOptions, part: Part, r
   }
   if (status === 416 && resumes) {
     await part.restart();
-    part.validator = null;
-    throw new Passing("the file on the server has changed");
+    throw new RetryableError("the file on the server has changed");
   }
   if (!response.ok) {
     throw new CodedError("NR-HOST-DOWNLOAD", `${url} can't be fetched: the server answered ${status}`, {
       hint: status === 401 || status === 403 ? "Check whether the server needs a login or a token." : "Check the URL.",
     });
   }
-  const length = response.headers.get("content-length");
-  const bytes = length !== null && /^\d+$/.test(length) ? Number(length) : null;
   if (status === 206) {
-    const range = /^bytes (\d+)-\d+\/(\d+)$/.exec(response.headers.get("content-range") ?? "");
-    if (
-      !resumes ||
-      !range ||
-      Number(range[1]) !== part.bytes ||
-      Number(range[2]) !== (part.total ?? Number(range[2]))
-    ) {
+    const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(response.headers.get("content-range") ?? "") ?? [];
+    const isSameSize = part.total === null || part.total === Number(total);
+    if (!resumes || Number(start) !== part.bytes || !isSameSize) {
       await part.restart();
-      part.validator = null;
-      throw new Passing("the server sent a different part of the file than requested");
+      throw new RetryableError("the server sent a different part of the file than requested");
     }
-    part.total = Number(range[2]);
+    part.total = Number(total);
     return;
   }
   if (part.bytes > 0) await part.restart();
-  part.total = bytes;
+  const length = response.headers.get("content-length") ?? "";
+  part.total = /^\d+$/.test(length) ? Number(length) : null;
   const tag = response.headers.get("etag");
   part.validator = tag !== null && !tag.startsWith("W/") ? tag : response.headers.get("last-modified");
 }
 
 function retryAfterMs(response: Response): number {
   const seconds = Number(response.headers.get("retry-after") ?? 0);
-  return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds * 1_000), LONGEST_PAUSE_MS) : 0;
+  return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds * 1_000), MAX_RETRY_AFTER_MS) : 0;
 }
 
 /** Returns the network's error, which `fetch` hides in `cause`. */

@@ -13,9 +13,13 @@ const CHUNK_BYTES = 2 ** 20;
 export async function checkedDigest(path: string, expected?: string): Promise<string> {
   const hash = createHash("sha256");
   for await (const chunk of createReadStream(path, { highWaterMark: CHUNK_BYTES })) hash.update(chunk as Buffer);
-  const sha256 = hash.digest("hex");
+  return verifyDigest(path, hash.digest("hex"), expected);
+}
+
+/** Returns the SHA-256 of a file or URL if it is the expected one. @throws CodedError NR-HOST-CHECKSUM */
+export function verifyDigest(source: string, sha256: string, expected: string | undefined): string {
   if (expected === undefined || expected.toLowerCase() === sha256) return sha256;
-  throw new CodedError("NR-HOST-CHECKSUM", `the SHA-256 of ${path} is ${sha256}, not ${expected} as expected`, {
+  throw new CodedError("NR-HOST-CHECKSUM", `the SHA-256 of ${source} is ${sha256}, not ${expected} as expected`, {
     hint: "The file was changed, or the checksum belongs to another file. Find out which before you use it.",
   });
 }

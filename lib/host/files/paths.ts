@@ -2,10 +2,11 @@ import { existsSync, readdirSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
+import { attempt } from "./attempt.ts";
 
-/** Returns what a file or folder was asked for; null if it doesn't exist. */
-export async function ifExists<T>(asked: Promise<T>): Promise<T | null> {
-  return await asked.catch((error: unknown) => {
+/** Awaits a file system call; returns null if the path doesn't exist. */
+export async function ifExists<T>(call: Promise<T>): Promise<T | null> {
+  return await call.catch((error: unknown) => {
     if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return null;
     throw error;
   });
@@ -53,14 +54,6 @@ export function spelledPath(path: string): string {
   if (ASCII.test(path) || existsSync(path)) return path;
   const folder = spelledPath(dirname(path));
   const name = basename(path);
-  return join(folder, namesIn(folder).find((each) => each.normalize() === name.normalize()) ?? name);
-}
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return [];
-  }
+  const names = attempt(() => readdirSync(folder)) ?? [];
+  return join(folder, names.find((each) => each.normalize() === name.normalize()) ?? name);
 }

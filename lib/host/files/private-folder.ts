@@ -1,27 +1,26 @@
 import { lstatSync, mkdirSync, realpathSync, type Stats, statSync } from "node:fs";
 import { dirname } from "node:path";
 import { systemCode } from "../../core/errors.ts";
+import { attempt } from "./attempt.ts";
 import { foldersAbove } from "./paths.ts";
 
 const WRITABLE_BY_OTHERS = 0o022;
 const STICKY = 0o1000;
 
 /**
- * Creates a folder if it doesn't exist, and tells whether code stored there can be trusted: only this user and root can
- * write to it, and nobody else can replace it or any folder above it.
+ * Creates a folder if it doesn't exist, and checks whether code stored there can be trusted: only this user and root
+ * can write to it, and nobody else can replace it or any folder above it.
  */
 export function isPrivateFolder(path: string): boolean {
-  try {
+  const isPrivate = attempt(() => {
     makeFolder(path);
     // Anyone who can write to the folder above could have put a link here.
     if (!lstatSync(path).isDirectory()) return false;
     const real = realpathSync(path);
     // Links further up are safe if the folders that contain them are, so check both paths.
-    return isClosed(lstatSync(real)) && [...foldersAbove(path), ...foldersAbove(real)].every(isKept);
-  } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return false;
-  }
+    return isWriteProtected(lstatSync(real)) && [...foldersAbove(path), ...foldersAbove(real)].every(protectsEntries);
+  });
+  return isPrivate ?? false;
 }
 
 /** Creates a folder and its missing parents. Node's own recursive `mkdir` never returns below /proc. */
@@ -36,14 +35,14 @@ function makeFolder(path: string): void {
   }
 }
 
-function isClosed(folder: Stats): boolean {
+function isWriteProtected(folder: Stats): boolean {
   return isTrusted(folder.uid) && (folder.mode & WRITABLE_BY_OTHERS) === 0;
 }
 
 /** Returns true if other users can't replace what is in this folder: they can't write to it, or it is sticky. */
-function isKept(path: string): boolean {
+function protectsEntries(path: string): boolean {
   const folder = statSync(path);
-  return isClosed(folder) || (isTrusted(folder.uid) && (folder.mode & STICKY) !== 0);
+  return isWriteProtected(folder) || (isTrusted(folder.uid) && (folder.mode & STICKY) !== 0);
 }
 
 function isTrusted(owner: number): boolean {

@@ -1,5 +1,6 @@
 import { readFileSync } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
+import { codedErrorOf } from "./attempt.ts";
 
 /** Byte-order marks, longest first, since the mark of UTF-32LE begins with that of UTF-16LE. */
 const MARKS: readonly (readonly [encoding: string, mark: readonly number[]])[] = [
@@ -10,7 +11,7 @@ const MARKS: readonly (readonly [encoding: string, mark: readonly number[]])[] =
   ["UTF-16BE", [0xfe, 0xff]],
 ];
 
-/** Matches the line ends of Windows, old Macintosh programs and all other systems. */
+/** Matches all line endings: CRLF, CR and LF. */
 export const LINE_BREAK = /\r\n?|\n/g;
 
 /** Number of bytes to check for UTF-16 in a file without a byte-order mark. */
@@ -59,13 +60,7 @@ export function notPlainUtf8(bytes: Uint8Array, path: string): CodedError | unde
   const mark = markLength > 0 ? " with a byte-order mark" : "";
   if (encoding !== "UTF-8" || mark !== "")
     return otherEncoding(path, `the file is ${encoding}${mark}, not plain UTF-8`);
-  try {
-    decodeText(bytes, path);
-    return undefined;
-  } catch (error) {
-    if (error instanceof CodedError) return error;
-    throw error;
-  }
+  return codedErrorOf(() => decodeText(bytes, path));
 }
 
 function encodingOf(bytes: Uint8Array): { readonly encoding: string; readonly markLength: number } {
@@ -93,17 +88,14 @@ function notUtf8(content: Uint8Array, path: string): CodedError {
   return otherEncoding(`${path}:${line}`, `the file is not UTF-8 but ${seems}: it has the byte ${byte}`);
 }
 
-/** Tells whether a file is full of zero bytes, as after a crash or in UTF-32. Code may contain a few. */
+/** Returns true if a file is full of NUL bytes, as after a crash or in UTF-32. Code may contain a few. */
 function isMostlyZero(content: Uint8Array): boolean {
   const sample = content.subarray(0, SAMPLE_BYTES);
   return sample.includes(0) && sample.filter((byte) => byte === 0).length > sample.length / 4;
 }
 
 function notText(path: string): CodedError {
-  return otherEncoding(
-    path,
-    "the file has zero bytes: it is not text, or is UTF-16 or UTF-32 without a byte-order mark",
-  );
+  return otherEncoding(path, "the file contains NUL bytes: it is binary, or UTF-16/32 without a byte-order mark");
 }
 
 /** Finds the first byte that isn't UTF-8. Returns it in hexadecimal, with its line. */

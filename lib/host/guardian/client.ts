@@ -1,5 +1,5 @@
 import type { ChildProcess } from "node:child_process";
-import { CodedError, errorText } from "../../core/errors.ts";
+import { CodedError, errorText, must } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import type { Exit, SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/spawner.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../processes/processes.ts";
@@ -9,9 +9,9 @@ import { selfCommand } from "../runtime/self.ts";
 import { type GuardianOptions, launchGuardian } from "./launch.ts";
 import { type GuardianMessage, type GuardianReport, type GuardianRequest, lineSplitter, named } from "./protocol.ts";
 
-/** Time limit for the guardian's start and for each answer. */
+/** Timeout for the guardian's start and for each of its replies. */
 const ANSWER_TIMEOUT_MS = 15_000;
-/** Time limit from its last answer to its end. */
+/** How long the guardian may take to exit after its last reply. */
 const EXIT_TIMEOUT_MS = 5_000;
 
 /** A process that the guardian started. */
@@ -24,11 +24,9 @@ export interface GuardedExit extends Exit {
   readonly wallMs: number;
 }
 
-/** The runner's connection to its guardian. When the runner ends, for whatever reason, the guardian removes the run. */
+/** The runner's connection to its guardian. When the runner exits, for any reason, the guardian cleans up the run. */
 export interface Guardian extends Spawner, ProcessIdentity {
   spawn(spec: SpawnSpec, listener?: SpawnListener): Promise<GuardedProcess>;
-  /** Calls `listener` when a process that the guardian started ends. Returns a function that unsubscribes it. */
-  onExit(listener: (exit: GuardedExit) => void): () => void;
   /** Deletes this socket, file or folder, which is outside the run folder, when the run is removed. */
   removeAtEnd(path: string): Promise<void>;
   /**
@@ -47,8 +45,15 @@ export interface Guardian extends Spawner, ProcessIdentity {
 
 type RequestBody = GuardianRequest extends infer R ? (R extends GuardianRequest ? Omit<R, "id"> : never) : never;
 
+/** A request that the guardian hasn't answered yet. */
+interface PendingRequest {
+  readonly body: RequestBody;
+  readonly answer: PromiseWithResolvers<GuardianMessage>;
+  readonly listener: SpawnListener | undefined;
+}
+
 /**
- * Starts the guardian of a run in its own session. The guardian notices the runner's end by a closed pipe.
+ * Starts the guardian of a run in its own session. It detects that the runner has exited when its pipe closes.
  * @throws CodedError NR-HOST-GUARDIAN-START
  */
 export async function startGuardian(options: GuardianOptions): Promise<Guardian> {
@@ -66,10 +71,10 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     throw startFailed(error);
   }
 
-  const answers = new Map<number, PromiseWithResolvers<Answer>>();
-  const starts = new StartBook(runId);
-  const ends = new Map<number, (exit: GuardedExit) => void>();
-  const listeners = new Set<(exit: GuardedExit) => void>();
+  const pending = new Map<number, PendingRequest>();
+  /** The exit of every process that the guardian has reported as started, by pid. */
+  const exits = new Map<number, PromiseWithResolvers<GuardedExit>>();
+  const listeners = new Map<string, SpawnListener>();
   const ready = Promise.withResolvers<ProcessIdentity>();
   const died = Promise.withResolvers<CodedError>();
   const gone = Promise.withResolvers<void>();
@@ -83,19 +88,18 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
         return ready.resolve(message);
       case "exited": {
         const { type: _, ...exit } = message;
-        ends.get(exit.pid)?.(exit);
-        ends.delete(exit.pid);
-        for (const listener of listeners) listener(exit);
-        return;
+        return exits.get(exit.pid)?.resolve(exit);
       }
       case "log-cut":
-        return starts.logCut(message.name);
+        return listeners.get(message.name)?.logCut?.();
       default: {
-        starts.answered(message);
-        const exited = Promise.withResolvers<GuardedExit>();
-        if (message.type === "spawned") ends.set(message.pid, exited.resolve);
-        answers.get(message.id)?.resolve({ message, exited: exited.promise });
-        answers.delete(message.id);
+        const request = pending.get(message.id);
+        pending.delete(message.id);
+        if (message.type === "spawned") {
+          exits.set(message.pid, Promise.withResolvers());
+          request?.listener?.started({ pid: message.pid, startTicks: message.startTicks });
+        }
+        request?.answer.resolve(message);
       }
     }
   };
@@ -104,11 +108,11 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     over = new CodedError("NR-HOST-GUARDIAN-DIED", `the guardian of run ${runId} ended: ${how}`, {
       hint: `See its log: ${logFile}. \`nomos-run clean ${runId}\` removes what is left of the run.`,
     });
-    starts.closed();
+    reportUnansweredStarts(runId, [...pending.values()], exits);
     gone.resolve();
     ready.reject(over);
-    for (const answer of answers.values()) answer.reject(over);
-    answers.clear();
+    for (const { answer } of pending.values()) answer.reject(over);
+    pending.clear();
     if (!expectedToEnd) died.resolve(over);
   };
   const onLine = (line: string) => receive(JSON.parse(line) as GuardianMessage);
@@ -119,10 +123,11 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
   // `close` is emitted after all output has been read.
   child.once("close", (code, signal) => onGone(signal ?? `code ${code}`));
 
-  const ask = (body: RequestBody, id = ++lastId): Promise<Answer> => {
+  const ask = (body: RequestBody, listener?: SpawnListener): Promise<GuardianMessage> => {
     if (over) return Promise.reject(over);
-    const answer = Promise.withResolvers<Answer>();
-    answers.set(id, answer);
+    const id = ++lastId;
+    const answer = Promise.withResolvers<GuardianMessage>();
+    pending.set(id, { body, answer, listener });
     child.stdin?.write(`${JSON.stringify({ ...body, id })}\n`);
     const what = `the guardian's answer to ${body.type}`;
     return withDeadline({ clock, what, timeoutMs: ANSWER_TIMEOUT_MS }, () => answer.promise);
@@ -142,14 +147,14 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     died: died.promise,
 
     async spawn(spec, listener) {
-      const id = ++lastId;
-      if (listener && !over) starts.asked(id, spec.name, listener);
-      const { message, exited } = await ask({ type: "spawn", ...spec }, id);
+      if (listener) listeners.set(spec.name, listener);
+      const message = await ask({ type: "spawn", ...spec }, listener);
       if (message.type !== "spawned") throw spawnError(spec, message);
+      const exited = must(exits.get(message.pid), "the exit of a started process").promise;
       return { pid: message.pid, startTicks: message.startTicks, exited };
     },
     async signal(pid, signal) {
-      const { message } = await ask({ type: "signal", pid, signal });
+      const message = await ask({ type: "signal", pid, signal });
       return message.type === "done" && message.delivered === true;
     },
     async atEnd(args, env) {
@@ -157,10 +162,6 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     },
     async removeAtEnd(path) {
       await ask({ type: "remove-at-end", path });
-    },
-    onExit(listener) {
-      listeners.add(listener);
-      return () => listeners.delete(listener);
     },
     async keep() {
       await ask({ type: "keep" });
@@ -174,7 +175,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
       let report: GuardianReport | undefined;
       let failure: unknown;
       try {
-        const { message } = await ask({ type: "stop" });
+        const message = await ask({ type: "stop" });
         if (message.type === "done") report = message.report;
       } catch (error) {
         // A paused or hanging guardian would outlive this process.
@@ -196,18 +197,12 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
   };
 }
 
-/** An answer and, for a started process, the promise of its end: the guardian can report both in one chunk. */
-interface Answer {
-  readonly message: GuardianMessage;
-  readonly exited: Promise<GuardedExit>;
-}
-
-/** Hints for programs that can't be started, by the system's error. */
+/** Hints for a program that can't be started, by error code. */
 const SPAWN_HINTS: Readonly<Record<string, (spec: SpawnSpec) => string>> = {
   ENOENT: () => "Check that this path exists.",
   EACCES: ({ command }) => `Check that ${command} is executable.`,
   ENOSPC: ({ logFile }) => `Free some space on the disk of ${logFile}, or choose another folder with --out.`,
-  EAGAIN: () => "The process limit is reached: raise it (`ulimit -u`) or run fewer nodes.",
+  EAGAIN: () => "The process limit has been reached: raise it (`ulimit -u`) or run fewer nodes.",
 };
 
 function spawnError(spec: SpawnSpec, answer: GuardianMessage): CodedError {
@@ -216,44 +211,18 @@ function spawnError(spec: SpawnSpec, answer: GuardianMessage): CodedError {
   return new CodedError("NR-HOST-SPAWN", `could not start ${spec.name}: ${answer.message}`, hint ? { hint } : {});
 }
 
-/** Keeps track of the processes that the guardian was asked to start, and notifies their listeners. */
-class StartBook {
-  readonly #runId: string;
-  readonly #unanswered = new Map<number, { readonly name: string; readonly listener: SpawnListener }>();
-  readonly #byName = new Map<string, SpawnListener>();
-  readonly #known = new Set<number>();
-
-  constructor(runId: string) {
-    this.#runId = runId;
-  }
-
-  asked(id: number, name: string, listener: SpawnListener): void {
-    this.#unanswered.set(id, { name, listener });
-    this.#byName.set(name, listener);
-  }
-
-  answered(message: Extract<GuardianMessage, { readonly id: number }>): void {
-    const start = this.#unanswered.get(message.id);
-    this.#unanswered.delete(message.id);
-    if (message.type !== "spawned") return;
-    this.#known.add(message.pid);
-    start?.listener.started({ pid: message.pid, startTicks: message.startTicks });
-  }
-
-  logCut(name: string): void {
-    this.#byName.get(name)?.logCut?.();
-  }
-
-  /** Call when the guardian has ended: finds processes that it started without reporting them. */
-  closed(): void {
-    if (this.#unanswered.size === 0) return;
-    const unknown = processesOf(this.#runId)
-      .filter(({ role, pid }) => role === "node" && !this.#known.has(pid))
-      .sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
-    for (const { name, listener } of this.#unanswered.values()) {
-      const process = unknown.find(({ node }) => node === name);
-      if (process) listener.started({ pid: process.pid, startTicks: process.startTicks });
-    }
-    this.#unanswered.clear();
+/** Finds the processes that a guardian started just before it died, and reports them to their listeners. */
+function reportUnansweredStarts(
+  runId: string,
+  requests: readonly PendingRequest[],
+  known: ReadonlyMap<number, unknown>,
+): void {
+  if (!requests.some(({ listener }) => listener)) return;
+  const unknown = processesOf(runId)
+    .filter(({ role, pid }) => role === "node" && !known.has(pid))
+    .sort((a, b) => a.startTicks - b.startTicks || a.pid - b.pid);
+  for (const { body, listener } of requests) {
+    const process = body.type === "spawn" && unknown.find(({ node }) => node === body.name);
+    if (process) listener?.started({ pid: process.pid, startTicks: process.startTicks });
   }
 }

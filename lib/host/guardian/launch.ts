@@ -12,13 +12,13 @@ export interface GuardianOptions {
   readonly clock: Clock;
   /** The guardian's own log, which it appends to. */
   readonly logFile: string;
-  /** Its working directory. */
+  /** The guardian's working directory. */
   readonly cwd: string;
   /** Returns the command that starts this program; only tests set it. */
   readonly self?: (args: readonly string[]) => SelfCommand;
 }
 
-/** Variable with the shell command that starts a new guardian after one was killed. */
+/** The environment variable that holds the shell command for replacing a killed guardian. */
 export const SUCCESSOR = "NOMOS_RUN_SUCCESSOR";
 
 /** Starts a guardian with the run's marks in its own session. It runs until its standard input closes. */

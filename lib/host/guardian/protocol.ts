@@ -17,10 +17,10 @@ export type GuardianRequest =
     }
   /** Outlive the runner and keep the nodes running until SIGTERM. */
   | { readonly type: "keep"; readonly id: number }
-  /** Remove everything and end. */
+  /** Clean up everything and exit. */
   | { readonly type: "stop"; readonly id: number };
 
-/** A process in the report of a clean-up. */
+/** A process as listed in a {@link GuardianReport}. */
 export interface NamedProcess {
   readonly pid: number;
   readonly name: string;
@@ -42,7 +42,7 @@ export type GuardianMessage =
   | { readonly type: "spawned"; readonly id: number; readonly pid: number; readonly startTicks: number }
   | { readonly type: "refused"; readonly id: number; readonly errno: string; readonly message: string }
   | { readonly type: "done"; readonly id: number; readonly delivered?: boolean; readonly report?: GuardianReport }
-  /** The log of this node lost its oldest lines, for the first time. */
+  /** This node's log was truncated for the first time, which dropped its oldest lines. */
   | { readonly type: "log-cut"; readonly name: string }
   /** `wallMs` is when the guardian reaped the process, in ms since 1970. */
   | {

@@ -1,9 +1,10 @@
 import { readdirSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { EventData } from "../../model/events.ts";
+import { foldersAbove } from "../files/paths.ts";
 import { readSystemFile } from "./system-file.ts";
 
-/** Times of all processors since the machine started, in ticks. */
+/** CPU times summed over all cores since boot, in ticks. */
 interface ProcessorTimes {
   readonly cores: number;
   readonly all: number;
@@ -12,8 +13,8 @@ interface ProcessorTimes {
 }
 
 /**
- * Starts to measure this machine's processors. The returned function gives their load since then, or null if
- * `/proc/stat` can't be read. The load is that of the whole host, so the result also has this program's own quota, if any.
+ * Starts measuring CPU load. The returned function gives the load since this call, or null if `/proc/stat` can't be
+ * read. That load covers the whole host, so the result also includes this program's CPU quota, if it has one.
  */
 export function measureProcessors(): () => EventData<"machine.load"> | null {
   const before = processorTimes();
@@ -46,9 +47,9 @@ function processorTimes(): ProcessorTimes | null {
   return { cores: lines.filter((line) => /^cpu\d/.test(line)).length, all, idle: idle + waiting, stolen };
 }
 
-/** The processor time that a quota allows this process and its children, and how long it has throttled them so far. */
+/** The CPU quota of this process and its children, and how long it has throttled them so far. */
 interface ProcessorQuota {
-  /** Processors' worth of time. */
+  /** The quota as a number of CPUs. */
   readonly cpus: number;
   readonly heldBackMs: number;
 }
@@ -58,14 +59,9 @@ interface ProcessorQuota {
  * be read.
  */
 function processorQuota(): ProcessorQuota | null {
-  const quotas = ownGroups().flatMap(({ root, path }) => {
-    const found: ProcessorQuota[] = [];
-    for (let at = path; ; at = dirname(at)) {
-      const quota = quotaOf(join(root, at));
-      if (quota) found.push(quota);
-      if (at === "/" || at === ".") return found;
-    }
-  });
+  const quotas = ownGroups().flatMap(({ root, path }) =>
+    [path, ...foldersAbove(path)].flatMap((group) => quotaOf(join(root, group)) ?? []),
+  );
   return quotas.toSorted((a, b) => a.cpus - b.cpus)[0] ?? null;
 }
 
@@ -101,7 +97,7 @@ export function waitedMs(id: number | "self"): number | null {
   return Number.isFinite(waited) ? waited / 1e6 : null;
 }
 
-/** Returns the threads of a process; none if it has ended or the system doesn't tell. */
+/** Returns the thread ids of a process; empty if it has exited or the system doesn't list them. */
 export function threadsOf(pid: number): readonly number[] {
   try {
     return readdirSync(`/proc/${pid}/task`).map(Number);
@@ -111,8 +107,8 @@ export function threadsOf(pid: number): readonly number[] {
 }
 
 /**
- * Finds the processes of containers on this machine by the beginnings of the containers' ids in their control groups.
- * Reads all processes, so call it once for all containers.
+ * Finds the processes of local containers by searching their cgroup paths for the container ids. This scans every
+ * process, so call it once for all containers.
  */
 export function processesOfContainers(ids: readonly string[]): ReadonlyMap<string | undefined, readonly number[]> {
   const pids = ids.length === 0 ? [] : readdirSync("/proc").map(Number).filter(Number.isInteger);

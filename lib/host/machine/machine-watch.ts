@@ -3,6 +3,7 @@ import { rmSync, statfsSync, writeFileSync } from "node:fs";
 import { uptime } from "node:os";
 import { join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
 import type { EventData, EventSink, RunEvent } from "../../model/events.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { measureProcessors, processesOfContainers, threadsOf, waitedMs } from "./machine-load.ts";
@@ -12,34 +13,34 @@ import { readSystemFile } from "./system-file.ts";
 /** Interval at which clocks are compared. */
 const BEAT_MS = 100;
 /** The shortest stall that is recorded. Garbage collection takes less. */
-const LEAST_STALL_MS = 250;
+const MIN_STALL_MS = 250;
 /** The smallest jump of the wall clock that is recorded. Reading the clocks one after the other causes smaller ones. */
-const LEAST_STEP_MS = 100;
+const MIN_STEP_MS = 100;
 /** Maximum number of attempts to read all clocks without an interruption, which a busy machine can cause. */
-const MOST_READS = 5;
+const MAX_READS = 5;
 /** Interval at which nodes and the disk are checked. */
-const LOOK_MS = 1_000;
+const CHECK_MS = 1_000;
 /** Maximum number of nodes whose waiting time is measured: a sample is enough. */
-const MOST_NODES = 32;
+const MAX_NODES = 32;
 /** The smallest share of waiting time that is recorded. */
-const LEAST_WAITING_PERCENT = 25;
+const MIN_WAITING_PERCENT = 25;
 /** If less than this is free, a test file shows whether the disk is really full. */
 const NEARLY_FULL_BYTES = 256 * 1024;
 
-/** Watches for trouble with the machine: stalls, clock jumps, and a lack of processor time, disk space or memory. */
+/** Monitors the host for stalls, clock jumps, and shortages of CPU time, disk space or memory. */
 export interface MachineWatch {
-  /** Takes an event of the run, to know which nodes are running. */
+  /** Receives each event of the run, to track which nodes are running. */
   see(event: RunEvent): void;
-  /** Starts to measure processors. The returned function gives their load since then, or null if it is unknown. */
+  /** Starts measuring CPU load. The returned function gives the load since this call, or null if it is unknown. */
   measureLoad(): () => EventData<"machine.load"> | null;
-  /** Returns the trouble with the machine that explains this error; null if there is none. */
+  /** Returns the host problem that explains this error, if any. */
   causeOf(thrown: unknown): CodedError | null;
   stop(): void;
 }
 
 /**
- * Starts to watch this machine.
- * @param events records the trouble
+ * Starts monitoring this machine.
+ * @param events receives the problems that are detected
  * @param folder the run's folder, on the disk that its nodes write to
  * @param onBroken called once if the run can't continue
  */
@@ -51,14 +52,14 @@ export function watchMachine(options: {
   const { events, folder } = options;
   const over = new AbortController();
   const nodes = new Map<string, string>();
-  const killsBefore = killsForMemory();
+  const killsBefore = oomKills();
   const waited = { ms: 0, of: 0 };
-  const breakBy = (error: CodedError | null) => {
+  const failWith = (error: CodedError | null) => {
     if (!error || over.signal.aborted) return;
     over.abort();
     options.onBroken(error);
   };
-  void follow(over.signal, { events, nodes, waited, look: () => breakBy(fullDisk(folder)) });
+  void follow(over.signal, { events, nodes, waited, checkDisk: () => failWith(fullDisk(folder)) });
 
   return {
     measureLoad() {
@@ -79,13 +80,13 @@ export function watchMachine(options: {
       nodes.delete(event.node);
       // If a node exceeded its own memory limit, the network is at fault, not the machine.
       const killed = !event.expected && event.why.startsWith("SIGKILL") && !event.why.includes("out of memory");
-      if (killed && killsForMemory() > killsBefore) breakBy(outOfMemory(event.node));
+      if (killed && oomKills() > killsBefore) failWith(outOfMemory(event.node));
     },
     causeOf(thrown) {
       const full = fullDisk(folder);
       if (full) return full;
       const guardianDied = thrown instanceof CodedError && thrown.code === "NR-HOST-GUARDIAN-DIED";
-      return guardianDied && killsForMemory() > killsBefore ? outOfMemory("the guardian") : null;
+      return guardianDied && oomKills() > killsBefore ? outOfMemory("the guardian") : null;
     },
     stop: () => over.abort(),
   };
@@ -99,41 +100,38 @@ async function follow(
     nodes: ReadonlyMap<string, string>;
     /** Collects the average time that nodes waited for a processor, and the time it was measured over. */
     waited: { ms: number; of: number };
-    look: () => void;
+    checkDisk: () => void;
   },
 ): Promise<void> {
-  const { events, nodes, waited, look } = run;
+  const { events, nodes, waited, checkDisk } = run;
   const waiting = new Map<string, number>();
   let last = readClocks();
   let clockSetAt = last;
-  let lookedAt = last.now;
+  let checkedAt = last.now;
   for (;;) {
-    try {
-      await systemClock.sleep(BEAT_MS, signal);
-    } catch {
-      return; // `sleep` rejects only when the signal aborts.
-    }
+    await pause(systemClock, BEAT_MS, signal);
+    if (signal.aborted) return;
     const next = readClocks();
     const asleep = next.up - last.up - (next.now - last.now);
-    const still = next.now - last.now - BEAT_MS - (next.busy - last.busy);
-    if (asleep >= LEAST_STALL_MS) events.emit("machine.stalled", { ms: Math.round(asleep), asleep: true });
-    if (still >= LEAST_STALL_MS) events.emit("machine.stalled", { ms: Math.round(still), asleep: false });
+    const frozen = next.now - last.now - BEAT_MS - (next.busy - last.busy);
+    if (asleep >= MIN_STALL_MS) events.emit("machine.stalled", { ms: Math.round(asleep), asleep: true });
+    if (frozen >= MIN_STALL_MS) events.emit("machine.stalled", { ms: Math.round(frozen), asleep: false });
     const stepMs = Math.round(next.wall - clockSetAt.wall - (next.up - clockSetAt.up));
-    if (Math.abs(stepMs) >= LEAST_STEP_MS) {
+    if (Math.abs(stepMs) >= MIN_STEP_MS) {
       events.emit("machine.clock", { stepMs });
       clockSetAt = next;
     }
     last = next;
-    const ms = Math.round(next.now - lookedAt);
-    if (ms < LOOK_MS) continue;
-    lookedAt = next.now;
+    const ms = Math.round(next.now - checkedAt);
+    if (ms < CHECK_MS) continue;
+    checkedAt = next.now;
     // A wait is counted when it ends, so some of it may belong to the previous second.
-    const share = meanWaitedMs([...nodes.values()].slice(0, MOST_NODES), waiting) / ms;
+    const share = meanWaitedMs([...nodes.values()].slice(0, MAX_NODES), waiting) / ms;
     const percent = Math.round(100 * Math.min(1, share));
     waited.ms += share * ms;
     waited.of += ms;
-    if (percent >= LEAST_WAITING_PERCENT) events.emit("machine.waits", { ms, percent });
-    look();
+    if (percent >= MIN_WAITING_PERCENT) events.emit("machine.waits", { ms, percent });
+    checkDisk();
   }
 }
 
@@ -159,7 +157,7 @@ function readClocks(): Clocks {
       up: process.platform === "linux" ? uptime() * 1_000 : now,
       busy: (user + system) / 1_000 + (waitedMs("self") ?? 0),
     };
-    if (systemClock.now() - now < LEAST_STEP_MS / 5 || tries === MOST_READS) return clocks;
+    if (systemClock.now() - now < MIN_STEP_MS / 5 || tries === MAX_READS) return clocks;
   }
 }
 
@@ -173,7 +171,7 @@ function meanWaitedMs(handles: readonly string[], known: Map<string, number>): n
     return { handle, id, isContainer: kind === "container" };
   });
   const inContainers = processesOfContainers(nodes.filter(({ isContainer }) => isContainer).map(({ id }) => id));
-  // Threads come and go, so only the present ones are remembered.
+  // Threads come and go, so remember only those that still exist.
   const before = new Map(known);
   known.clear();
   const waits = nodes.map(({ handle, id, isContainer }) => {
@@ -208,8 +206,8 @@ function fullDisk(folder: string): CodedError | null {
   }
 }
 
-/** Returns how many processes the kernel has killed for lack of memory since the machine started; 0 if unknown. */
-function killsForMemory(): number {
+/** Returns how many processes the OOM killer has killed since boot; 0 if unknown. */
+function oomKills(): number {
   if (process.platform !== "linux") return 0;
   return Number(/^oom_kill (\d+)$/m.exec(readSystemFile("/proc/vmstat") ?? "")?.[1] ?? 0);
 }
@@ -221,7 +219,7 @@ function killFirst(handle: string): void {
   try {
     writeFileSync(`/proc/${pid}/oom_score_adj`, "1000");
   } catch {
-    // The node has ended or belongs to another user.
+    // The node has exited or belongs to another user.
   }
 }
 

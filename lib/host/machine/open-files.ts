@@ -2,14 +2,14 @@ import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 
-/** Files that this process has open for each node: connections that query and control it. */
+/** File descriptors that this process needs per node, for the connections that query and control it. */
 const FILES_PER_NODE = 3;
-/** Files that it needs regardless of the number of nodes. */
+/** File descriptors that this process needs regardless of the number of nodes. */
 const OTHER_FILES = 8;
 
 /**
  * Checks that this process may open enough files for this number of nodes. With too few, healthy nodes would seem
- * silent.
+ * unresponsive.
  * @throws CodedError NR-HOST-OPEN-FILES
  */
 export function checkOpenFiles(nodes: number): void {
@@ -42,7 +42,7 @@ export function openFilesError(
   }
   if (code !== "ENFILE") return null;
   return new CodedError("NR-HOST-OPEN-FILES", "this machine has reached its limit of open files", {
-    hint: "End programs that have many files open, or raise fs.file-max.",
+    hint: "Close programs that have many files open, or raise fs.file-max.",
     cause: thrown,
   });
 }

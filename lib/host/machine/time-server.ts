@@ -3,18 +3,18 @@ import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { wallNow } from "./system-clock.ts";
 
-/** Bytes of a message without extensions (RFC 5905, section 7.3). */
+/** Size of a message without extensions (RFC 5905, section 7.3). */
 const MESSAGE_BYTES = 48;
 /** Seconds from 1900, where the protocol's time begins, to 1970. */
 const SECONDS_TO_1970 = 2_208_988_800;
-/** Mode of a server's answer. */
+/** The value of the mode field in a server's reply. */
 const SERVER = 4;
 
 const opened = new Map<string, Promise<string>>();
 
 /**
- * Returns the address of a time server (SNTP) on this machine. It tells the machine's own time, so that programs which
- * count time themselves can correct their count after they stood still. It ends with this process.
+ * Starts an SNTP server that serves this machine's time, and returns its address. Programs that keep their own time use
+ * it to resynchronise after a pause. The server runs until this process exits.
  * @returns null if `host` is not an address of this machine
  */
 export async function timeServer(host: string, port = 0): Promise<string | null> {
@@ -27,14 +27,14 @@ export async function timeServer(host: string, port = 0): Promise<string | null>
   }
 }
 
-async function open(host: string, own: number): Promise<string> {
-  // Planning loads this file too, and shouldn't wait for sockets.
+async function open(host: string, listenPort: number): Promise<string> {
+  // Imported lazily, because `plan` loads this file too and doesn't need sockets.
   const { createSocket } = await import("node:dgram");
   const socket = createSocket("udp4");
   socket.on("message", (request, { address, port }) => {
     if (request.length >= MESSAGE_BYTES) socket.send(answerTo(request), port, address, () => undefined);
   });
-  socket.bind(own, host);
+  socket.bind(listenPort, host);
   await once(socket, "listening").catch((error: unknown) => {
     socket.close();
     throw error;
@@ -47,10 +47,10 @@ function answerTo(request: Buffer): Buffer {
   const answer = Buffer.alloc(MESSAGE_BYTES);
   const version = ((request[0] ?? 0) >> 3) & 7;
   answer[0] = (version << 3) | SERVER;
-  answer[1] = 1; // It needs no other server.
+  answer[1] = 1; // Stratum 1: a primary server.
   answer.write("LOCL", 12, "latin1");
-  request.copy(answer, 24, 40, 48); // The client recognises its answer by the time that it sent.
-  // Its last millisecond isn't over yet. Told a time behind its own, a node can miss slots until the next answer.
+  request.copy(answer, 24, 40, 48); // Echo the client's timestamp, which it uses to match the reply.
+  // Round up: a node that receives a time behind its own clock can miss slots until the next reply.
   const ms = wallNow() + 1;
   for (const at of [16, 32, 40]) {
     answer.writeUInt32BE((Math.floor(ms / 1_000) + SECONDS_TO_1970) % 2 ** 32, at);

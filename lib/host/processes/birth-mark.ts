@@ -1,14 +1,14 @@
 import { CHANCES, composeRunId, readRunId } from "../run-folder/run-id.ts";
 
 /**
- * Marks a process and everything that it starts as part of a run, through its two limits of file locks. Linux keeps
- * these limits but has not enforced them since 2.4.25, so no program has a reason to change them. They survive a
- * cleared environment, a new title, session or parent, and closed files, and every user may read them.
+ * Marks a process and its descendants as part of a run, using the soft and hard limits on file locks. Linux keeps these
+ * limits but has not enforced them since 2.4.25, so no program has a reason to change them. They survive a cleared
+ * environment, a new title, session or parent, and closed files, and every user may read them.
  */
 export interface BirthMark {
-  /** Holds the random end of the run's id. */
+  /** Encodes the random suffix of the run id. */
   readonly soft: bigint;
-  /** Holds the time of the run's id. Falls over time: a run may start another, but can't raise this limit. */
+  /** Encodes the run id's timestamp. Later runs get lower values, because a nested run can't raise a hard limit. */
   readonly hard: bigint;
 }
 

@@ -14,18 +14,18 @@ export interface PresentRun extends Omit<RunOnMachine, "state"> {
   /** Its containers and networks in the engine. */
   readonly things: readonly ListedThing[];
   readonly inCluster?: ClusterRun;
-  /** The machine of its runner; absent for this machine. */
+  /** The name of the machine that runs it; absent if that is this machine. */
   readonly from?: string;
 }
 
 /** All runs that were found, and the engine that was searched. */
 export interface PresentRuns {
   readonly runs: readonly PresentRun[];
-  /** Null if there is none. */
+  /** Null if no Docker Engine is available. */
   readonly engine: Engine | null;
   /** The error of an engine that is configured but can't be reached. */
   readonly unreachable?: CodedError;
-  /** The same for a cluster. */
+  /** The error of a cluster that is configured but can't be reached. */
   readonly noCluster?: CodedError;
 }
 
@@ -33,45 +33,29 @@ export interface PresentRuns {
 const GRACE_MS = 5_000;
 
 /** Finds every run on this machine, in its Docker Engine and in its cluster, oldest first, by marks and labels. */
-export async function presentRuns(
-  env: Readonly<Record<string, string | undefined>>,
-  clock: Clock,
-): Promise<PresentRuns> {
-  const { inClusters, noCluster } = await lookIntoCluster(env, clock);
+export async function presentRuns(env: Variables, clock: Clock): Promise<PresentRuns> {
+  const { inClusters, noCluster } = await searchCluster(env, clock);
   const local = listRuns();
-  const { engine, found, unreachable } = await lookIntoEngine(env, clock);
-  const byId = new Map(found.map((run) => [run.runId, run]));
-  const onMachine = local.map((run): PresentRun => ({ ...run, things: byId.get(run.runId)?.things ?? [] }));
-  const known = new Set(local.map(({ runId }) => runId));
-  const inEngine = found
-    .filter(({ runId }) => !known.has(runId))
-    .map(({ runId, from, things }): PresentRun => {
-      const here = from === hostname();
-      const nobody = { runner: null, guardian: null, processes: [] };
-      return { runId, state: here ? "leftover" : "elsewhere", ...nobody, things, ...(!here && { from }) };
-    });
-  const all = new Map([...onMachine, ...inEngine].map((run) => [run.runId, run]));
+  const { engine, found, unreachable } = await searchEngine(env, clock);
+  const all = new Map<string, PresentRun>(local.map((run) => [run.runId, { ...run, things: [] }]));
+  for (const { runId, from, things } of found) {
+    all.set(runId, { ...(all.get(runId) ?? withoutProcesses(runId, from === hostname() ? null : from)), things });
+  }
   for (const inCluster of inClusters) {
-    const {
-      place: { runId },
-      heldBy: from,
-    } = inCluster;
-    const alone = {
-      runId,
-      state: from ? "elsewhere" : "leftover",
-      runner: null,
-      guardian: null,
-      processes: [],
-      things: [],
-      ...(from && { from }),
-    } as const;
-    all.set(runId, { ...(all.get(runId) ?? alone), inCluster });
+    const { runId } = inCluster.place;
+    all.set(runId, { ...(all.get(runId) ?? withoutProcesses(runId, inCluster.heldBy)), inCluster });
   }
   const runs = [...all.values()].sort((a, b) => (a.runId < b.runId ? -1 : 1));
   return { runs, engine, ...(unreachable && { unreachable }), ...(noCluster && { noCluster }) };
 }
 
-async function lookIntoCluster(
+/** Describes a run that has no process here. @param from the other machine that runs it, if any */
+function withoutProcesses(runId: string, from: string | null): PresentRun {
+  const run = { runId, state: "leftover", runner: null, guardian: null, processes: [], things: [] } as const;
+  return from === null ? run : { ...run, state: "elsewhere", from };
+}
+
+async function searchCluster(
   env: Variables,
   clock: Clock,
 ): Promise<{ inClusters: readonly ClusterRun[]; noCluster?: CodedError }> {
@@ -85,8 +69,8 @@ async function lookIntoCluster(
   }
 }
 
-async function lookIntoEngine(
-  env: Readonly<Record<string, string | undefined>>,
+async function searchEngine(
+  env: Variables,
   clock: Clock,
 ): Promise<{ engine: Engine | null; found: readonly EngineRun[]; unreachable?: CodedError }> {
   try {
@@ -100,10 +84,10 @@ async function lookIntoEngine(
   }
 }
 
-/** The result of removing either processes or things of the engine. */
+/** The result of removing one kind of resource. */
 export interface Removed {
   readonly removed: number;
-  /** Those that are still there, each with the command that removes it. */
+  /** The resources that remain, each with the command that removes it. */
   readonly left: readonly { readonly what: string; readonly remove: string }[];
 }
 
@@ -117,18 +101,16 @@ export interface Removal {
 }
 
 /**
- * Removes a run: first what it has in the engine or cluster, then its processes.
- * @param isSettled true if the runner ended normally, so that nothing more is being created for the run
+ * Removes a run: first its Docker and Kubernetes resources, then its processes.
+ * @param options.isSettled true if the runner ended normally, so that nothing more is being created for the run
  */
 export async function removeRun(
   runId: string,
   engine: Engine | null,
   clock: Clock,
-  {
-    isSettled = false,
-    inCluster,
-  }: { isSettled?: boolean | undefined; inCluster?: Pick<ClusterRun, "remove"> | undefined } = {},
+  options: { isSettled?: boolean | undefined; inCluster?: Pick<ClusterRun, "remove"> | undefined } = {},
 ): Promise<Removal> {
+  const { isSettled = false, inCluster } = options;
   const things = engine ? await removeThings(runId, engine, clock, isSettled) : { removed: 0, left: [] };
   const objects = (await inCluster?.remove()) ?? { removed: 0, left: [] };
   const { removed, left } = await cleanRun({ runId, clock });

@@ -1,10 +1,10 @@
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 import { readBirthMark } from "./birth-mark.ts";
 import { type ProcessIdentity, type RunMarks, readMarks } from "./run-marks.ts";
 
-/** A living process that was started for a run. */
+/** A live process that was started for a run. */
 export interface MarkedProcess extends ProcessIdentity, RunMarks {
   readonly parent: number;
   /** True if a signal such as SIGSTOP has stopped it. */
@@ -19,7 +19,7 @@ export interface ProcessLook extends ProcessIdentity {
   readonly paused: boolean;
 }
 
-/** Reads the machine's processes anew each time. Ignores zombies. */
+/** Reads the machine's processes on every call, without caching. Ignores zombies. */
 export interface ProcessTable {
   /** Returns the process with this pid, or null. */
   look(pid: number): ProcessLook | null;
@@ -28,7 +28,7 @@ export interface ProcessTable {
 }
 
 /** Errors for a process that has just ended or belongs to another user. */
-const GONE_OR_FOREIGN = new Set(["ENOENT", "ESRCH", "EACCES", "EPERM"]);
+const GONE_OR_FOREIGN = ["ENOENT", "ESRCH", "EACCES", "EPERM"];
 
 /** Reads a file about a process; null if the process has ended or belongs to another user. */
 export function readProc(
@@ -36,12 +36,7 @@ export function readProc(
   file: string,
   read = (path: string) => readFileSync(path, "latin1"),
 ): string | null {
-  try {
-    return read(`/proc/${pid}/${file}`);
-  } catch (error) {
-    if (GONE_OR_FOREIGN.has(systemCode(error) ?? "")) return null;
-    throw error;
-  }
+  return attempt(() => read(`/proc/${pid}/${file}`), GONE_OR_FOREIGN);
 }
 
 /** The process table of Linux, read from `/proc`. */
@@ -67,7 +62,7 @@ export const procTable: ProcessTable = {
       const command = (readProc(pid, "cmdline") ?? "").split("\0").join(" ").trim();
       found.push({ ...look, ...marks, command });
     }
-    return found.map((process) => (isUnbegunNode(process, found) ? { ...process, role: "node" } : process));
+    return found.map((process) => (isForkedNode(process, found) ? { ...process, role: "node" } : process));
   },
 };
 
@@ -90,8 +85,8 @@ function nodeByPlaces(pid: number, runId: string): string | undefined {
 /** Matches paths in a run's folder that belong to a node. */
 const PLACE_OF_NODE = /^nodes\/([^/ ]+)|^logs\/([^/ ]+)\.log/;
 
-/** Tells whether this is a newly forked node that still looks like its guardian, which can last on a busy machine. */
-function isUnbegunNode({ role, runId, parent }: MarkedProcess, all: readonly MarkedProcess[]): boolean {
+/** Detects a node between fork and exec, when it still has its guardian's marks. This can take a while under load. */
+function isForkedNode({ role, runId, parent }: MarkedProcess, all: readonly MarkedProcess[]): boolean {
   return (
     role === "guardian" && all.some((other) => other.pid === parent && other.role === role && other.runId === runId)
   );
@@ -100,7 +95,10 @@ function isUnbegunNode({ role, runId, parent }: MarkedProcess, all: readonly Mar
 /** Flags that make `ps` list every process with its full command and environment. */
 const PS_EVERYTHING = process.platform === "darwin" ? "-AEww" : "axeww";
 
-/** The process table of systems without `/proc`, read with `ps`. Reads whole seconds, and no values with spaces. */
+/**
+ * The process table of systems without `/proc`, read with `ps`. Start times are only accurate to the second, and marks
+ * can't contain spaces.
+ */
 export const psTable: ProcessTable = {
   look(pid) {
     return psRows(["-o", PS_COLUMNS, "-p", String(pid)])[0] ?? null;
@@ -119,6 +117,7 @@ export const psTable: ProcessTable = {
 };
 
 const PS_COLUMNS = "pid=,ppid=,stat=,lstart=,command=";
+const PS_ROW = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(\w{3}\s+\w{3}\s+\d+\s+[\d:]+\s+\d{4})\s(.*)$/;
 
 function psRows(args: string[]): (ProcessLook & { command: string })[] {
   let text: string;
@@ -134,17 +133,10 @@ function psRows(args: string[]): (ProcessLook & { command: string })[] {
     throw error;
   }
   return text.split("\n").flatMap((line) => {
-    const match = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(\w{3}\s+\w{3}\s+\d+\s+[\d:]+\s+\d{4})\s(.*)$/.exec(line);
-    if (!match || match[3]?.startsWith("Z")) return [];
-    return [
-      {
-        pid: Number(match[1]),
-        parent: Number(match[2]),
-        paused: match[3]?.startsWith("T") ?? false,
-        startTicks: Date.parse(match[4] ?? "") / 1000,
-        command: match[5] ?? "",
-      },
-    ];
+    const [, pid, parent, state, started = "", command = ""] = PS_ROW.exec(line) ?? [];
+    if (state === undefined || state.startsWith("Z")) return [];
+    const startTicks = Date.parse(started) / 1000;
+    return [{ pid: Number(pid), parent: Number(parent), paused: state.startsWith("T"), startTicks, command }];
   });
 }
 

@@ -1,11 +1,11 @@
 import type { Clock } from "../../core/clock.ts";
-import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 import { type MarkedProcess, type ProcessLook, type ProcessTable, processTable } from "./process-table.ts";
 import type { ProcessIdentity } from "./run-marks.ts";
 
-/** Pause between two checks while waiting for processes to end. */
-const LOOK_INTERVAL_MS = 20;
-/** Pause between two searches of all the machine's processes meanwhile. Each takes milliseconds of processor time. */
+/** Poll interval while waiting for processes to exit. */
+const POLL_INTERVAL_MS = 20;
+/** Interval between full scans of the process table during that wait. Each scan takes milliseconds of CPU time. */
 const SEARCH_INTERVAL_MS = 200;
 
 /** Returns the current state of a process; null if it has ended, even if another process has its pid now. */
@@ -26,16 +26,11 @@ export function identify(pid: number, table: ProcessTable = processTable): Proce
  */
 export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals, table = processTable): boolean {
   if (!lookAt(identity, table)) return false;
-  try {
-    return process.kill(identity.pid, signal);
-  } catch (error) {
-    if (systemCode(error) === "ESRCH") return false;
-    throw error;
-  }
+  return attempt(() => process.kill(identity.pid, signal), ["ESRCH"]) ?? false;
 }
 
 /**
- * Returns every living process of a run, except this process. A deputy comes first: it must be killed before its
+ * Returns every live process of a run, except this process. A deputy comes first: it must be killed before its
  * guardian, or it starts another one.
  */
 export function processesOf(runId: string, table: ProcessTable = processTable): MarkedProcess[] {
@@ -55,9 +50,9 @@ export interface Sweep {
 export interface SweepOptions {
   readonly runId: string;
   readonly clock: Clock;
-  /** Time between SIGTERM and SIGKILL; 0, the default, kills at once. */
+  /** Time between SIGTERM and SIGKILL; 0, the default, kills immediately. */
   readonly graceMs?: number;
-  /** Time limit for the killing that follows `graceMs`; 5 s by default. */
+  /** How long to keep sending SIGKILL after `graceMs`; 5 s by default. */
   readonly timeoutMs?: number;
   /** Returns true for processes that must keep running. */
   readonly except?: (found: MarkedProcess) => boolean;
@@ -75,7 +70,8 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
     const found = processesOf(runId, table).filter((process) => !except(process));
     for (const process of found) {
       const id = `${process.pid}@${process.startTicks}`;
-      for (const signal of signalsFor(!seen.has(id))) trySignal(process, signal, table);
+      // EPERM means that it belongs to another user. The sweep reports it as left.
+      for (const signal of signalsFor(!seen.has(id))) attempt(() => signalProcess(process, signal, table), ["EPERM"]);
       seen.set(id, process);
     }
     return found;
@@ -83,13 +79,13 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   /** Sleeps until the processes have ended, or until it is time to search for new ones. */
   const settle = async (found: readonly MarkedProcess[], end: number) => {
     const next = Math.min(end, clock.now() + SEARCH_INTERVAL_MS);
-    do await clock.sleep(LOOK_INTERVAL_MS);
+    do await clock.sleep(POLL_INTERVAL_MS);
     while (clock.now() < next && found.some((process) => lookAt(process, table)));
   };
 
   if (graceMs > 0) {
     const graceEnd = clock.now() + graceMs;
-    // SIGCONT lets a paused process handle SIGTERM. Send it only once: some programs quit uncleanly at the second.
+    // SIGCONT lets a paused process handle SIGTERM. Send SIGTERM only once: a second one makes some programs abort.
     const ask = () => pass((isNew) => (isNew ? ["SIGTERM", "SIGCONT"] : []));
     for (let asked = ask(); asked.length > 0 && clock.now() < graceEnd; asked = ask()) await settle(asked, graceEnd);
   }
@@ -105,13 +101,4 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
   }
   const remaining = new Set(left.map((process) => `${process.pid}@${process.startTicks}`));
   return { removed: [...seen].filter(([id]) => !remaining.has(id)).map(([, process]) => process), left };
-}
-
-function trySignal(identity: ProcessIdentity, signal: NodeJS.Signals, table: ProcessTable): void {
-  try {
-    signalProcess(identity, signal, table);
-  } catch (error) {
-    // It belongs to another user; the sweep will report it as left.
-    if (systemCode(error) !== "EPERM") throw error;
-  }
 }

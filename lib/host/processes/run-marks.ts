@@ -21,7 +21,7 @@ export interface ProcessIdentity {
 export interface RunMarks {
   readonly runId: string;
   readonly role: RunRole;
-  /** Name of the node, if it is one. */
+  /** The node's name, if the process is a node. */
   readonly node?: string;
   /** The process that controls the run. Once it has ended, the run is a leftover. */
   readonly runner?: ProcessIdentity;
@@ -31,7 +31,7 @@ const RUN_ID = "NOMOS_RUN_ID";
 const ROLE = "NOMOS_RUN_ROLE";
 const NODE = "NOMOS_RUN_NODE";
 const RUNNER = "NOMOS_RUN_RUNNER";
-/** Variable with a deputy's run. A deputy doesn't count as one of the run's processes. */
+/** The variable that holds a deputy's run id. A deputy doesn't count as one of the run's processes. */
 const DEPUTY_OF = "NOMOS_RUN_DEPUTY_OF";
 
 /** Returns the environment variables that mark a process. */
@@ -45,7 +45,7 @@ export function markVariables(marks: RunMarks): Record<string, string> {
   };
 }
 
-/** Tells whether a process guards the run's nodes and so must outlive them. */
+/** Returns true if a process guards the run's nodes and so must outlive them. */
 export function isKeeper({ role }: Pick<RunMarks, "role">): boolean {
   return role === "guardian" || role === "deputy";
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../core/clock.ts";
-import { type MarkedProcess, type ProcessTable, processTable } from "./process-table.ts";
+import { type MarkedProcess, processTable } from "./process-table.ts";
 import { lookAt, type Sweep, sweepProcesses } from "./processes.ts";
 import type { ProcessIdentity } from "./run-marks.ts";
 
@@ -17,15 +17,15 @@ export interface RunOnMachine {
   readonly processes: readonly MarkedProcess[];
 }
 
-/** Lists the runs that have a process on this machine, oldest first. Finds them by marks instead of files. */
-export function listRuns(table: ProcessTable = processTable): RunOnMachine[] {
-  const byRun = Map.groupBy(table.marked(), (found) => found.runId);
+/** Lists the runs that have a process on this machine, oldest first. Uses process marks, not files. */
+export function listRuns(): RunOnMachine[] {
+  const byRun = Map.groupBy(processTable.marked(), (found) => found.runId);
   return [...byRun]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([runId, found]) => {
       const guardian = found.find((process) => process.role === "guardian") ?? null;
       const marked = found.find((process) => process.runner !== undefined)?.runner;
-      const runner = marked && lookAt(marked, table) ? marked : null;
+      const runner = marked && lookAt(marked) ? marked : null;
       return {
         runId,
         state: runner ? "running" : guardian && !guardian.paused ? "kept" : "leftover",
@@ -39,15 +39,10 @@ export function listRuns(table: ProcessTable = processTable): RunOnMachine[] {
 }
 
 /**
- * Ends every process of a run on this machine, with SIGTERM and then SIGKILL. A guardian among them also removes
+ * Terminates every process of a run on this machine, with SIGTERM and then SIGKILL. A guardian among them also removes
  * sockets and files outside the run folder.
- * @param graceMs time from SIGTERM to SIGKILL; by default 7 s, which lets a guardian finish ending its nodes
+ * @param graceMs time from SIGTERM to SIGKILL; by default 7 s, which lets a guardian finish stopping its nodes
  */
-export async function cleanRun(options: {
-  runId: string;
-  clock: Clock;
-  graceMs?: number;
-  table?: ProcessTable;
-}): Promise<Sweep> {
+export async function cleanRun(options: { runId: string; clock: Clock; graceMs?: number }): Promise<Sweep> {
   return sweepProcesses({ graceMs: 7_000, ...options });
 }

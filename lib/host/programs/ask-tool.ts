@@ -1,11 +1,12 @@
 import { spawn } from "node:child_process";
 import type { Clock } from "../../core/clock.ts";
-import { systemCode } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import { attempt } from "../files/attempt.ts";
 
-/** The exit code and output of a program; null if it didn't end in time. */
+/** The exit code and output of a program; null if it timed out. */
 export type ToolAnswer = { readonly code: number | null; readonly stdout: string; readonly stderr: string } | null;
 
-/** Runs a program and collects its output. Kills it, with everything that it started, if it doesn't end in time. */
+/** Runs a program and collects its output. On timeout, kills its whole process group. */
 export async function askTool(
   path: string,
   args: readonly string[],
@@ -13,7 +14,7 @@ export async function askTool(
     readonly env: Readonly<Record<string, string | undefined>>;
     readonly clock: Clock;
     readonly timeoutMs: number;
-    /** Its working directory; that of this process by default. */
+    /** The working directory; by default that of this process. */
     readonly folder?: string;
   },
 ): Promise<ToolAnswer> {
@@ -27,24 +28,15 @@ export async function askTool(
   child.stderr.setEncoding("utf8").on("data", (text: string) => {
     stderr += text;
   });
-  const over = new AbortController();
   const ended = new Promise<ToolAnswer>((resolve) => {
     child.once("error", (error) => resolve({ code: null, stdout, stderr: error.message }));
     child.once("close", (code) => resolve({ code, stdout, stderr }));
   });
-  const late = clock.sleep(timeoutMs, over.signal).then(
-    () => null,
-    () => ended,
-  );
-  const answer = await Promise.race([ended, late]);
-  over.abort("the program has ended");
-  if (answer === null && child.pid !== undefined) {
-    try {
-      process.kill(-child.pid, "SIGKILL");
-    } catch (error) {
-      // It has just ended.
-      if (systemCode(error) !== "ESRCH") throw error;
-    }
+  const answer = await withDeadline({ clock, what: path, timeoutMs }, () => ended).catch(() => null);
+  const { pid } = child;
+  if (answer === null && pid !== undefined) {
+    // It may have exited just now.
+    attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);
     // A process that left the group may still hold the pipes; don't wait for it.
     child.stdout.destroy();
     child.stderr.destroy();

@@ -9,7 +9,7 @@ export function quoteWord(word: string): string {
 }
 
 /**
- * Splits a command into its program and arguments, for machines without a shell. Understands blanks and the single
+ * Splits a command into its program and arguments, for machines without a shell. Understands whitespace and the single
  * quotes that {@link quoteWord} writes.
  * @throws CodedError NR-HOST-NO-SHELL for anything that only a shell can do
  */

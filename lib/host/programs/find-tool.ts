@@ -1,6 +1,6 @@
 import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, join } from "node:path";
-import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 
 /** Returns the path of a program, searched for in `env.PATH`; null if it isn't found. */
 export function findTool(name: string, env: Readonly<Record<string, string | undefined>>): string | null {
@@ -15,11 +15,9 @@ export function findShell(env: Readonly<Record<string, string | undefined>>): st
 }
 
 function isExecutable(path: string): boolean {
-  try {
+  const isProgram = attempt(() => {
     accessSync(path, constants.X_OK);
     return statSync(path).isFile();
-  } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return false;
-  }
+  });
+  return isProgram ?? false;
 }

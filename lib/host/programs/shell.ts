@@ -2,20 +2,21 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { basename } from "node:path";
 import { $, type LogEntry } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { CodedError } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
+import { attempt } from "../files/attempt.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
 import { findShell } from "./find-tool.ts";
 
 /** Time between SIGTERM and SIGKILL for commands. */
 const GRACE_MS = 3_000;
-const LOOK_MS = 20;
+const POLL_MS = 20;
 
-/** A shell whose commands can all be ended at once. */
+/** A shell whose commands can all be terminated together. */
 export interface OpenShell {
   /** zx's `$`. */
   readonly $: Shell;
-  /** Ends all running commands: sends SIGTERM to their process groups, and SIGKILL 3 s later. */
+  /** Terminates all running commands: sends SIGTERM to their process groups, and SIGKILL 3 s later. */
   close(): Promise<void>;
 }
 
@@ -24,7 +25,7 @@ export interface ShellOptions {
   readonly folder: string;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly clock: Clock;
-  /** Ends all commands when it aborts, and prevents new ones. */
+  /** Terminates all commands when it aborts, and prevents new ones. */
   readonly signal: AbortSignal;
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: (line: string, from: "command" | "output") => void;
@@ -38,7 +39,7 @@ export function openShell({ folder, env, clock, signal, onLine }: ShellOptions):
   const running = new Set<ChildProcess>();
   const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
     if (signal.aborted) throw signal.reason;
-    // zx itself would kill only the shell; close() ends the whole process group.
+    // zx itself would kill only the shell; close() kills the whole process group.
     const { signal: _own, shell, ...rest } = options as typeof options & { signal?: AbortSignal };
     const own = { ...rest, detached: true };
     const child =
@@ -53,7 +54,7 @@ export function openShell({ folder, env, clock, signal, onLine }: ShellOptions):
     signal.removeEventListener("abort", closing);
     signalGroups(running, "SIGTERM");
     const deadline = clock.now() + GRACE_MS;
-    while (running.size > 0 && clock.now() < deadline) await clock.sleep(LOOK_MS);
+    while (running.size > 0 && clock.now() < deadline) await clock.sleep(POLL_MS);
     signalGroups(running, "SIGKILL");
   };
   signal.addEventListener("abort", closing, { once: true });
@@ -76,31 +77,31 @@ export function openShell({ folder, env, clock, signal, onLine }: ShellOptions):
   };
 }
 
-/** Returns a log function for zx that passes on commands and their output as whole lines. */
+/** Returns a log function for zx that passes on commands and their output as complete lines. */
 function logTo(onLine: ShellOptions["onLine"] = () => undefined): (entry: LogEntry) => void {
-  const unended = new Map<string, string>();
-  const tell = (line: string) => {
+  const partialLines = new Map<string, string>();
+  const emit = (line: string) => {
     if (line.trim() !== "") onLine(line.trimEnd(), "output");
   };
   return (entry) => {
     if (entry.kind === "cmd") onLine(entry.cmd.trim(), "command");
     if (entry.kind === "stdout" || entry.kind === "stderr") {
       const stream = `${entry.id} ${entry.kind}`;
-      const lines = `${unended.get(stream) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
-      unended.set(stream, lines.pop() ?? "");
-      for (const line of lines) tell(line);
+      const lines = `${partialLines.get(stream) ?? ""}${entry.data.toString()}`.split(/[\r\n]/);
+      partialLines.set(stream, lines.pop() ?? "");
+      for (const line of lines) emit(line);
     }
     if (entry.kind === "end") {
-      for (const [stream, rest] of unended) {
+      for (const [stream, rest] of partialLines) {
         if (!stream.startsWith(`${entry.id} `)) continue;
-        tell(rest);
-        unended.delete(stream);
+        emit(rest);
+        partialLines.delete(stream);
       }
     }
   };
 }
 
-/** Stands for running without a shell, in place of its path. */
+/** A placeholder for the shell's path that means: run the program without a shell. */
 const DIRECTLY = "directly";
 
 /** Returns zx's settings for the installed shell. */
@@ -117,12 +118,8 @@ function spawnDirectly(command: string, options: object): ChildProcess {
 
 function signalGroups(running: ReadonlySet<ChildProcess>, name: NodeJS.Signals): void {
   for (const { pid } of running) {
-    try {
-      if (pid !== undefined) process.kill(-pid, name);
-    } catch (error) {
-      // The group has just ended, or belongs to another user (sudo) and can't be signalled.
-      if (systemCode(error) !== "ESRCH" && systemCode(error) !== "EPERM") throw error;
-    }
+    // The group may have just exited, or may belong to another user (sudo).
+    if (pid !== undefined) attempt(() => process.kill(-pid, name), ["ESRCH", "EPERM"]);
   }
 }
 
@@ -135,7 +132,9 @@ export function commandError(thrown: unknown, command: string): CodedError | nul
   if (!(thrown instanceof Error) || typeof output?.stdall !== "string") return null;
   if (output.cause instanceof CodedError) return output.cause;
   const how =
-    typeof output.signal === "string" ? `was ended by ${output.signal}` : `ended with ${String(output.exitCode)}`;
+    typeof output.signal === "string"
+      ? `was killed by ${output.signal}`
+      : `exited with code ${String(output.exitCode)}`;
   const lines = output.stdall.trim().split("\n").slice(-SHOWN_LINES).join("\n    ");
   const shown = lines === "" ? " and printed nothing" : `:\n    ${lines}`;
   return new CodedError("NR-HOST-COMMAND", `${command} ${how}${shown}`, {

@@ -19,7 +19,7 @@ export interface RecordedStream {
 }
 
 /**
- * Reads an `events.ndjson` and checks that nobody changed it since the run: every line, the order, and the count and
+ * Reads an `events.ndjson` and checks that it hasn't changed since the run: every line, the order, and the count and
  * SHA-256 in the last line.
  * @throws CodedError NR-EVIDENCE-CUT, NR-EVIDENCE-LINE, NR-EVIDENCE-ORDER, NR-EVIDENCE-ALTERED
  */

@@ -1,21 +1,22 @@
-import { appendFileSync } from "node:fs";
-import { type FileHandle, open, stat } from "node:fs/promises";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { appendFileSync, statSync } from "node:fs";
+import { open } from "node:fs/promises";
+import { CodedError } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 import { writeError } from "../files/disk-errors.ts";
 
-/** If more characters than this are waiting, the disk is too slow: 64 MiB. */
-const MOST_WAITING = 64 * 1_024 * 1_024;
+/** Limit on queued characters (64 MiB). A longer queue means that the disk is too slow. */
+const MAX_QUEUED = 64 * 1_024 * 1_024;
 
 /** Appends lines to a file, in order. */
 export interface LineWriter {
   /**
-   * Adds a line to the next batch, or writes it at once.
+   * Adds a line to the next batch, or writes it immediately.
    * @param line including its newline
    * @throws CodedError the error of this or an earlier write; NR-HOST-WRITE if the disk is too slow
    */
   append(line: string): void;
   /**
-   * Hands all lines to the operating system and checks that the file contains exactly them.
+   * Flushes all lines and checks that the file contains exactly what was written.
    * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE, also if another program changed, moved or removed the file
    */
   close(): Promise<void>;
@@ -23,16 +24,13 @@ export interface LineWriter {
 
 /**
  * Opens a file that doesn't exist yet for appending, in batches in the background.
- * @param options.atOnce writes each line before `append` returns: virtual time then waits for the disk
+ * @param options.atOnce writes each line before `append` returns: virtual time can't outrun the disk
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE, also when the file exists
  */
 export async function openLineWriter(path: string, { atOnce = false } = {}): Promise<LineWriter> {
-  let file: FileHandle;
-  try {
-    file = await open(path, "ax");
-  } catch (error) {
+  const file = await open(path, "ax").catch((error: unknown) => {
     throw writeError(path, error);
-  }
+  });
   let waiting: string[] = [];
   let waitingLength = 0;
   let written = 0;
@@ -69,7 +67,7 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
     append(line) {
       if (failure) throw failure;
       if (atOnce) return writeNow(line);
-      if (waitingLength > MOST_WAITING) {
+      if (waitingLength > MAX_QUEUED) {
         const mebibytes = Math.round(waitingLength / 1_024 / 1_024);
         failure = new CodedError("NR-HOST-WRITE", `the disk of ${path} is too slow: ${mebibytes} MiB are waiting`, {
           hint: "Choose a folder on a faster disk with --out DIR.",
@@ -85,17 +83,14 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
       const { ino } = await file.stat();
       await file.close();
       if (failure) throw failure;
-      const found = await stat(path).catch((thrown: unknown) => {
-        if (systemCode(thrown) === undefined) throw thrown;
-        return null;
-      });
+      const found = attempt(() => statSync(path));
       if (found?.ino === ino && found.size === written) return;
       const what = !found
         ? "no longer exists"
         : found.ino === ino
           ? `has ${found.size} bytes instead of ${written}`
           : "was replaced by another file";
-      throw new CodedError("NR-HOST-WRITE", `somebody else changed ${path} during the run: it ${what}`, {
+      throw new CodedError("NR-HOST-WRITE", `another program changed ${path} during the run: it ${what}`, {
         hint: "Don't change a run's folder before the run has ended.",
       });
     },

@@ -1,5 +1,5 @@
 import { closeSync, readSync } from "node:fs";
-import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 import { openRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 256 * 1024;
@@ -9,13 +9,8 @@ const CHUNK_BYTES = 256 * 1024;
  * virtual time must not pass in between.
  */
 export function* logLines(path: string): Generator<string> {
-  let file: number;
-  try {
-    file = openRegular(path);
-  } catch (thrown) {
-    if (systemCode(thrown) === "ENOENT") return;
-    throw thrown;
-  }
+  const file = attempt(() => openRegular(path), ["ENOENT"]);
+  if (file === null) return;
   try {
     const chunk = Buffer.alloc(CHUNK_BYTES);
     const decoder = new TextDecoder();

@@ -1,37 +1,29 @@
 import { closeSync, fstatSync, readdirSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
-import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../files/attempt.ts";
 import { openRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
-/** A time as RFC 3339 writes it. Loggers put it near the start of a line. */
+/** An RFC 3339 timestamp. Loggers put it near the start of a line. */
 const TIME = /(\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:?\d\d)?/;
 const TIME_WITHIN = 100;
 
 export interface LogLine {
   readonly node: string;
-  /** In ms since 1970. A line without a time has that of the line before it, or 0. */
+  /** In ms since 1970. A line without a timestamp inherits the previous line's time, or 0. */
   readonly time: number;
   readonly text: string;
 }
 
 /** Returns the nodes that have a log. */
 export function logNames(runFolder: string): string[] {
-  return filesIn(join(runFolder, "logs"))
+  // The folder is missing if the run started no node or the logs were moved.
+  const files = attempt(() => readdirSync(join(runFolder, "logs")), ["ENOENT", "ENOTDIR"]) ?? [];
+  return files
     .filter((file) => file.endsWith(".log"))
     .map((file) => file.slice(0, -".log".length))
     .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
-}
-
-/** Lists the files of a folder; empty if the run started no node or the logs were moved. */
-function filesIn(folder: string): string[] {
-  try {
-    return readdirSync(folder);
-  } catch (error) {
-    if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return [];
-    throw error;
-  }
 }
 
 /** Reads a growing log. Opens it only for each read, because a run may have more nodes than the limit of open files. */
@@ -49,7 +41,7 @@ export class LogReader {
     this.#path = join(runFolder, "logs", `${node}.log`);
   }
 
-  /** Skips all but the whole lines within the last bytes. Returns true if there was anything to skip. */
+  /** Skips ahead to the first complete line in the last `bytes` bytes. Returns true if it skipped anything. */
   keepLast(bytes: number): boolean {
     this.#position = Math.max(0, this.#opened((file) => fstatSync(file).size) - bytes);
     this.#isInsideLine = this.#position > 0;
@@ -93,7 +85,7 @@ export class LogReader {
   }
 }
 
-/** Joins logs in the order of time. The lines of each log keep their order. */
+/** Merges logs chronologically. The lines of each log keep their order. */
 export function* byTime(logs: readonly Iterable<LogLine>[]): Generator<LogLine> {
   if (logs.length <= 1) return yield* logs[0] ?? [];
   const half = logs.length >> 1;

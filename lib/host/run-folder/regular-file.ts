@@ -4,7 +4,7 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { RESTORE } from "../../evidence/stream/event-reader.ts";
 
 /**
- * Opens a file of a run folder for reading. Refuses pipes and devices, which a folder from a stranger may contain:
+ * Opens a file of a run folder for reading. Refuses pipes and devices, which an untrusted folder may contain:
  * reading them might never end.
  * @throws the system's error if the file doesn't exist; CodedError NR-EVIDENCE-ALTERED if it isn't a regular file
  */

@@ -3,6 +3,7 @@ import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { linkAtomically, writeFileAtomically } from "../files/atomic-files.ts";
+import { attempt } from "../files/attempt.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { makeFolder } from "../files/paths.ts";
 import { CHANCES, composeRunId } from "./run-id.ts";
@@ -10,9 +11,9 @@ import { CHANCES, composeRunId } from "./run-id.ts";
 /** The folder with a run's evidence. */
 export interface RunFolder {
   readonly runId: string;
-  /** Absolute. */
+  /** The folder's absolute path. */
   readonly path: string;
-  /** The existing folder for the nodes' logs. */
+  /** The folder for the nodes' logs, which has already been created. */
   readonly logs: string;
   /**
    * Writes a document into the folder, completely or not at all.
@@ -61,7 +62,7 @@ export async function createRunFolder(options: { root: string; nextId: () => str
   }
 }
 
-/** Room for a run's report, even with long findings. */
+/** Enough space for a run's report, even one with long findings. */
 const RESERVED_BYTES = 256 * 1024;
 
 /**
@@ -70,10 +71,7 @@ const RESERVED_BYTES = 256 * 1024;
  */
 export function reserveSpace(folder: string): () => void {
   const path = join(folder, ".reserved");
-  try {
-    writeFileSync(path, Buffer.alloc(RESERVED_BYTES));
-  } catch {
-    // The disk is full already: the next write reports it.
-  }
+  // If the disk is already full, the next write reports it.
+  attempt(() => writeFileSync(path, Buffer.alloc(RESERVED_BYTES)));
   return () => rmSync(path, { force: true });
 }

@@ -1,4 +1,4 @@
-/** Characters for the random end of a run's id: digits and letters that can't be confused. */
+/** Characters for the random suffix of a run id: digits and letters that can't be confused. */
 const ALPHABET = "0123456789abcdefghjkmnpqrstvwxyz";
 const END_LENGTH = 6;
 
@@ -13,7 +13,7 @@ export interface RunIdParts {
 /** Number of values of {@link RunIdParts.chance}. */
 export const CHANCES = ALPHABET.length ** END_LENGTH;
 
-/** Composes an id from UTC to the millisecond and the random end: `20261123-143352123-k3f9x2`. */
+/** Composes an id from the UTC time in milliseconds and the random suffix: `20261123-143352123-k3f9x2`. */
 export function composeRunId({ wallMs, chance }: RunIdParts): string {
   const time = new Date(wallMs)
     .toISOString()
@@ -37,5 +37,5 @@ export function readRunId(id: string): RunIdParts | null {
   return wallMs > 0 && chance >= 0 && composeRunId({ wallMs, chance }) === id ? { wallMs, chance } : null;
 }
 
-/** Gives a runner in a cluster the id that its run has on the machine that started it. */
+/** The variable that passes the run id to a runner inside a cluster, so that both sides use the same id. */
 export const JOB_RUN_ID = "NOMOS_RUN_JOB_ID";

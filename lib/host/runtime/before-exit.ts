@@ -1,6 +1,6 @@
 /**
- * Call it right before `process.exit`, which waits for V8's compiler threads. If one of them needs a garbage collection
- * by then, it waits for the main thread in turn, and the process never ends (nodejs/node#54918).
+ * Call this right before `process.exit`, which waits for V8's compiler threads. If one of them needs a garbage
+ * collection at that point, it waits for the main thread in turn, and the process deadlocks (nodejs/node#54918).
  */
 export function finishCompiling(): void {
   if (process.versions["deno"] !== undefined) return;
@@ -9,6 +9,6 @@ export function finishCompiling(): void {
     // The collection makes room for the baseline compiler, which can't be awaited.
     process.getBuiltinModule("node:vm").runInThisContext("%WaitForBackgroundOptimization(); %CollectGarbage(0)");
   } catch {
-    // Another version of V8 may lack these functions, and the process must end all the same.
+    // Another version of V8 may lack these functions, and the process must exit anyway.
   }
 }

@@ -9,7 +9,7 @@ export const VERSION = "0.1.0";
 /** Version, commit and digest of the sources: `0.1.0 (54d1002ab3c4, 1f2e3d4c5b6a)`; `0.1.0 (source)` in a checkout. */
 export const BUILD = `${VERSION} (${stampText()})`;
 
-/** Tells whether `build` is the build of this program. Run from source, the program can compare only the version. */
+/** Returns true if `build` identifies this build. When running from source, only the version is compared. */
 export function isSameBuild(build: string): boolean {
   return build === BUILD || (BUILD.endsWith("(source)") && build.startsWith(`${VERSION} `));
 }

@@ -4,7 +4,7 @@ import { openFilesError } from "../machine/open-files.ts";
 /** Name of the error that Deno throws for a missing permission. */
 const NOT_CAPABLE = "NotCapable";
 
-/** Returns a coded error for a missing permission of Deno or too many open files; undefined for any other error. */
+/** Returns a coded error for a missing Deno permission or too many open files; undefined for any other error. */
 export function permissionError(thrown: unknown): CodedError | undefined {
   const files = openFilesError(thrown);
   if (files) return files;
@@ -13,7 +13,7 @@ export function permissionError(thrown: unknown): CodedError | undefined {
     const [flag = "-A"] = /--allow-[a-z-]+/.exec(error.message) ?? [];
     const [wanted = ""] = error.message.split(", run again with");
     return new CodedError("NR-HOST-PERMISSION", `Deno denied a permission: ${wanted}`, {
-      hint: `Run it with ${flag}, or with -A: a run needs all of them.`,
+      hint: `Run it with ${flag}, or with -A: a run needs all permissions.`,
       cause: thrown,
     });
   }

@@ -10,12 +10,12 @@ export interface SelfCommand {
   readonly args: readonly string[];
 }
 
-/** Tells whether this program runs as the single executable. Doesn't import `node:sea`, which some runtimes lack. */
+/** Returns true if this program runs as the single executable. Doesn't import `node:sea`, which some runtimes lack. */
 export function insideExecutable(): boolean {
   return process.getBuiltinModule("node:sea")?.isSea() ?? false;
 }
 
-/** Identifies a file independently of its path; undefined if it doesn't exist or Deno may not look at it. */
+/** Identifies a file independently of its path; undefined if it doesn't exist or Deno denies access to it. */
 function fileIdentity(path: string): string | undefined {
   try {
     const { dev, ino, size } = statSync(path);
@@ -37,7 +37,7 @@ const startedFrom = fileIdentity(OWN_FILE) ?? fileIdentity(process.execPath);
 function ownFile(): string {
   if (fileIdentity(process.execPath) === startedFrom) return process.execPath;
   if (fileIdentity(OWN_FILE) === startedFrom) return `/proc/${process.pid}/exe`;
-  throw new CodedError("NR-HOST-REPLACED", `${process.execPath} was replaced while it ran`, {
+  throw new CodedError("NR-HOST-REPLACED", `${process.execPath} was replaced while it was running`, {
     hint: "Start the run again, and don't replace the file before the run has ended.",
   });
 }
@@ -59,7 +59,7 @@ export function embeddedFile(name: string): Uint8Array | null {
   return sea?.isSea() ? new Uint8Array(sea.getRawAsset(name)) : null;
 }
 
-/** Returns a file that the build made, also to a program that runs from source or as a package; null before a build. */
+/** Returns a build artefact, from the executable or from `dist/`; null if there has been no build. */
 export function builtFile(name: string): Uint8Array | null {
   if (insideExecutable()) return embeddedFile(name);
   const path = fileURLToPath(new URL(`../../../dist/${name}`, import.meta.url));

@@ -4,7 +4,6 @@ import {
   cpSync,
   existsSync,
   mkdirSync,
-  mkdtempSync,
   readFileSync,
   realpathSync,
   renameSync,
@@ -12,11 +11,12 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
-import { tmpdir } from "node:os";
 import { dirname, join, relative, resolve, sep } from "node:path";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { CodedError } from "../../core/errors.ts";
 import { packTar, unpackTar } from "../files/archive.ts";
+import { attempt, jsonOrNull } from "../files/attempt.ts";
 import { isPrivateFolder } from "../files/private-folder.ts";
+import { temporaryFolder } from "../files/temporary-folder.ts";
 import { firstNotPlainUtf8 } from "../files/text-file.ts";
 import { esbuildBinaries } from "./esbuild-binary.ts";
 import { commonFolder, settingsAbove } from "./layout.ts";
@@ -51,65 +51,48 @@ export async function packScenario(options: PackOptions): Promise<readonly strin
   const imported = [...new Set([...options.files, ...importsOf({ ...options, path })])];
   const root = commonFolder([...imported, ...options.assets]);
   const settings = imported.flatMap((path) => settingsAbove(path, root));
-  const staging = mkdtempSync(join(tmpdir(), "nomos-run-bundle-"));
-  try {
-    const places = [...new Set([...imported, ...settings, ...options.assets])]
-      .map((path) => relative(root, path))
-      .sort();
-    for (const place of places) {
-      mkdirSync(dirname(join(staging, place)), { recursive: true });
-      cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
-    }
-    const files = Object.fromEntries(
-      places.filter((place) => isFile(staging, place)).map((place) => [place, sha256(join(staging, place))]),
-    );
-    const manifest: Manifest = { v: 1, scenario: relative(root, path), files };
-    writeFileSync(join(staging, MANIFEST), `${JSON.stringify(manifest, null, 2)}\n`);
-    await packTar(options.out, staging, [MANIFEST, ...places]);
-    return places;
-  } finally {
-    rmSync(staging, { recursive: true, force: true });
+  using temporary = temporaryFolder("nomos-run-bundle-");
+  const staging = temporary.path;
+  const places = [...new Set([...imported, ...settings, ...options.assets])].map((path) => relative(root, path)).sort();
+  for (const place of places) {
+    mkdirSync(dirname(join(staging, place)), { recursive: true });
+    cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
   }
+  const files = Object.fromEntries(
+    places.filter((place) => isFile(staging, place)).map((place) => [place, sha256(join(staging, place))]),
+  );
+  const manifest: Manifest = { v: 1, scenario: relative(root, path), files };
+  writeFileSync(join(staging, MANIFEST), `${JSON.stringify(manifest, null, 2)}\n`);
+  await packTar(options.out, staging, [MANIFEST, ...places]);
+  return places;
 }
 
 /**
- * Unpacks a packed scenario into a folder of `cacheFolder` named after the archive's digest, unless it is there
- * unchanged.
+ * Unpacks a packed scenario into a folder of `cacheFolder` named after the archive's digest, unless an intact copy
+ * is already there.
  * @returns the path of its scenario file
  * @throws CodedError NR-HOST-BUNDLE, NR-HOST-ARCHIVE
  */
 export async function openBundle(archive: string, cacheFolder: string | null): Promise<string> {
   const bundles = cacheFolder === null ? null : join(cacheFolder, "bundles");
   if (bundles === null || !isPrivateFolder(bundles)) {
-    throw new CodedError(
-      "NR-HOST-BUNDLE",
-      `${archive} can't be unpacked: there is no cache that only you can write to`,
-      {
-        hint: "Set XDG_CACHE_HOME to a folder that only you can write to.",
-      },
-    );
+    throw new CodedError("NR-HOST-BUNDLE", `${archive} can't be unpacked: there is no private cache folder`, {
+      hint: "Set XDG_CACHE_HOME to a folder that only you can write to.",
+    });
   }
   const folder = join(bundles, sha256(archive));
   const known = existsSync(folder) ? intactScenario(folder) : null;
   if (known !== null) return known;
-  const fresh = mkdtempSync(join(bundles, ".unpack-"));
-  try {
-    await unpackTar(archive, fresh);
-    if (intactScenario(fresh) === null) {
-      throw new CodedError("NR-HOST-BUNDLE", `${archive} is not a packed scenario, or is incomplete`, {
-        hint: "Pack it again: nomos-run bundle FILE.",
-      });
-    }
-    rmSync(folder, { recursive: true, force: true });
-    try {
-      renameSync(fresh, folder);
-    } catch (error) {
-      // Another process has just unpacked the same archive.
-      if (systemCode(error) !== "ENOTEMPTY" && systemCode(error) !== "EEXIST") throw error;
-    }
-  } finally {
-    rmSync(fresh, { recursive: true, force: true });
+  using fresh = temporaryFolder(".unpack-", bundles);
+  await unpackTar(archive, fresh.path);
+  if (intactScenario(fresh.path) === null) {
+    throw new CodedError("NR-HOST-BUNDLE", `${archive} is not a packed scenario, or is incomplete`, {
+      hint: "Pack it again: nomos-run bundle FILE.",
+    });
   }
+  rmSync(folder, { recursive: true, force: true });
+  // The rename fails if another process has just unpacked the same archive.
+  attempt(() => renameSync(fresh.path, folder), ["ENOTEMPTY", "EEXIST"]);
   return intactScenario(folder) ?? folder;
 }
 
@@ -117,47 +100,37 @@ export async function openBundle(archive: string, cacheFolder: string | null): P
 function intactScenario(folder: string): string | null {
   const manifest = readManifest(join(folder, MANIFEST));
   if (manifest === null) return null;
-  const isWhole = Object.entries(manifest.files).every(([place, digest]) => {
+  const isIntact = Object.entries(manifest.files).every(([place, digest]) => {
     const path = join(folder, place);
     return path.startsWith(`${folder}${sep}`) && existsSync(path) && sha256(path) === digest;
   });
-  return isWhole && manifest.scenario in manifest.files ? join(folder, manifest.scenario) : null;
+  return isIntact && manifest.scenario in manifest.files ? join(folder, manifest.scenario) : null;
 }
 
 function readManifest(path: string): Manifest | null {
   if (!existsSync(path)) return null;
-  try {
-    const { v, scenario, files } = (JSON.parse(readFileSync(path, "utf8")) ?? {}) as Partial<Manifest>;
-    return v === 1 && typeof scenario === "string" && files ? { v, scenario, files } : null;
-  } catch (error) {
-    if (!(error instanceof SyntaxError)) throw error;
-    return null;
-  }
+  const { v, scenario, files } = (jsonOrNull(readFileSync(path, "utf8")) ?? {}) as Partial<Manifest>;
+  return v === 1 && typeof scenario === "string" && files ? { v, scenario, files } : null;
 }
 
 /** Asks esbuild for the absolute paths of a file and everything that it imports. */
 function importsOf({ path, files, cacheFolder }: PackOptions): string[] {
-  const lab = mkdtempSync(join(tmpdir(), "nomos-run-graph-"));
-  const metafile = join(lab, "graph.json");
+  using scratch = temporaryFolder("nomos-run-graph-");
+  const metafile = join(scratch.path, "graph.json");
   const args = [path, "--bundle", "--platform=node", "--format=esm", "--external:nomos-run", `--metafile=${metafile}`];
-  args.push(`--outfile=${join(lab, "out.mjs")}`, "--log-level=error", "--color=false");
+  args.push(`--outfile=${join(scratch.path, "out.mjs")}`, "--log-level=error", "--color=false");
   const problems: string[] = [];
-  try {
-    for (const binary of esbuildBinaries(cacheFolder)) {
-      using esbuild = binary;
-      const { status, stderr, error } = spawnSync(esbuild.path, args, { cwd: dirname(path), encoding: "utf8" });
-      if (status === 0) {
-        const { inputs } = JSON.parse(readFileSync(metafile, "utf8")) as { inputs: Record<string, unknown> };
-        return Object.keys(inputs).map((input) => resolve(dirname(path), input));
-      }
-      problems.push(error?.message ?? stderr.trim());
+  for (const esbuild of esbuildBinaries(cacheFolder)) {
+    const { status, stderr, error } = spawnSync(esbuild, args, { cwd: dirname(path), encoding: "utf8" });
+    if (status === 0) {
+      const { inputs } = JSON.parse(readFileSync(metafile, "utf8")) as { inputs: Record<string, unknown> };
+      return Object.keys(inputs).map((input) => resolve(dirname(path), input));
     }
-  } finally {
-    rmSync(lab, { recursive: true, force: true });
+    problems.push(error?.message ?? stderr.trim());
   }
   const encoding = firstNotPlainUtf8(files);
   if (encoding) throw encoding;
-  throw new CodedError("NR-HOST-BUNDLE", `the imports of ${path} can't be found: ${problems.join("; ")}`, {
+  throw new CodedError("NR-HOST-BUNDLE", `the imports of ${path} can't be resolved: ${problems.join("; ")}`, {
     hint: "Run nomos-run plan to see what is wrong with the file.",
   });
 }

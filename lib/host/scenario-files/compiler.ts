@@ -1,18 +1,20 @@
 import { spawnSync } from "node:child_process";
-import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, rmSync } from "node:fs";
 import nodeModule from "node:module";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { CodedError, systemCode } from "../../core/errors.ts";
+import { attempt, codedErrorOf } from "../files/attempt.ts";
 import { isPrivateFolder } from "../files/private-folder.ts";
 import { RUNTIME } from "../runtime/runtime.ts";
+import { writeCacheFile } from "./cache-file.ts";
 import { esbuildBinaries } from "./esbuild-binary.ts";
 import { SettingsReader } from "./typescript-settings.ts";
 
 /** Compiles TypeScript to JavaScript, one file at a time. */
 export interface ScenarioCompiler {
   /**
-   * Returns the JavaScript of a file. Every line keeps its place, or the code has a source map.
+   * Returns the JavaScript of a file. Either line numbers are preserved, or the code has a source map.
    * @throws CodedError NR-HOST-SCENARIO-SYNTAX, NR-HOST-SCENARIO-COMPILE
    */
   compile(path: string, source: string): string;
@@ -41,15 +43,8 @@ export function scenarioCompiler(cacheFolder: string | null, settings = new Sett
       if (code.includes("//# sourceMappingURL=data:")) process.setSourceMapsEnabled(true);
       return code;
     },
-    explain(path, source) {
-      try {
-        transform(path, source, decoratorsOf(path, source, settings), cacheFolder);
-        return undefined;
-      } catch (error) {
-        if (error instanceof CodedError) return error;
-        throw error;
-      }
-    },
+    explain: (path, source) =>
+      codedErrorOf(() => transform(path, source, decoratorsOf(path, source, settings), cacheFolder)),
   };
 }
 
@@ -63,7 +58,7 @@ function decoratorsOf(path: string, source: string, settings: SettingsReader): D
 }
 
 /**
- * Removes the types from a source with Node: `strip` replaces them with blanks, `transform` also compiles enums and the
+ * Removes the types from a source with Node: `strip` replaces them with spaces, `transform` also compiles enums and the
  * like. Returns null if the source has syntax that the mode doesn't support.
  */
 function strip(path: string, source: string, mode: "strip" | "transform"): string | null {
@@ -97,13 +92,12 @@ function sameLinesMap(url: string, code: string): string {
 /** Compiles a source with esbuild, including a source map; with Node if esbuild can't run. */
 function transform(path: string, source: string, decorators: Decorators, cacheFolder: string | null): string {
   const problems: string[] = [];
-  for (const binary of esbuildBinaries(cacheFolder)) {
-    using esbuild = binary;
-    const { stdout, stderr, status, error } = runEsbuild(esbuild.path, path, source, decorators);
+  for (const esbuild of esbuildBinaries(cacheFolder)) {
+    const { stdout, stderr, status, error } = runEsbuild(esbuild, path, source, decorators);
     if (status === 0) return stdout;
     // The folder may be mounted noexec, or the program may be for another system.
     if (error || status !== 1) {
-      problems.push(`${esbuild.path}: ${error?.message ?? `ended with ${status}`}`);
+      problems.push(`${esbuild}: ${error?.message ?? `exited with code ${status}`}`);
       continue;
     }
     const { message, place } = firstOfEsbuild(stderr, source);
@@ -113,13 +107,10 @@ function transform(path: string, source: string, decorators: Decorators, cacheFo
   const code = decorators === "none" ? strip(path, source, "transform") : null;
   if (code !== null) return code;
   const why = problems.length > 0 ? `: ${problems.join("; ")}` : "";
-  throw new CodedError(
-    "NR-HOST-SCENARIO-COMPILE",
-    `${path} has decorators, which need esbuild, but esbuild can't run${why}`,
-    {
-      hint: "Set XDG_CACHE_HOME or TMPDIR to a folder that only you can write to and that may contain programs.",
-    },
-  );
+  const message = `${path} has decorators, which need esbuild, but esbuild can't run${why}`;
+  throw new CodedError("NR-HOST-SCENARIO-COMPILE", message, {
+    hint: "Set XDG_CACHE_HOME or TMPDIR to a folder that only you can write to and that isn't mounted noexec.",
+  });
 }
 
 function runEsbuild(program: string, path: string, source: string, decorators: Decorators) {
@@ -137,7 +128,7 @@ function runEsbuild(program: string, path: string, source: string, decorators: D
   return spawnSync(program, args, { input: source, encoding: "utf8", maxBuffer: 1 << 28 });
 }
 
-/** A place in a source. Line and column begin at 1. */
+/** A position in a source file. Lines and columns start at 1. */
 interface Place {
   readonly line: number;
   readonly column: number;
@@ -154,7 +145,7 @@ function syntaxError(
   return new CodedError("NR-HOST-SCENARIO-SYNTAX", message, {
     at: place === undefined ? path : `${path}:${place.line}:${place.column}`,
     ...(place === undefined ? {} : { excerpt: excerptOf(source, place) }),
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
     cause,
   });
 }
@@ -162,7 +153,7 @@ function syntaxError(
 /** Width of a tab in spaces, as Node's type stripper counts it. */
 const TAB = "    ";
 
-/** Reads the place from a stack of Node's type stripper: `file:///a.ts:3`, then source lines and a line of carets. */
+/** Parses the position from a stack trace of Node's type stripper: `file:///a.ts:3`, source lines, then carets. */
 function placeOfStripper(stack: string, source: string): Place | undefined {
   const line = Number(/:(\d+)\n/.exec(stack)?.[1] ?? Number.NaN);
   if (Number.isNaN(line)) return undefined;
@@ -188,15 +179,15 @@ function firstOfEsbuild(stderr: string, source: string): { message: string; plac
 function excerptOf(source: string, { line, column }: Place): string {
   const text = (source.split("\n")[line - 1] ?? "").replace(/\r$/, "");
   const margin = " ".repeat(String(line).length);
-  // Keep tabs, so that the mark is in the right place whatever their width.
+  // Keep tabs, so that the caret lines up at any tab width.
   const indent = text.slice(0, column - 1).replaceAll(/[^\t]/g, " ");
   return `${line} | ${text}\n${margin} | ${indent}^`;
 }
 
 /** Maximum number of compiled files to keep. */
-const MOST_FILES = 500;
+const MAX_FILES = 500;
 
-/** Compiled JavaScript on disk, by everything that determines it, in one line. Entries may disappear at any time. */
+/** A disk cache of compiled JavaScript. A key is a single line with all inputs. Entries may be evicted at any time. */
 interface CompileCache {
   get(key: string): string | null;
   put(key: string, code: string): void;
@@ -212,31 +203,18 @@ function openCompileCache(folder: string | null): CompileCache {
   const place = (key: string) => join(compiled, `${checksum(key)}.js`);
   return {
     get(key) {
-      try {
-        const text = readFileSync(place(key), "utf8");
-        const [head = ""] = text.split("\n", 1);
-        const code = text.slice(head.length + 1);
-        return head === headOf(key, code) ? code : null;
-      } catch (error) {
-        if (systemCode(error) !== undefined) return null;
-        throw error;
-      }
+      const text = attempt(() => readFileSync(place(key), "utf8")) ?? "";
+      const [head = ""] = text.split("\n", 1);
+      const code = text.slice(head.length + 1);
+      return head === headOf(key, code) ? code : null;
     },
     put(key, code) {
-      try {
-        const temporary = join(compiled, `new-${process.pid}-${process.hrtime.bigint()}`);
-        writeFileSync(temporary, `${headOf(key, code)}\n${code}`, { flag: "wx" });
-        renameSync(temporary, place(key));
-        dropSurplus(compiled);
-      } catch (error) {
-        // The cache is optional, so a full disk or a read-only home isn't an error.
-        if (systemCode(error) === undefined) throw error;
-      }
+      if (writeCacheFile(place(key), `${headOf(key, code)}\n${code}`)) attempt(() => dropSurplus(compiled));
     },
   };
 }
 
-/** Returns the first line of a cached file. Its checksum shows damage by a crash, which must not change a scenario. */
+/** Returns the first line of a cached file. Its checksum detects a file that a crash has corrupted. */
 function headOf(key: string, code: string): string {
   return `// ${checksum(code)} ${key}`;
 }
@@ -251,6 +229,5 @@ function checksum(text: string): string {
 function dropSurplus(folder: string): void {
   const names = readdirSync(folder);
   // Names are checksums, so the first ones are a random choice.
-  for (const name of names.slice(0, Math.max(0, names.length - MOST_FILES)))
-    rmSync(join(folder, name), { force: true });
+  for (const name of names.slice(0, Math.max(0, names.length - MAX_FILES))) rmSync(join(folder, name), { force: true });
 }

@@ -1,9 +1,10 @@
-import { lstat, mkdir, mkdtemp, rename, rm, writeFile } from "node:fs/promises";
+import { lstat, mkdir, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { CodedError } from "../../core/errors.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { ifExists, makeFolder } from "../files/paths.ts";
+import { temporaryFolder } from "../files/temporary-folder.ts";
 import { builtFile } from "../runtime/self.ts";
 
 const ASSET = "declarations.br";
@@ -39,19 +40,15 @@ export async function writeDeclarations(folder: string): Promise<number> {
   try {
     await refuseForeign(target);
     await makeFolder(dirname(target));
-    const fresh = await mkdtemp(join(dirname(target), ".types-"));
-    try {
-      await Promise.all(
-        [...files, [MARK, ""] as const].map(async ([path, text]) => {
-          await mkdir(dirname(join(fresh, path)), { recursive: true });
-          await writeFile(join(fresh, path), text);
-        }),
-      );
-      await rm(target, { recursive: true, force: true });
-      await rename(fresh, target);
-    } finally {
-      await rm(fresh, { recursive: true, force: true });
-    }
+    using fresh = temporaryFolder(".types-", dirname(target));
+    await Promise.all(
+      [...files, [MARK, ""] as const].map(async ([path, text]) => {
+        await mkdir(dirname(join(fresh.path, path)), { recursive: true });
+        await writeFile(join(fresh.path, path), text);
+      }),
+    );
+    await rm(target, { recursive: true, force: true });
+    await rename(fresh.path, target);
   } catch (error) {
     throw error instanceof CodedError ? error : writeError(target, error, "file");
   }

@@ -4,12 +4,13 @@ import { fileURLToPath } from "node:url";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { didYouMean, nearestOrAll, theNearest } from "../../plan/nearest.ts";
 import { builderMethods } from "../../scenario/method-names.ts";
+import { attempt, codedErrorOf } from "../files/attempt.ts";
 import { foldersAbove } from "../files/paths.ts";
 import { notPlainUtf8, readText } from "../files/text-file.ts";
 import { openFilesError } from "../machine/open-files.ts";
 import { isUnresolved, type ScenarioModules } from "./modules.ts";
 
-/** Turns an error from loading a scenario into a coded error, with the place in the user's files if known. */
+/** Turns an error from loading a scenario into a coded error, with the location in the user's files if known. */
 export function scenarioError(thrown: unknown, modules: ScenarioModules, api: readonly string[]): CodedError {
   if (thrown instanceof CodedError) return thrown;
   const files = openFilesError(thrown);
@@ -35,8 +36,8 @@ function importError(error: Error, modules: ScenarioModules): CodedError {
   if (!failed) return new CodedError("NR-HOST-SCENARIO-IMPORT", error.message, { cause: error });
   const { specifier, path } = failed;
   const isPath = /^[./]/.test(specifier);
-  const unread = isPath ? undefined : refusalOf(() => modules.settings.settingsFor(path));
-  if (unread) return unread;
+  const badSettings = isPath ? undefined : codedErrorOf(() => modules.settings.settingsFor(path));
+  if (badSettings) return badSettings;
   return new CodedError("NR-HOST-SCENARIO-IMPORT", `there is no module ${JSON.stringify(specifier)}`, {
     at: placeOf(specifier, path, modules),
     hint: isPath ? nearestFile(specifier, path) : packageHint(specifier, path, modules),
@@ -44,7 +45,7 @@ function importError(error: Error, modules: ScenarioModules): CodedError {
   });
 }
 
-/** Returns the place of an import in a file. */
+/** Returns the location of an import in a file. */
 function placeOf(specifier: string, path: string, modules: ScenarioModules): string {
   const lines = modules.sources.get(path)?.split("\n") ?? [];
   const index = lines.findIndex((line) => line.includes(`"${specifier}"`) || line.includes(`'${specifier}'`));
@@ -53,29 +54,19 @@ function placeOf(specifier: string, path: string, modules: ScenarioModules): str
 
 function nearestFile(specifier: string, path: string): string {
   const wanted = join(dirname(path), specifier);
-  try {
-    const names = readdirSync(dirname(wanted), { withFileTypes: true })
-      .filter((entry) => !entry.isDirectory() && entry.name !== basename(path))
-      .map(({ name }) => name);
-    if (names.length > 0) {
-      return nearestOrAll(basename(wanted), names, ` in ${dirname(wanted)}`);
-    }
-    return `There is no other file in ${dirname(wanted)}.`;
-  } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return `There is no folder ${dirname(wanted)}.`;
-  }
-}
-
-/** Names the missing file that tsconfig.json maps an import to; undefined if it doesn't map it. */
-function aliasHint(specifier: string, path: string, modules: ScenarioModules): string | undefined {
-  const [first] = modules.settings.settingsFor(path).aliases(specifier);
-  return first && `tsconfig.json maps it to ${first}, but there is no such file to run.`;
+  const folder = dirname(wanted);
+  const entries = attempt(() => readdirSync(folder, { withFileTypes: true }));
+  if (entries === null) return `There is no folder ${folder}.`;
+  const names = entries
+    .filter((entry) => !entry.isDirectory() && entry.name !== basename(path))
+    .map(({ name }) => name);
+  if (names.length === 0) return `There is no other file in ${folder}.`;
+  return nearestOrAll(basename(wanted), names, ` in ${folder}`);
 }
 
 /**
  * Explains how to get a missing package. Suggests `npm install` only if a package.json lists the package: otherwise the
- * name may be an alias or a private package, and a stranger may have published something under it.
+ * name may be an alias or a private package, and anyone could have published a package under that name.
  */
 function packageHint(specifier: string, path: string, modules: ScenarioModules): string {
   const name = specifier
@@ -85,10 +76,10 @@ function packageHint(specifier: string, path: string, modules: ScenarioModules):
   const manifest = foldersAbove(path)
     .map((folder) => join(folder, "package.json"))
     .find((each) => dependenciesIn(each).includes(name));
-  if (manifest !== undefined) return `${manifest} asks for ${name}: run npm install in that folder.`;
-  const alias = aliasHint(specifier, path, modules);
-  if (alias !== undefined) return alias;
-  return `No package.json above it asks for ${name}, and no paths in tsconfig.json map it. Add the alias, or install the package if you trust its author.`;
+  if (manifest !== undefined) return `${manifest} lists ${name}: run npm install in that folder.`;
+  const [alias] = modules.settings.settingsFor(path).aliases(specifier);
+  if (alias) return `tsconfig.json maps it to ${alias}, but that file doesn't exist.`;
+  return `No package.json lists ${name}, and tsconfig.json has no path alias for it. Add the alias, or install the package if you trust its author.`;
 }
 
 function dependenciesIn(manifest: string): readonly string[] {
@@ -106,7 +97,7 @@ function dependenciesIn(manifest: string): readonly string[] {
 /** Returns the error for a package.json that Node can't read. */
 function manifestError(cause: unknown): CodedError {
   const path = /^Invalid package config (.+?)\.?$/m.exec(errorText(cause))?.[1] ?? "";
-  const hint = "Correct the file. Node reads it to learn the module type of the JavaScript beside it.";
+  const hint = "Fix the file. Node reads it to determine the module type of the JavaScript files next to it.";
   try {
     const bytes = readFileSync(path);
     const encoding = notPlainUtf8(bytes, path);
@@ -119,16 +110,6 @@ function manifestError(cause: unknown): CodedError {
   return new CodedError("NR-HOST-SCENARIO-IMPORT", errorText(cause), { at: path, hint, cause });
 }
 
-function refusalOf(work: () => unknown): CodedError | undefined {
-  try {
-    work();
-    return undefined;
-  } catch (error) {
-    if (error instanceof CodedError) return error;
-    throw error;
-  }
-}
-
 /** Returns the name of the file in Node's error. */
 function jsonFile({ message }: Error): string {
   const file = /Module "(file:[^"]+)"/.exec(message)?.[1];
@@ -138,14 +119,14 @@ function jsonFile({ message }: Error): string {
 function jsonError(name: string, cause: unknown, modules: ScenarioModules): CodedError {
   const importer = [...modules.sources].find(([, source]) => source.includes(name));
   const line = importer ? importer[1].split("\n").findIndex((text) => text.includes(name)) + 1 : 0;
-  return new CodedError("NR-HOST-SCENARIO-IMPORT", `the import of ${name} doesn't say that it is JSON`, {
+  return new CodedError("NR-HOST-SCENARIO-IMPORT", `the import of ${name} is missing the JSON type attribute`, {
     ...(importer ? { at: `${importer[0]}:${line}` } : {}),
     hint: `Write: import data from "./${name}" with { type: "json" };`,
     cause,
   });
 }
 
-/** Returns the error for a missing export. Node puts its place in front of the stack, Deno into the message. */
+/** Returns the error for a missing export. Node reports the location in the stack, Deno in the message. */
 function linkError(error: SyntaxError, modules: ScenarioModules, api: readonly string[]): CodedError | undefined {
   const missing =
     /^The requested module '(.+)' does not provide an export named '(.+?)'(?: at (file:.+):(\d+):\d+)?$/.exec(
@@ -156,8 +137,8 @@ function linkError(error: SyntaxError, modules: ScenarioModules, api: readonly s
   if (module.endsWith(".json") && name === "default") return jsonError(basename(module), error, modules);
   const [, file = ownFile, line = ownLine] = /^(file:.+):(\d+)\n/.exec(error.stack ?? "") ?? [];
   const at = file === undefined ? lastFile(modules) : `${fileURLToPath(file)}:${line}`;
-  const types = 'A type is imported with "import type".';
-  return new CodedError("NR-HOST-SCENARIO-IMPORT", `${module} exports no ${name}`, {
+  const types = 'If it is a type, use "import type".';
+  return new CodedError("NR-HOST-SCENARIO-IMPORT", `${module} has no export named ${name}`, {
     ...(at === undefined ? {} : { at }),
     hint: module === "nomos-run" && api.length > 0 ? `${theNearest(name, api)}${types}` : types,
     cause: error,
@@ -171,7 +152,7 @@ function refusedByEngine(error: SyntaxError, modules: ScenarioModules): CodedErr
   if (explained) return explained;
   return new CodedError("NR-HOST-SCENARIO-SYNTAX", errorText(error), {
     ...(last ? { at: last[0] } : {}),
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
     cause: error,
   });
 }
@@ -180,7 +161,7 @@ function lastFile(modules: ScenarioModules): string | undefined {
   return [...modules.sources.keys()].at(-1);
 }
 
-/** Returns the place of the innermost stack frame in the scenario's files. */
+/** Returns the location of the innermost stack frame in the scenario's files. */
 function placeInUserFile(error: Error, modules: ScenarioModules): string | undefined {
   for (const line of (error.stack ?? "").split("\n")) {
     const frame = /(?:\(|at |async )((?:file:\/\/)?\/.+?):(\d+):\d+\)?$/.exec(line);

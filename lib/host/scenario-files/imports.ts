@@ -9,7 +9,7 @@ import type { SettingsReader } from "./typescript-settings.ts";
 
 const IS_PATH = /^(\.\.?(\/|$)|\/)/;
 
-/** Tells whether a file is part of an installed package, which is built and needs no tsconfig.json. */
+/** Returns true if a file is part of an installed package, which is built and needs no tsconfig.json. */
 export function isInPackage(path: string): boolean {
   return path.includes("/node_modules/");
 }

@@ -3,16 +3,18 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { textRedactor } from "../../core/redaction.ts";
 import { isSecret } from "../../plan/task.ts";
+import { attempt } from "../files/attempt.ts";
 import { writeError } from "../files/disk-errors.ts";
+import { isInPackage } from "./imports.ts";
 import { commonFolder, settingsAbove } from "./layout.ts";
 import type { LoadedScenario } from "./loader.ts";
 
 const FOLDER = "sources";
-/** Above this many characters, each run folder would grow too much. Packages are then left out. */
-const MOST_CHARACTERS = 10_000_000;
-/** Shorter values of variables would match ordinary code. */
-const LEAST_SECRET = 8;
-/** A text that code assigns to a name, as in `token: "..."`, `API_KEY = '...'` and `env.TOKEN ?? "..."`. */
+/** If the sources are larger than this, packages are left out to keep run folders small. */
+const MAX_CHARACTERS = 10_000_000;
+/** Shorter secrets are not redacted, because they would also match ordinary code. */
+const MIN_SECRET_LENGTH = 8;
+/** Matches a string that is assigned to a name, as in `token: "..."`, `API_KEY = '...'` and `env.TOKEN ?? "..."`. */
 const ASSIGNED =
   /\b([\w-]{1,100})(["'\]]{0,2}\s{0,20}(?::|=|: string =|\?\?|\|\|)\s{0,20})(["'`])(?:\\.|(?!\3)[^\\\n]){1,4000}\3/g;
 
@@ -20,7 +22,7 @@ const ASSIGNED =
 export interface KeptSources {
   /** Path of the scenario file in the run folder, with `#name` for a named plan. */
   readonly scenario: string;
-  /** Texts by their paths in the run folder. */
+  /** File contents by path in the run folder. */
   readonly files: ReadonlyMap<string, string>;
 }
 
@@ -35,31 +37,18 @@ export function sourcesOf(
 ): KeptSources {
   const { name, texts } = loaded;
   const size = [...texts.values()].reduce((sum, { length }) => sum + length, 0);
-  const imported = loaded.files.filter((path) => size <= MOST_CHARACTERS || !isInPackage(path));
+  const imported = loaded.files.filter((path) => size <= MAX_CHARACTERS || !isInPackage(path));
   const own = realpathSync(loaded.path);
   const root = commonFolder([own, ...imported]);
   const placeOf = (path: string) => join(FOLDER, relative(root, path));
   const redact = sourceRedactor(loaded, env, keys);
-  const files = [...new Set([own, ...imported, ...imported.flatMap((path) => settingsAbove(path, root))])].flatMap(
-    (path) => {
-      const text = texts.get(path) ?? readSettings(path);
-      return text === null ? [] : [[placeOf(path), isInPackage(relative(root, path)) ? text : redact(text)] as const];
-    },
-  );
-  return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files: new Map(files) };
-}
-
-function isInPackage(path: string): boolean {
-  return path.split("/").includes("node_modules");
-}
-
-function readSettings(path: string): string | null {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    // The scenario has loaded without it.
-    return null;
+  const files = new Map<string, string>();
+  for (const path of new Set([own, ...imported, ...imported.flatMap((path) => settingsAbove(path, root))])) {
+    // Skip settings that can't be read: the scenario has loaded without them.
+    const text = texts.get(path) ?? attempt(() => readFileSync(path, "utf8"));
+    if (text !== null) files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
   }
+  return { scenario: placeOf(own) + (name === "default" ? "" : `#${name}`), files };
 }
 
 function sourceRedactor(
@@ -80,17 +69,11 @@ function sourceRedactor(
     ...tasks.flatMap(({ handed }) => [...handed.values()]),
   ];
   const written = keys.flatMap((key) => {
-    const bytes = Buffer.from(key);
-    return [
-      bytes.toString("hex"),
-      bytes.toString("hex").toUpperCase(),
-      bytes.toString("base64"),
-      key.join(),
-      key.join(", "),
-    ];
+    const hex = Buffer.from(key).toString("hex");
+    return [hex, hex.toUpperCase(), Buffer.from(key).toString("base64"), key.join(), key.join(", ")];
   });
   const redact = textRedactor([
-    ...values.flatMap((value = "") => (value.length < LEAST_SECRET ? [] : [value])),
+    ...values.flatMap((value = "") => (value.length < MIN_SECRET_LENGTH ? [] : [value])),
     ...written,
   ]);
   return (text) =>

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join, sep } from "node:path";
 
-/** Files with settings for the files in their folder and below. */
+/** Configuration files that apply to their folder and its subfolders. */
 const SETTINGS = ["package.json", "tsconfig.json"];
 
 /** Returns the deepest folder that contains all these files. */
@@ -14,7 +14,7 @@ export function commonFolder(paths: readonly string[]): string {
   return first.slice(0, length).join(sep) || sep;
 }
 
-/** Returns the files with settings for a file, up to the folder `root`. */
+/** Returns the configuration files that apply to a file, searching upwards as far as `root`. */
 export function settingsAbove(path: string, root: string): string[] {
   const found: string[] = [];
   for (let folder = dirname(path); ; folder = dirname(folder)) {

@@ -8,6 +8,7 @@ import { meant, nearestOrAll } from "../../plan/nearest.ts";
 import type { RefusedPlan } from "../../plan/problem.ts";
 import { isTask } from "../../plan/task.ts";
 import { isWrittenPlan, refusalOf, type WrittenPlan } from "../../plan/written.ts";
+import { attempt } from "../files/attempt.ts";
 import { spelledPath } from "../files/paths.ts";
 import { permissionError } from "../runtime/permission.ts";
 import { scenarioError } from "./errors.ts";
@@ -20,8 +21,10 @@ const ENDING = ".scenario.ts";
 /** Extensions of files that can be loaded. A file without one is JavaScript. */
 const LANGUAGES = [".ts", ".mts", ".cts", ".js", ".mjs", ".cjs", ""];
 
+type Exports = Readonly<Record<string, unknown>>;
+
 export interface LoadOptions {
-  /** `FILE`, or `FILE#NAME` for another export than the default one. */
+  /** `FILE`, or `FILE#NAME` to select a named export. */
   readonly written: string;
   /** The folder that a relative FILE is relative to. */
   readonly folder: string;
@@ -53,26 +56,25 @@ export interface LoadedScenario {
  * @throws CodedError NR-HOST-SCENARIO-* with file and line, or the errors of the plan
  */
 export async function loadScenario(options: LoadOptions): Promise<LoadedScenario> {
-  const { written, folder, api, cacheFolder, clock } = options;
+  const { written, folder } = options;
   const target = readTarget(written, folder);
   const { file, name = "default" } = target;
   if (name === "") {
-    throw new CodedError("NR-HOST-SCENARIO-EXPORT", `${written} names no plan after its #`, {
-      hint: `Write ${file}#NAME, or ${file} for the default plan.`,
-    });
+    const hint = `Write ${file}#NAME, or ${file} for the default plan.`;
+    throw exportError(`${written} has no plan name after the #`, hint);
   }
   const path = scenarioPath(target);
-  const modules = scenarioModules({ api, cacheFolder });
-  const exports = await exportsOf(path, file, modules, api, clock);
+  const modules = scenarioModules(options);
+  const exports = await exportsOf(path, file, modules, options);
   const plan = chosenPlan(exports, file, name);
   const refusal = refusalOf(plan);
   if (refusal) throw refusal;
-  const tasks = await tasksFor(plan, exports, path, (file) => importTasks(file, modules, api, clock));
+  const tasks = await tasksFor(plan, exports, path, (file) => exportsOf(file, file, modules, options));
   return {
     path,
     name,
     plan: { ...plan, customs: { ...plan.customs, tasks } },
-    // Computed on demand: plans are often loaded without need for it.
+    // Computed lazily, because most commands don't need it.
     get digest() {
       return modules.digest(dirname(path));
     },
@@ -87,14 +89,14 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
 /** Collects the custom tasks that a plan's setup may name. Loads `nomos.tasks.ts` only if one is missing. */
 async function tasksFor(
   { document, customs }: WrittenPlan,
-  exports: Readonly<Record<string, unknown>>,
+  exports: Exports,
   path: string,
-  load: (file: string) => Promise<ReadonlyMap<string, Task>>,
+  load: (file: string) => Promise<Exports>,
 ): Promise<ReadonlyMap<string, Task>> {
   const own = new Map([...tasksAmong(exports, path), ...customs.tasks]);
   const beside = tasksFileBeside(path);
   if (beside === null || document.setup.every(({ task }) => own.has(task))) return own;
-  return new Map([...(await load(beside)), ...own]);
+  return new Map([...tasksAmong(await load(beside), beside), ...own]);
 }
 
 /** @throws CodedError NR-HOST-SCENARIO-FILE */
@@ -107,42 +109,29 @@ function scenarioPath({ file, path }: ScenarioTarget): string {
     const refused = permissionError(error);
     if (refused) throw refused;
     const reason = systemCode(error);
-    if (reason !== "ENOENT" && reason !== "ENOTDIR") throw unreadable(file, reason ?? "", error);
-    throw new CodedError("NR-HOST-SCENARIO-FILE", `there is no file ${file}`, { hint: nearestScenario(path) });
+    if (reason === "ENOENT" || reason === "ENOTDIR") throw fileError(`there is no file ${file}`, nearestScenario(path));
+    throw fileError(`${file} can't be read (${reason ?? ""})`, "Check its owner and permissions.", error);
   }
   if (found.isFile()) {
     if (LANGUAGES.includes(extname(path))) return path;
-    throw new CodedError("NR-HOST-SCENARIO-FILE", `${file} doesn't have the name of a TypeScript or JavaScript file`, {
-      hint: `Name a scenario NAME${ENDING}.`,
-    });
+    throw fileError(`${file} doesn't have a TypeScript or JavaScript extension`, `Name a scenario NAME${ENDING}.`);
   }
   if (!found.isDirectory()) {
-    throw new CodedError("NR-HOST-SCENARIO-FILE", `${file} is a pipe or a device, but a scenario must be a file`, {
-      hint: "Write it to a file first: imports and stack traces need its path.",
-    });
+    const hint = "Write it to a file first: imports and stack traces need its path.";
+    throw fileError(`${file} is a pipe or a device, but a scenario must be a file`, hint);
   }
-  const scenarios = scenariosIn(path);
-  throw new CodedError("NR-HOST-SCENARIO-FILE", `${file} is a folder`, {
-    hint: scenarios.length > 0 ? `Name one of its files: ${scenarios.join(", ")}.` : `It contains no *${ENDING} file.`,
-  });
+  const scenarios = scenariosIn(path).join(", ");
+  const hint = scenarios === "" ? `It contains no *${ENDING} file.` : `Name one of its files: ${scenarios}.`;
+  throw fileError(`${file} is a folder`, hint);
 }
 
-function unreadable(file: string, reason: string, cause: unknown): CodedError {
-  return new CodedError("NR-HOST-SCENARIO-FILE", `${file} can't be read (${reason})`, {
-    hint: "Check its owner and permissions.",
-    cause,
-  });
+function fileError(message: string, hint: string, cause?: unknown): CodedError {
+  return new CodedError("NR-HOST-SCENARIO-FILE", message, { hint, cause });
 }
 
 function scenariosIn(folder: string): string[] {
-  try {
-    return readdirSync(folder)
-      .filter((name) => name.endsWith(ENDING))
-      .sort();
-  } catch (error) {
-    if (systemCode(error) === undefined) throw error;
-    return [];
-  }
+  const names = attempt(() => readdirSync(folder)) ?? [];
+  return names.filter((name) => name.endsWith(ENDING)).sort();
 }
 
 function nearestScenario(path: string): string {
@@ -153,33 +142,28 @@ function nearestScenario(path: string): string {
 }
 
 /** @throws CodedError NR-HOST-SCENARIO-EXPORT */
-function chosenPlan(exports: Readonly<Record<string, unknown>>, file: string, name: string): WrittenPlan {
+function chosenPlan(exports: Exports, file: string, name: string): WrittenPlan {
   const plans = Object.keys(exports).filter((key) => isWrittenPlan(exports[key]));
   const named = plans.filter((key) => key !== "default").map((key) => `${file}#${key}`);
   const value = exports[name];
   if (isWrittenPlan(value)) return value;
   if (name in exports) {
     const what = name === "default" ? "default export" : `export ${name}`;
-    throw new CodedError("NR-HOST-SCENARIO-EXPORT", `the ${what} of ${file} is ${described(value)}, not a plan`, {
-      hint: isBuilder(value) ? "End it with .build()." : "A plan is what scenario(...)...build() returns.",
-    });
+    const hint = isBuilder(value) ? "End it with .build()." : "A plan is what scenario(...)...build() returns.";
+    throw exportError(`the ${what} of ${file} is ${described(value)}, not a plan`, hint);
   }
   if (name === "default") {
-    throw new CodedError("NR-HOST-SCENARIO-EXPORT", `${file} has no default export`, {
-      hint:
-        named.length > 0
-          ? `Choose one of its plans: ${named.join(", ")}.`
-          : `${exportsText(exports)} Write: export default scenario("name")...build();`,
-    });
+    const write = `${exportsText(exports)} Write: export default scenario("name")...build();`;
+    const hint = named.length > 0 ? `Choose one of its plans: ${named.join(", ")}.` : write;
+    throw exportError(`${file} has no default export`, hint);
   }
-  throw new CodedError("NR-HOST-SCENARIO-EXPORT", `${file} exports no ${name}`, {
-    hint:
-      named.length > 0
-        ? nearestPlan(file, name, plans)
-        : plans.length > 0
-          ? "It exports only its default plan."
-          : exportsText(exports),
-  });
+  const message = `${file} has no export named ${name}`;
+  if (named.length > 0) throw exportError(message, nearestPlan(file, name, plans));
+  throw exportError(message, plans.length > 0 ? "It exports only its default plan." : exportsText(exports));
+}
+
+function exportError(message: string, hint: string): CodedError {
+  return new CodedError("NR-HOST-SCENARIO-EXPORT", message, { hint });
 }
 
 function nearestPlan(file: string, name: string, plans: readonly string[]): string {
@@ -189,9 +173,9 @@ function nearestPlan(file: string, name: string, plans: readonly string[]): stri
 }
 
 /** Lists the exports of a file that has no plan. */
-function exportsText(exports: Readonly<Record<string, unknown>>): string {
+function exportsText(exports: Exports): string {
   const what = Object.entries(exports).map(([name, value]) => `${name}, ${described(value)}`);
-  return what.length === 0 ? "It exports nothing." : `It exports no plan, but ${what.join("; ")}.`;
+  return what.length === 0 ? "It exports nothing." : `It exports no plan, only ${what.join("; ")}.`;
 }
 
 function isBuilder(value: unknown): boolean {
@@ -210,7 +194,7 @@ function described(value: unknown): string {
 export const TASKS_FILE = "nomos.tasks.ts";
 
 /** Returns the tasks among a module's exports by name. @throws CodedError NR-PLAN-DUPLICATE */
-function tasksAmong(exports: Readonly<Record<string, unknown>>, file: string): ReadonlyMap<string, Task> {
+function tasksAmong(exports: Exports, file: string): ReadonlyMap<string, Task> {
   const tasks = new Map<string, Task>();
   for (const task of new Set(Object.values(exports).filter(isTask))) {
     if (tasks.has(task.name)) {
@@ -230,39 +214,23 @@ export function tasksFileBeside(path: string): string | null {
 }
 
 /**
- * Loads the tasks that a file exports.
+ * Loads the tasks that a file exports. The path must be absolute.
  * @throws CodedError NR-HOST-SCENARIO-* with file and line
  */
-export async function loadTasks(options: {
-  /** Absolute. */
-  readonly path: string;
-  readonly api: Readonly<Record<string, unknown>>;
-  readonly cacheFolder: string | null;
-  readonly clock: Clock;
-}): Promise<ReadonlyMap<string, Task>> {
-  const { path, api, cacheFolder, clock } = options;
-  const modules = scenarioModules({ api, cacheFolder });
-  return await importTasks(path, modules, api, clock);
-}
-
-/** Loads tasks like {@link loadTasks}, but as part of a scenario's modules. */
-async function importTasks(
-  path: string,
-  modules: ScenarioModules,
-  api: Readonly<Record<string, unknown>>,
-  clock: Clock,
+export async function loadTasks(
+  options: Omit<LoadOptions, "written" | "folder"> & { readonly path: string },
 ): Promise<ReadonlyMap<string, Task>> {
-  return tasksAmong(await exportsOf(path, path, modules, api, clock), path);
+  const { path } = options;
+  return tasksAmong(await exportsOf(path, path, scenarioModules(options), options), path);
 }
 
-/** Loads a file. @param shown its name, for messages */
+/** Imports a file, with a timeout. @param shown the file's name in messages */
 async function exportsOf(
   path: string,
   shown: string,
   modules: ScenarioModules,
-  api: Readonly<Record<string, unknown>>,
-  clock: Clock,
-): Promise<Readonly<Record<string, unknown>>> {
+  { api, clock }: Pick<LoadOptions, "api" | "clock">,
+): Promise<Exports> {
   return await withDeadline(
     { clock, what: `loading ${shown}`, timeoutMs: LOAD_TIMEOUT_MS, code: "NR-HOST-SCENARIO-STUCK" },
     () => modules.import(path),
@@ -273,15 +241,15 @@ async function exportsOf(
 
 /** The file and export that `FILE` or `FILE#NAME` names. */
 interface ScenarioTarget {
-  /** As given by the user. */
+  /** The file name as the user wrote it. */
   readonly file: string;
-  /** Absolute. */
+  /** The file's absolute path. */
   readonly path: string;
   /** The name of the export; absent for the default one, empty if nothing follows the `#`. */
   readonly name?: string;
 }
 
-/** Parses `FILE` or `FILE#NAME`. File names may contain `#` too, so an existing path is always taken as a whole. */
+/** Parses `FILE` or `FILE#NAME`. File names may contain `#` too, so an existing path is never split. */
 export function readTarget(written: string, folder: string): ScenarioTarget {
   const at = (file: string) => ({ file, path: spelledPath(resolve(folder, file)) });
   const whole = at(written);

@@ -42,7 +42,7 @@ export interface FailedImport {
   readonly path: string;
 }
 
-/** Registers loader hooks for one scenario. Call it once for each scenario. */
+/** Registers loader hooks for one scenario. Call this once for each scenario. */
 export function scenarioModules(options: {
   api: Readonly<Record<string, unknown>>;
   cacheFolder: string | null;
@@ -77,11 +77,11 @@ export function scenarioModules(options: {
             ours.add(file);
             return { url: file, format: "module", shortCircuit: true };
           }
-          // `require` takes no URLs.
+          // `require` doesn't accept URLs.
           const isRequired = file !== undefined && context.conditions.includes("require");
           const resolved = next(isRequired ? fileURLToPath(file) : (file ?? specifier), context);
-          assertThere(resolved.url);
-          // Other code imports Node's built-in modules too, so only files are the scenario's.
+          assertExists(resolved.url);
+          // Other code imports Node's built-in modules too, so only files count as part of the scenario.
           if (resolved.url.startsWith("file:")) ours.add(resolved.url);
           // A .ts file is an ES module even if package.json says "commonjs", as `npm init` writes it.
           return isTypeScript(resolved.url) ? { ...resolved, format: "module" } : resolved;
@@ -157,12 +157,12 @@ function isTypeScript(url: string): boolean {
 }
 
 /** Throws if a file is missing. Node does so by itself, but Deno resolves imports without checking. */
-function assertThere(url: string): void {
+function assertExists(url: string): void {
   if (!url.startsWith("file:") || existsSync(fileURLToPath(url))) return;
   throw Object.assign(new Error(`there is no file ${url}`), { code: "ERR_MODULE_NOT_FOUND" });
 }
 
-/** Tells whether Node threw this error because it couldn't resolve an import. */
+/** Returns true if Node threw this error because it couldn't resolve an import. */
 export function isUnresolved(error: unknown): boolean {
   return ["ERR_MODULE_NOT_FOUND", "ERR_UNSUPPORTED_DIR_IMPORT"].includes(systemCode(error) ?? "");
 }
@@ -190,7 +190,7 @@ class HookErrors {
 
 /** The content of a file of a scenario. */
 interface Source {
-  /** The text, with line feeds as line ends. */
+  /** The text, with line endings normalised to LF. */
   readonly text: string;
   /** The text that goes into the scenario's digest: for UTF-8 the whole file, including a byte-order mark. */
   readonly digested: string;
@@ -220,20 +220,16 @@ function checkJson(text: string, path: string): void {
   try {
     parseExactly(text, (digits) => {
       const line = text.slice(0, text.indexOf(digits)).split(LINE_BREAK).length;
-      throw new CodedError(
-        "NR-HOST-SCENARIO-IMPORT",
-        `${digits} has too many digits for a number and would be rounded`,
-        {
-          at: `${path}:${line}`,
-          hint: `Write it as text, "${digits}", and convert it with BigInt().`,
-        },
-      );
+      throw new CodedError("NR-HOST-SCENARIO-IMPORT", `${digits} has too many digits and would be rounded`, {
+        at: `${path}:${line}`,
+        hint: `Write it as a string, "${digits}", and convert it with BigInt().`,
+      });
     });
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    throw new CodedError("NR-HOST-SCENARIO-SYNTAX", `the file is not JSON: ${errorText(cause)}`, {
+    throw new CodedError("NR-HOST-SCENARIO-SYNTAX", `the file is not valid JSON: ${errorText(cause)}`, {
       at: path,
-      hint: "Correct the file; an editor marks the place.",
+      hint: "Fix the file; an editor will highlight the error.",
       cause,
     });
   }

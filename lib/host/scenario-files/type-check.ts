@@ -1,15 +1,15 @@
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { foldersAbove } from "../files/paths.ts";
+import { temporaryFolder } from "../files/temporary-folder.ts";
 import { findTool } from "../programs/find-tool.ts";
 import { writeDeclarations } from "./declarations.ts";
 
-/** A compiler that takes longer is hanging. */
+/** A compiler that takes longer than this is assumed to hang. */
 const TIMEOUT_MS = 300_000;
-const MOST_OUTPUT_BYTES = 64 * 2 ** 20;
+const MAX_OUTPUT_BYTES = 64 * 2 ** 20;
 
 export interface TypeCheckOptions {
   /** Absolute path of the file. */
@@ -47,35 +47,31 @@ export async function checkTypes(compiler: string, options: TypeCheckOptions): P
   const tsconfig = foldersAbove(path)
     .map((each) => join(each, "tsconfig.json"))
     .find((each) => existsSync(each));
-  const lab = mkdtempSync(join(tmpdir(), "nomos-run-check-"));
-  try {
-    if (tsconfig === undefined) await writeDeclarations(lab);
-    const settings = tsconfig === undefined ? { compilerOptions: options.compilerOptions } : { extends: tsconfig };
-    const project = join(lab, "tsconfig.json");
-    writeFileSync(project, JSON.stringify({ ...settings, files: [path], include: [] }));
-    const args = ["--project", project, "--noEmit", "--pretty", String(pretty)];
-    const { status, stdout, stderr, error } = spawnSync(compiler, args, {
-      cwd: folder,
-      env: { ...env },
-      encoding: "utf8",
-      timeout: TIMEOUT_MS,
-      maxBuffer: MOST_OUTPUT_BYTES,
+  using scratch = temporaryFolder("nomos-run-check-");
+  if (tsconfig === undefined) await writeDeclarations(scratch.path);
+  const settings = tsconfig === undefined ? { compilerOptions: options.compilerOptions } : { extends: tsconfig };
+  const project = join(scratch.path, "tsconfig.json");
+  writeFileSync(project, JSON.stringify({ ...settings, files: [path], include: [] }));
+  const args = ["--project", project, "--noEmit", "--pretty", String(pretty)];
+  const { status, stdout, stderr, error } = spawnSync(compiler, args, {
+    cwd: folder,
+    env: { ...env },
+    encoding: "utf8",
+    timeout: TIMEOUT_MS,
+    maxBuffer: MAX_OUTPUT_BYTES,
+  });
+  if (error || status === null || status > 2) {
+    throw new CodedError("NR-HOST-COMPILER", `${compiler} can't be run: ${error?.message ?? stderr.trim()}`, {
+      hint: "Install another compiler next to the scenario: npm install typescript.",
+      cause: error,
     });
-    if (error || status === null || status > 2) {
-      throw new CodedError("NR-HOST-COMPILER", `${compiler} can't be run: ${error?.message ?? stderr.trim()}`, {
-        hint: "Install another beside the scenario: npm install typescript.",
-        cause: error,
-      });
-    }
-    return { tsconfig: tsconfig ?? null, passed: status === 0, text: `${stdout}${stderr}` };
-  } finally {
-    rmSync(lab, { recursive: true, force: true });
   }
+  return { tsconfig: tsconfig ?? null, passed: status === 0, text: `${stdout}${stderr}` };
 }
 
 /** Finds the nearest TypeScript compiler: in a `node_modules` beside the file or above it, then in `PATH`. */
 export function findCompiler(folder: string, env: TypeCheckOptions["env"]): string | null {
-  // TypeScript 7 is a program; older ones are scripts that need a Node.
+  // TypeScript 7 is a native binary; older versions are scripts that need Node.
   const native = `@typescript/typescript-${process.platform}-${process.arch}/lib/tsc`;
   const names = findTool("node", env) === null ? [native] : [native, ".bin/tsc"];
   const beside = [folder, ...foldersAbove(folder)].flatMap((each) =>

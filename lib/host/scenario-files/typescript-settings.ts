@@ -21,39 +21,38 @@ export class SettingsReader {
 
   /** Returns the settings for a file. @throws CodedError NR-HOST-ENCODING, NR-HOST-SCENARIO-IMPORT if unreadable */
   settingsFor(path: string): TypeScriptSettings {
-    return nearestSettings(path, this.#read);
+    const read = this.#read;
+    let found: TsConfigResult | null;
+    let matcher: PathsMatcher | null;
+    try {
+      found = getTsconfig(path, "tsconfig.json", read);
+      matcher = found && createPathsMatcher(found);
+    } catch (cause) {
+      if (read.refusal) throw read.refusal;
+      const file = findTsconfig(path, "tsconfig.json", read);
+      throw new CodedError("NR-HOST-SCENARIO-IMPORT", `tsconfig.json can't be used: ${reasonOf(cause)}`, {
+        at: file ?? path,
+        hint: "Fix it, or install the package that it extends: npm install.",
+        cause,
+      });
+    }
+    return {
+      legacyDecorators: found?.config.compilerOptions?.experimentalDecorators === true,
+      aliases: (specifier) => matcher?.(specifier) ?? [],
+    };
   }
-}
-
-function nearestSettings(path: string, read: ReadFiles): TypeScriptSettings {
-  let found: TsConfigResult | null;
-  let matcher: PathsMatcher | null;
-  try {
-    found = getTsconfig(path, "tsconfig.json", read);
-    matcher = found && createPathsMatcher(found);
-  } catch (cause) {
-    if (read.refusal) throw read.refusal;
-    const file = findTsconfig(path, "tsconfig.json", read);
-    throw new CodedError("NR-HOST-SCENARIO-IMPORT", `tsconfig.json can't be used: ${reasonOf(cause)}`, {
-      at: file ?? path,
-      hint: "Correct it, or install what it extends: npm install.",
-      cause,
-    });
-  }
-  return {
-    legacyDecorators: found?.config.compilerOptions?.experimentalDecorators === true,
-    aliases: (specifier) => matcher?.(specifier) ?? [],
-  };
 }
 
 /** Explains the error. get-tsconfig doesn't check the types of settings, so its own message doesn't help then. */
 function reasonOf(cause: unknown): string {
-  return cause instanceof TypeError ? "a setting has the wrong type; each of paths needs a list" : errorText(cause);
+  return cause instanceof TypeError
+    ? "a setting has the wrong type; each entry in paths must be an array"
+    : errorText(cause);
 }
 
 /**
  * A cache for get-tsconfig, which looks here for the text of a file before it reads the file itself. Decodes files in
- * the same way as all other files of users.
+ * the same way as all other user files.
  */
 class ReadFiles extends Map<string, unknown> {
   readonly paths = new Set<string>();

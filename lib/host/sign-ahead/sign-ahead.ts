@@ -10,11 +10,11 @@ import { embeddedFile, insideExecutable } from "../runtime/self.ts";
 const AHEAD = 2;
 
 /**
- * Signs rows of transfers in a separate thread, which leaves the main thread its time to send them. For each row, signs
- * at most `ahead` transfers before they are requested.
+ * Signs transfers in a worker thread, so that the main thread is free to send them. Each row (a wallet's chain of
+ * transfers) is signed at most `ahead` transfers in advance.
  */
 export function startSigningAhead(rows: readonly SigningRow[], ahead = AHEAD): SignAhead {
-  // Signed transfers outlive many garbage collections. Each copy of megabytes of them would delay sending by 20 ms.
+  // Signed transfers survive many garbage collections, and copying megabytes of them would delay sending by 20 ms.
   keepYoungGenerationSmall();
   return new SigningThread(rows, ahead);
 }
@@ -23,7 +23,7 @@ export function startSigningAhead(rows: readonly SigningRow[], ahead = AHEAD): S
 interface Waiting {
   readonly index: number;
   readonly batch: Pick<SigningBatch, "ids" | "bytes" | "ends">;
-  /** Its place in the batch. */
+  /** The transfer's position in the batch. */
   readonly at: number;
 }
 
@@ -40,12 +40,12 @@ class SigningThread implements SignAhead {
   constructor(rows: readonly SigningRow[], ahead: number) {
     this.#queues = rows.map(() => []);
     this.#wanted = new Int32Array(new SharedArrayBuffer(4 * (rows.length + 1)));
-    // Wake the thread only when half of the stock is used up. Otherwise it would always be busy and compete for cores.
+    // Wake the worker only when half of the presigned transfers are used, or it would constantly compete for a core.
     this.#wakeAfter = Math.ceil((rows.length * ahead) / 2);
     this.#worker = startWorker({ rows, ahead, wanted: this.#wanted });
     this.#worker.on("message", (batch: SigningBatch) => this.#receive(batch));
     this.#worker.on("error", (error) => this.#fail(errorText(error), error));
-    this.#worker.on("exit", (code) => this.#fail(`it ended with code ${code}`));
+    this.#worker.on("exit", (code) => this.#fail(`it exited with code ${code}`));
   }
 
   get failed(): AbortSignal {
@@ -54,7 +54,7 @@ class SigningThread implements SignAhead {
 
   take(row: number, index: number): SignedAhead | undefined {
     const queue = this.#queues[row] ?? [];
-    // The caller has signed these itself.
+    // Drop transfers that came too late: the caller has already signed them itself.
     while (queue[0] && queue[0].index < index) queue.shift();
     if (index >= Atomics.load(this.#wanted, row)) this.#passed(row, index);
     const [first] = queue;
@@ -81,7 +81,7 @@ class SigningThread implements SignAhead {
   }
 
   #receive({ rows, indexes, ids, bytes, ends }: SigningBatch): void {
-    // Otherwise sockets would convert each part to a Buffer.
+    // Convert to a Buffer once here, or the socket would convert each transfer separately.
     const batch = { ids, ends, bytes: Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length) };
     for (let at = 0; at < rows.length; at++) {
       this.#queues[rows[at] as number]?.push({ index: indexes[at] as number, batch, at });
@@ -111,7 +111,7 @@ function transferOf({ batch: { ids, ends, bytes }, at }: Waiting): SignedAhead {
 
 function startWorker(workerData: SigningJob): Worker {
   if (insideExecutable()) {
-    // Parts of the executable are functions that take CommonJS's variables.
+    // The executable stores each bundle as a function that takes the CommonJS variables.
     const part = Buffer.from(embeddedFile("signer.js") ?? []).toString("utf8");
     return new Worker(`${part}({}, require, {}, "")`, { eval: true, workerData });
   }
@@ -124,14 +124,14 @@ export interface SigningJob {
   readonly rows: readonly SigningRow[];
   /** Number of transfers per row to sign before they are requested. */
   readonly ahead: number;
-  /** For each row, the index of the next transfer to be requested. The last element changes when the stock is low. */
+  /** For each row, the index of the next transfer to be requested. The last element changes to wake the worker. */
   readonly wanted: Int32Array;
 }
 
 /** Number of characters in an id. */
 const ID_LENGTH = 64;
 
-/** Signed transfers from the thread, in few objects regardless of their number. */
+/** Signed transfers from the worker, packed into a few arrays so that the message is cheap to pass. */
 export interface SigningBatch {
   /** The row of each transfer. */
   readonly rows: Int32Array;

@@ -13,7 +13,7 @@ import type { SigningBatch, SigningJob } from "./sign-ahead.ts";
 /** Maximum number of transfers in one message. Larger messages would keep the receiver busy for longer. */
 const BATCH = 16;
 
-/** A row of transfers, of which some have been signed. */
+/** Tracks how far one wallet's chain of transfers has been signed. */
 class Row {
   readonly #owner: Wallet;
   readonly #value: bigint;
@@ -31,7 +31,6 @@ class Row {
     return this.#index;
   }
 
-  /** Skips the next transfer. */
   skip(): void {
     const [made] = outputNotes({ inputs: [this.#note], outputs: [this.#output()] });
     this.#note = must(made, "the note of a self transfer").id;
@@ -49,7 +48,7 @@ class Row {
   }
 }
 
-/** Fills the stock of each row in turn, and sleeps while all are full. Ends with its thread. */
+/** Signs ahead for each row in turn, and sleeps while all rows are far enough ahead. Runs until the thread exits. */
 function signAhead(port: MessagePort, { rows, ahead, wanted }: SigningJob): never {
   const states = rows.map((row) => new Row(row));
   const wakes = wanted.length - 1;
@@ -92,7 +91,7 @@ function batchOf(made: readonly Made[]): SigningBatch {
 // There is no port during the build, which loads every part once outside any thread.
 if (parentPort) {
   const port = parentPort;
-  // Sending transfers matters more than signing in advance. On other systems this would change the whole process.
+  // Sending transfers matters more than signing in advance. Only Linux sets priorities per thread.
   if (process.platform === "linux") setPriority(constants.priority.PRIORITY_BELOW_NORMAL);
   void fastBlake2b.then(() => signAhead(port, workerData as SigningJob));
 }

@@ -27,17 +27,21 @@ export const buildBundle = task("build-bundle", {
       default: "nomos-node,nomos-executor",
       check: nameList,
     },
-    features: { summary: "cargo features besides testing", variable: "NOMOS_EXTRA_FEATURES", check: nameList },
+    features: {
+      summary: "cargo features to enable in addition to testing",
+      variable: "NOMOS_EXTRA_FEATURES",
+      check: nameList,
+    },
     profile: { summary: "cargo profile", default: "debug", check: nameList },
     toolchain: {
       summary: "rustup toolchain",
       variable: "BUNDLE_RUSTUP_TOOLCHAIN",
       check: matching(/^[\w.-]+$/, "is not the name of a toolchain"),
     },
-    offline: { summary: "yes: cargo downloads nothing", default: "no", check: yesOrNo },
+    offline: { summary: "yes: run cargo without network access", default: "no", check: yesOrNo },
     circuits: { summary: "folder of circuits to include in a build" },
     platform: {
-      summary: "system and processor that the binaries must be for",
+      summary: "platform that the binaries must be built for",
       default: hostPlatform() ?? "linux-x86_64",
       check: oneOf(PLATFORMS),
     },
@@ -48,18 +52,20 @@ export const buildBundle = task("build-bundle", {
     return [tar ?? path, given.options["circuits"]].filter((each) => each !== undefined);
   },
   outputs: (given): Record<string, string> => {
-    const { dir, output } = given.options as Record<string, string>;
-    return sourceOf(given).tar === undefined ? { dir: dir as string, tar: output as string } : { dir: dir as string };
+    const { dir, output } = given.options as { dir: string; output: string };
+    return sourceOf(given).tar === undefined ? { dir, tar: output } : { dir };
   },
   steps: (given) => {
     const { tar } = sourceOf(given);
     if (tar !== undefined) return [`unpack ${tar}`, "check the revision and platform of its binaries"];
-    return [`cargo ${cargoArguments(buildOf(given)).join(" ")}`, `pack the binaries into ${given.options["output"]}`];
+    return [`cargo ${cargoArguments(given).join(" ")}`, `pack the binaries into ${given.options["output"]}`];
   },
   timeout: "3h",
   recipe: "1",
-  run: (ctx) =>
-    sourceOf(ctx).tar === undefined ? build(ctx) : restore(ctx, resolve(ctx.folder, sourceOf(ctx).tar as string)),
+  run(ctx) {
+    const { tar } = sourceOf(ctx);
+    return tar === undefined ? build(ctx) : restore(ctx, resolve(ctx.folder, tar));
+  },
 });
 
 /** Returns the checkout or the bundle. @throws CodedError NR-TASK-OPTION unless exactly one is given */
@@ -71,14 +77,12 @@ function sourceOf({ options: { path, tar } }: TaskGiven): { path: string | undef
   });
 }
 
-function buildOf({ options, folder }: TaskGiven): CargoBuild {
+function buildOf({ options, folder }: TaskGiven) {
   return {
     checkout: resolve(folder, options["path"] as string),
     packages: (options["packages"] as string).split(","),
     features: ["testing", ...(options["features"]?.split(",") ?? [])],
     profile: options["profile"] as string,
-    toolchain: options["toolchain"],
-    offline: options["offline"] === "yes",
   };
 }
 
@@ -91,7 +95,7 @@ async function build(ctx: TaskContext): Promise<void> {
   });
   const { head, dirty } = await revisionOf(ctx, how.checkout);
   checkRevision(ctx.options["rev"], head, how.checkout, `Check out that revision in ${how.checkout}, or omit rev.`);
-  const programs = await cargoBuild(ctx, how);
+  const programs = await cargoBuild(ctx);
   const dir = ctx.out["dir"] as string;
   await mkdir(dir);
   for (const name of how.packages) {
@@ -148,33 +152,24 @@ async function revisionOf(ctx: TaskContext, checkout: string): Promise<{ head: s
   return { head: head.stdout.trim(), dirty };
 }
 
-/** Settings for building node binaries. */
-interface CargoBuild {
-  /** Absolute path of the checkout. */
-  readonly checkout: string;
-  readonly packages: readonly string[];
-  readonly features: readonly string[];
-  readonly profile: string;
-  readonly toolchain: string | undefined;
-  readonly offline: boolean;
-}
-
-/** Lets POL_PROOF_DEV_MODE turn off Groth16 leader proofs in nodes, as in the original's bundles. */
+/** Lets POL_PROOF_DEV_MODE turn off Groth16 leader proofs in nodes, as in the Rust framework's bundles. */
 const DEV_MODE = '--cfg feature="pol-dev-mode"';
 
-/** Returns the arguments for cargo. */
-function cargoArguments({ checkout, packages, features, profile, toolchain, offline }: CargoBuild): string[] {
+function cargoArguments(given: TaskGiven): string[] {
+  const { checkout, packages, features, profile } = buildOf(given);
+  const { toolchain, offline } = given.options;
   return [
     ...(toolchain === undefined ? [] : [`+${toolchain}`]),
     "build",
     "--manifest-path",
     join(checkout, "Cargo.toml"),
     ...packages.flatMap((name) => ["-p", name]),
-    ...(features.length === 0 ? [] : ["--features", features.join(",")]),
+    "--features",
+    features.join(","),
     // cargo calls its debug profile dev.
     "--profile",
     profile === "debug" ? "dev" : profile,
-    ...(offline ? ["--offline"] : []),
+    ...(offline === "yes" ? ["--offline"] : []),
     "--message-format",
     "json-render-diagnostics",
   ];
@@ -185,18 +180,19 @@ function cargoArguments({ checkout, packages, features, profile, toolchain, offl
  *
  * @throws CodedError NR-HOST-COMMAND, NR-TASK-BUNDLE
  */
-async function cargoBuild(ctx: TaskContext, build: CargoBuild): Promise<ReadonlyMap<string, string>> {
-  ctx.progress(`building ${build.packages.join(", ")} with cargo`);
+async function cargoBuild(ctx: TaskContext): Promise<ReadonlyMap<string, string>> {
+  const { checkout, packages } = buildOf(ctx);
+  ctx.progress(`building ${packages.join(", ")} with cargo`);
   const flags = [ctx.env["RUSTFLAGS"] ?? "", DEV_MODE].join(" ").trim();
-  const { stdout } = await ctx.$({ env: { ...ctx.env, RUSTFLAGS: flags } })`cargo ${cargoArguments(build)}`;
+  const { stdout } = await ctx.$({ env: { ...ctx.env, RUSTFLAGS: flags } })`cargo ${cargoArguments(ctx)}`;
   const programs = new Map<string, string>();
   for (const line of stdout.split("\n")) {
     const message = line.startsWith("{") ? (JSON.parse(line) as CargoMessage) : null;
     if (message?.executable && message.target) programs.set(message.target.name, message.executable);
   }
-  const missing = build.packages.filter((name) => !programs.has(name));
+  const missing = packages.filter((name) => !programs.has(name));
   if (missing.length > 0) {
-    throw new CodedError("NR-TASK-BUNDLE", `${build.checkout} doesn't build the program ${missing.join(" or ")}`, {
+    throw new CodedError("NR-TASK-BUNDLE", `${checkout} doesn't build the program ${missing.join(" or ")}`, {
       hint: `It builds ${[...programs.keys()].join(", ") || "none"}. Choose with packages=.`,
     });
   }

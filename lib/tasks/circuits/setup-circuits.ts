@@ -1,14 +1,13 @@
 import { chmod, copyFile, stat, writeFile } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
-import { checkedDigest } from "../../host/files/file-digest.ts";
 import type { TaskContext, TaskGiven } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
-import { authorization } from "../github.ts";
 import { checkSha256, checkUrl, matching, oneOf } from "../option-checks.ts";
 import { hostPlatform, PLATFORMS, type Platform } from "../platform.ts";
+import { localFile, type ReleaseFile, releaseOptions, remoteFile, shownFolder } from "../releases.ts";
 
-/** The last release with KZG parameters that the original's testing framework used. */
+/** The last release with KZG parameters that the Rust testing framework used. */
 const VERSION = "v0.3.1";
 /** The node's revision from the same time; its tests contain the parameters. */
 const NODE_REV = "ad104981ca79da20183550b5aced9e49773fb6d5";
@@ -16,7 +15,7 @@ const RELEASES = "https://github.com/logos-co/nomos-circuits/releases/download";
 const NODE_FILES = "https://raw.githubusercontent.com/logos-co/nomos-node";
 const KZG_FILE = "kzgrs_test_params";
 
-/** Alternatives for a platform without a release. Their provers run emulated or not at all. */
+/** Fallbacks for a platform that has no release. Their provers need emulation or don't run at all. */
 const FALLBACKS: Readonly<Record<Platform, readonly Platform[]>> = {
   "linux-x86_64": [],
   "linux-aarch64": ["linux-x86_64"],
@@ -36,14 +35,12 @@ export const setupCircuits = task("setup-circuits", {
     },
     dir: { summary: "folder to create", default: "~/.nomos-circuits", variable: "NOMOS_CIRCUITS" },
     platform: {
-      summary: "system and processor they are for",
+      summary: "platform to download them for",
       default: hostPlatform() ?? "linux-x86_64",
       variable: "NOMOS_CIRCUITS_PLATFORM",
       check: oneOf(PLATFORMS),
     },
-    url: { summary: "base URL of the releases, without version and file name", default: RELEASES, check: checkUrl },
-    archive: { summary: "a release's tar.gz on this machine, instead of a download" },
-    sha256: { summary: "expected SHA-256 of that file", check: checkSha256 },
+    ...releaseOptions(RELEASES),
     kzg: { summary: "a file of KZG parameters on this machine, or none", check: matching(/./s, "is empty") },
     "kzg-url": {
       summary: "base URL of the node's files, without revision and path",
@@ -87,9 +84,7 @@ export const setupCircuits = task("setup-circuits", {
       kzg,
     };
     await writeFile(join(circuits, "sources.json"), `${JSON.stringify(sources, null, 2)}\n`);
-    ctx.note(
-      `for real nodes: NOMOS_CIRCUITS=${resolve(ctx.folder, options["dir"] as string).replace(/^.*\/~\//, "~/")}`,
-    );
+    ctx.note(`for real nodes: NOMOS_CIRCUITS=${shownFolder(ctx)}`);
   },
 });
 
@@ -106,50 +101,38 @@ function kzgUrl({ options }: TaskGiven): string {
   return `${options["kzg-url"]?.replace(/\/+$/, "")}/${options["kzg-rev"]}/tests/kzgrs/${KZG_FILE}`;
 }
 
-interface Archive {
-  readonly path: string;
-  /** Path or URL of the archive. */
-  readonly from: string;
-  readonly platform: Platform;
-  readonly sha256: string | null;
-}
-
-async function archiveOf(ctx: TaskContext): Promise<Archive> {
+/** Returns the local archive, or downloads the release for the platform or the first of its fallbacks that has one. */
+async function archiveOf(ctx: TaskContext): Promise<ReleaseFile & { platform: Platform }> {
   const { archive, sha256 } = ctx.options;
-  const platform = platformOf(ctx);
-  const local = archive === undefined ? null : resolve(ctx.folder, archive);
-  // A local file gets the same checksum test.
-  if (local !== null) return { path: local, from: local, platform, sha256: await checkedDigest(local, sha256) };
-  const path = join(ctx.scratch, "archive.tar.gz");
-  for (const candidate of [platform, ...FALLBACKS[platform]]) {
-    const url = archiveUrl(ctx, candidate);
+  const wanted = platformOf(ctx);
+  if (archive !== undefined) return { ...(await localFile(ctx, archive, sha256)), platform: wanted };
+  let notFound: unknown;
+  for (const platform of [wanted, ...FALLBACKS[wanted]]) {
     try {
-      const digest = await ctx.download(url, path, { sha256, headers: authorization(url, ctx.env) });
-      if (candidate !== platform) {
-        ctx.note(`there is no release for ${platform}; using ${candidate}, whose programs may not run on this machine`);
+      const file = await remoteFile(ctx, archiveUrl(ctx, platform), join(ctx.scratch, "archive.tar.gz"), sha256);
+      if (platform !== wanted) {
+        ctx.note(`there is no release for ${wanted}; using ${platform}, whose programs may not run on this machine`);
       }
-      return { path, from: url, platform: candidate, sha256: digest };
+      return { ...file, platform };
     } catch (thrown) {
-      if (!isMissing(thrown) || candidate === FALLBACKS[platform].at(-1) || FALLBACKS[platform].length === 0)
-        throw thrown;
+      if (!(thrown instanceof CodedError && thrown.code === "NR-HOST-DOWNLOAD-MISSING")) throw thrown;
+      notFound = thrown;
     }
   }
-  throw new CodedError("NR-CORE-INTERNAL", `no platform was tried for ${platform}`);
+  throw notFound;
 }
 
-async function kzgOf(ctx: TaskContext, path: string): Promise<unknown> {
+/** Puts the KZG parameters at `path`. Returns their source and SHA-256, or null if they are turned off. */
+async function kzgOf(ctx: TaskContext, path: string): Promise<Omit<ReleaseFile, "path"> | null> {
   const { kzg, "kzg-sha256": expected } = ctx.options;
   if (kzg === "none") return null;
+  const { from, sha256 } =
+    kzg === undefined ? await remoteFile(ctx, kzgUrl(ctx), path, expected) : await localFile(ctx, kzg, expected);
   if (kzg !== undefined) {
-    const from = resolve(ctx.folder, kzg);
-    const sha256 = await checkedDigest(from, expected);
     await copyFile(from, path);
     await chmod(path, 0o644);
-    return { from, sha256 };
   }
-  const from = kzgUrl(ctx);
-  const headers = authorization(from, ctx.env);
-  return { from, sha256: await ctx.download(from, path, { sha256: expected, headers }) };
+  return { from, sha256 };
 }
 
 /** Checks that a release contains what a node needs to start. */
@@ -159,8 +142,4 @@ async function checkCircuits(folder: string, from: string): Promise<void> {
   if (there?.isFile() && (there.mode & 0o100) > 0) return;
   const message = `${from} contains no circuits: zksign/witness_generator is ${there ? "not a program" : "missing"}`;
   throw new CodedError("NR-TASK-BUNDLE", message, { hint: "Check the version and URL. Nothing was installed." });
-}
-
-function isMissing(thrown: unknown): boolean {
-  return thrown instanceof CodedError && thrown.code === "NR-HOST-DOWNLOAD-MISSING";
 }

@@ -10,16 +10,17 @@ import { findProgram, PROGRAM } from "../../nodes/logos/program.ts";
 import {
   BACKENDS,
   type Backend,
+  CHECK_TIMEOUT_MS,
   type Finding,
   found,
   install,
-  LOOK_MS,
   missing,
+  optional,
   type Surroundings,
   versionOf,
 } from "./finding.ts";
-import { lookAtKubernetes } from "./kubernetes.ts";
-import { lookAtLocal } from "./local.ts";
+import { checkKubernetes } from "./kubernetes.ts";
+import { checkLocal } from "./local.ts";
 
 /** The findings for one backend or purpose. */
 export interface Diagnosis {
@@ -30,27 +31,25 @@ export interface Diagnosis {
   readonly findings: readonly Finding[];
 }
 
-const LOOKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly Finding[]>>> = {
-  local: lookAtLocal,
-  compose: lookAtDocker,
-  kubernetes: lookAtKubernetes,
+const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly Finding[]>>> = {
+  local: checkLocal,
+  compose: checkDocker,
+  kubernetes: checkKubernetes,
 };
 
-/**
- * Checks everything that backends and real nodes need, all at once. Changes nothing and finishes within 3 s.
- */
+/** Checks concurrently what each backend and real nodes need. Changes nothing, and finishes within 3 s. */
 export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[]> {
   const backends = BACKENDS.map(async (of) => {
-    const findings = await LOOKS[of](place);
+    const findings = await CHECKS[of](place);
     return { of, canRun: findings.every(({ found, needed }) => found || !needed), findings };
   });
-  const realNodes = lookAtRealNodes(place).then((findings) => ({ of: "real nodes", canRun: null, findings }));
+  const realNodes = checkRealNodes(place).then((findings) => ({ of: "real nodes", canRun: null, findings }));
   return await Promise.all([...backends, realNodes]);
 }
 
 /** Checks what containers need: the Docker Engine's API. */
-async function lookAtDocker(place: Surroundings): Promise<readonly Finding[]> {
-  return await Promise.all([engine(place), faultTools(place), commandLine(place)]);
+async function checkDocker(place: Surroundings): Promise<readonly Finding[]> {
+  return await Promise.all([engine(place), faultTools(place).then(optional), commandLine(place).then(optional)]);
 }
 
 async function engine({ env, clock }: Surroundings): Promise<Finding> {
@@ -89,49 +88,49 @@ async function faultTools({ clock }: Surroundings): Promise<Finding> {
   const use = "for partitions, losses and slow links between containers";
   const mend = "sudo apt-get install iptables iproute2";
   if (process.platform !== "linux") {
-    return missing(what, `this machine runs ${process.platform}; load the image nomos-run-tools ${use}`, null, false);
+    return missing(what, `this machine runs ${process.platform}; load the image nomos-run-tools ${use}`, null);
   }
   try {
     const tools = await toolsFiles(clock);
-    return "files" in tools ? found(what, use, false) : missing(what, `${tools.lacks}; ${use}`, mend, false);
+    return "files" in tools ? found(what, use) : missing(what, `${tools.lacks}; ${use}`, mend);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    return missing(what, `${error.message}; ${use}`, mend, false);
+    return missing(what, `${error.message}; ${use}`, mend);
   }
 }
 
-/** Checks the docker command. Only people need it: runs use the engine's API. */
+/** Checks the docker command. It is optional, because runs use the engine's API directly. */
 async function commandLine(place: Surroundings): Promise<Finding> {
   const what = "docker command";
   const path = findTool("docker", place.env);
-  if (path === null) return missing(what, "not on the PATH; runs don't need it", install("docker.io", "docker"), false);
+  if (path === null) return missing(what, "not on the PATH; runs don't need it", install("docker.io", "docker"));
   const version = await versionOf(path, place);
-  if (version === null) return missing(what, `${path} doesn't finish; runs don't need it`, null, false);
-  if (version !== undefined) return found(what, `${version}; runs don't need it`, false);
-  return missing(what, `${path} can't be run; runs don't need it`, null, false);
+  if (version === null) return missing(what, `${path} --version timed out; runs don't need it`, null);
+  if (version !== undefined) return found(what, `${version}; runs don't need it`);
+  return missing(what, `${path} can't be run; runs don't need it`, null);
 }
 
 const SETUP = "nomos-run task setup-circuits";
 const BUILD = "nomos-run task build-bundle path=CHECKOUT";
 
 /** Checks what real nodes need, and the tasks that install them. The embedded node needs none of it. */
-async function lookAtRealNodes(place: Surroundings): Promise<readonly Finding[]> {
+async function checkRealNodes(place: Surroundings): Promise<readonly Finding[]> {
   const { env, folder } = place;
   const circuits = env["NOMOS_CIRCUITS"] || join(env["HOME"] ?? "", ".nomos-circuits");
   const kzg = env["NOMOS_KZGRS_PARAMS_PATH"] || join(circuits, "kzgrs_test_params");
   const has = (what: string, path: string, of: string, mend: string) =>
-    existsSync(path) ? found(what, of, false) : missing(what, `${path} doesn't exist`, mend, false);
+    existsSync(path) ? found(what, of) : missing(what, `${path} doesn't exist`, mend);
   return [
     await logosNode(place),
     has("circuits", join(circuits, "zksign", "witness_generator"), circuits, SETUP),
     has("KZG parameters", kzg, kzg, SETUP),
     ...["nomos-node", "nomos-executor"].map((name) => binary(name, env, folder)),
-    await tool("cargo", place, "https://rustup.rs", "to build nodes from a checkout"),
+    await tool("cargo", place, "see https://rustup.rs", "to build nodes from a checkout"),
     await tool("git", place, install("git", "git"), "to record a checkout's revision"),
-  ];
+  ].map(optional);
 }
 
-/** Finds the real node of today, and asks it for its version and for a check of our configuration. */
+/** Finds logos-blockchain-node, asks for its version, and has it validate our configuration. */
 async function logosNode({ env, clock }: Surroundings): Promise<Finding> {
   const settings = {
     path: env["LOGOS_BLOCKCHAIN_NODE_BIN"] || undefined,
@@ -139,13 +138,14 @@ async function logosNode({ env, clock }: Surroundings): Promise<Finding> {
     version: env["LOGOS_BLOCKCHAIN_NODE_VERSION"] || undefined,
   };
   try {
-    const { path, version } = await withDeadline({ clock, what: `${PROGRAM} to answer`, timeoutMs: LOOK_MS }, () =>
-      findProgram(settings, env),
+    const { path, version } = await withDeadline(
+      { clock, what: `checking ${PROGRAM}`, timeoutMs: CHECK_TIMEOUT_MS },
+      () => findProgram(settings, env),
     );
-    return found(PROGRAM, `${version}, ${path}`, false);
+    return found(PROGRAM, `${version}, ${path}`);
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
-    return missing(PROGRAM, thrown.message, "nomos-run task setup-node", false);
+    return missing(PROGRAM, thrown.message, "nomos-run task setup-node");
   }
 }
 
@@ -153,14 +153,13 @@ function binary(name: string, env: Surroundings["env"], folder: string): Finding
   const given = env[name === "nomos-node" ? "NOMOS_NODE_BIN" : "NOMOS_EXECUTOR_BIN"] ?? "";
   const bundled = join(folder, ".nomos-run/bundle", name);
   const path = given === "" ? (findTool(name, env) ?? (existsSync(bundled) ? bundled : null)) : given;
-  if (path === null) return missing(name, "neither on the PATH nor in .nomos-run/bundle", BUILD, false);
-  return existsSync(path) ? found(name, path, false) : missing(name, `${path} doesn't exist`, BUILD, false);
+  if (path === null) return missing(name, "neither on the PATH nor in .nomos-run/bundle", BUILD);
+  return existsSync(path) ? found(name, path) : missing(name, `${path} doesn't exist`, BUILD);
 }
 
-async function tool(name: string, place: Surroundings, get: string, why: string): Promise<Finding> {
+async function tool(name: string, place: Surroundings, mend: string, why: string): Promise<Finding> {
   const path = findTool(name, place.env);
-  const mend = get.startsWith("https:") ? `see ${get}` : get;
-  if (path === null) return missing(name, `not on the PATH; ${why}`, mend, false);
+  if (path === null) return missing(name, `not on the PATH; ${why}`, mend);
   const version = await versionOf(path, place);
-  return version === null ? missing(name, `${path} doesn't finish`, null, false) : found(name, version ?? path, false);
+  return version === null ? missing(name, `${path} --version timed out`, null) : found(name, version ?? path);
 }

@@ -21,17 +21,17 @@ export interface Finding {
 export interface Surroundings {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly folder: string;
-  /** Folder for run folders; absolute. */
+  /** Absolute path of the folder that holds the run folders. */
   readonly out: string;
   readonly clock: Clock;
 }
 
-/** Time limit for one check. All run at once, so this also limits doctor as a whole. */
-export const LOOK_MS = 3_000;
+/** Timeout for one check. Checks run concurrently, so this also limits doctor as a whole. */
+export const CHECK_TIMEOUT_MS = 3_000;
 
-/** Asks a program for its version; null if it doesn't finish, undefined if its answer has none. */
+/** Asks a program for its version; null if it times out, undefined if its output contains no version. */
 export async function versionOf(path: string, { env, clock }: Surroundings): Promise<string | null | undefined> {
-  const answer = await askTool(path, ["--version"], { env, clock, timeoutMs: LOOK_MS });
+  const answer = await askTool(path, ["--version"], { env, clock, timeoutMs: CHECK_TIMEOUT_MS });
   return answer && /\d+\.\d+[\w.-]*/.exec(answer.stdout)?.[0];
 }
 
@@ -40,12 +40,17 @@ export function install(debian: string, brew: string): string {
   return process.platform === "darwin" ? `brew install ${brew}` : `sudo apt-get install ${debian}`;
 }
 
-export function found(what: string, detail: string, needed = true): Finding {
-  return { what, found: true, needed, detail, mend: null };
+export function found(what: string, detail: string): Finding {
+  return { what, found: true, needed: true, detail, mend: null };
 }
 
-export function missing(what: string, detail: string, mend: string | null, needed = true): Finding {
-  return { what, found: false, needed, detail, mend };
+export function missing(what: string, detail: string, mend: string | null): Finding {
+  return { what, found: false, needed: true, detail, mend };
+}
+
+/** Marks a finding as one that the backend can run without. */
+export function optional(finding: Finding): Finding {
+  return { ...finding, needed: false };
 }
 
 /** Returns doctor's name for a backend. `--deployer` calls one of them `k8s`. */

@@ -4,10 +4,10 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { hasKubeconfig, kubeconfigPaths } from "../../host/kubernetes/kubeconfig-files.ts";
 import { checkRights } from "../../host/kubernetes/rights.ts";
-import { type Finding, found, LOOK_MS, missing, type Surroundings } from "./finding.ts";
+import { CHECK_TIMEOUT_MS, type Finding, found, missing, type Surroundings } from "./finding.ts";
 
-/** Checks what a run needs from a cluster: a context, an API server that answers, and rights. */
-export async function lookAtKubernetes({ env, clock }: Surroundings): Promise<readonly Finding[]> {
+/** Checks what a run needs from a cluster: a context, a reachable API server, and permissions. */
+export async function checkKubernetes({ env, clock }: Surroundings): Promise<readonly Finding[]> {
   const paths = kubeconfigPaths(env);
   if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
   const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];
@@ -22,14 +22,9 @@ export async function lookAtKubernetes({ env, clock }: Surroundings): Promise<re
     await checkRights(api, namespace ?? "nomos-run", { ownsNamespace: namespace === undefined, startsJob: false });
   };
   try {
-    await withDeadline({ clock, what: "the cluster's answer", timeoutMs: LOOK_MS }, check);
-    return [
-      ...findings,
-      found(
-        "rights",
-        namespace === undefined ? "enough for a new namespace for each run" : `enough in the namespace ${namespace}`,
-      ),
-    ];
+    await withDeadline({ clock, what: "the cluster's answer", timeoutMs: CHECK_TIMEOUT_MS }, check);
+    const scope = namespace === undefined ? "for a new namespace for each run" : `in the namespace ${namespace}`;
+    return [...findings, found("rights", `enough ${scope}`)];
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
     const mend = thrown.code === "NR-K8S-RIGHTS" ? "nomos-run task k8s-rbac" : (thrown.hint ?? "kubectl cluster-info");

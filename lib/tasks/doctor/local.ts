@@ -6,19 +6,20 @@ import { arch, availableParallelism, freemem, platform, release } from "node:os"
 import { dirname } from "node:path";
 import { errorText } from "../../core/errors.ts";
 import { findShell, findTool } from "../../host/programs/find-tool.ts";
-import { type Finding, found, install, missing, type Surroundings } from "./finding.ts";
+import { type Finding, found, install, missing, optional, type Surroundings } from "./finding.ts";
 
 const MIB = 2 ** 20;
 /** With less free disk space, even the logs of a short run may not fit. */
-const LEAST_DISK = 500 * MIB;
+const MIN_DISK = 500 * MIB;
 /** Enough for five nodes of 60 MiB each and the runner. */
-const LEAST_MEMORY = 400 * MIB;
+const MIN_MEMORY = 400 * MIB;
 /** Each node has a socket to each neighbour, and the guardian has a log file for each node. */
-const LEAST_FILES = 1024;
+const MIN_FILES = 1024;
 
-/** Checks the little that local processes need. */
-export async function lookAtLocal(place: Surroundings): Promise<readonly Finding[]> {
-  return [system(), processes(), await loopback(), openFiles(), await disk(place), memory(), shell(place)];
+/** Checks what the local backend needs. */
+export async function checkLocal(place: Surroundings): Promise<readonly Finding[]> {
+  const needed = [system(), processes(), await loopback(), openFiles(), await disk(place)];
+  return [...needed, optional(memory()), optional(shell(place))];
 }
 
 function system(): Finding {
@@ -56,22 +57,22 @@ function openFiles(): Finding {
   if (platform() !== "linux" || !existsSync("/proc/self/limits")) return found("open files", "no known limit");
   const limit =
     /^Max open files\s+(\d+|unlimited)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1] ?? "unlimited";
-  if (limit === "unlimited" || Number(limit) >= LEAST_FILES) return found("open files", `up to ${limit}`);
-  return missing("open files", `only ${limit}, but ${LEAST_FILES} are needed`, `ulimit -n ${4 * LEAST_FILES}`);
+  if (limit === "unlimited" || Number(limit) >= MIN_FILES) return found("open files", `up to ${limit}`);
+  return missing("open files", `only ${limit}, but ${MIN_FILES} are needed`, `ulimit -n ${4 * MIN_FILES}`);
 }
 
 async function disk({ out }: Surroundings): Promise<Finding> {
-  const there = nearestFolder(out);
+  const existing = nearestFolder(out);
   try {
-    accessSync(there, constants.W_OK);
+    accessSync(existing, constants.W_OK);
   } catch (error) {
-    return missing("run folders", `can't write to ${there}: ${errorText(error)}`, "nomos-run run FILE --out DIR");
+    return missing("run folders", `can't write to ${existing}: ${errorText(error)}`, "nomos-run run FILE --out DIR");
   }
-  const { bavail, bsize } = await statfs(there);
+  const { bavail, bsize } = await statfs(existing);
   const free = bavail * bsize;
-  const detail = `${Math.floor(free / MIB)} MiB free in ${there}`;
-  if (free >= LEAST_DISK) return found("run folders", detail);
-  return missing("run folders", `${detail}, but ${LEAST_DISK / MIB} are needed`, "nomos-run run FILE --out DIR");
+  const detail = `${Math.floor(free / MIB)} MiB free in ${existing}`;
+  if (free >= MIN_DISK) return found("run folders", detail);
+  return missing("run folders", `${detail}, but ${MIN_DISK / MIB} MiB are needed`, "nomos-run run FILE --out DIR");
 }
 
 function nearestFolder(path: string): string {
@@ -81,9 +82,8 @@ function nearestFolder(path: string): string {
 function memory(): Finding {
   const free = availableMemory();
   const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} processors`;
-  return free >= LEAST_MEMORY
-    ? found("memory", detail, false)
-    : missing("memory", `${detail}; that may not be enough for a network`, null, false);
+  if (free >= MIN_MEMORY) return found("memory", detail);
+  return missing("memory", `${detail}; that may not be enough for a network`, null);
 }
 
 /**
@@ -97,11 +97,10 @@ function availableMemory(): number {
 
 function shell({ env }: Surroundings): Finding {
   const path = findShell(env);
-  if (path !== null) return found("shell", `${path}, for tasks and commands in scenarios`, false);
+  if (path !== null) return found("shell", `${path}, for tasks and commands in scenarios`);
   return missing(
     "shell",
     "neither bash nor sh found; tasks and commands in scenarios need one",
     install("bash", "bash"),
-    false,
   );
 }

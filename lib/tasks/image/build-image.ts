@@ -4,12 +4,13 @@ import type { Engine } from "../../host/docker/engine/engine.ts";
 import type { BuiltImage } from "../../host/docker/images/image.ts";
 import type { TaskContext } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
+import { engineFor } from "../engine.ts";
 import { checkImageName, nameList, yesOrNo } from "../option-checks.ts";
 
-/** Image name of the original. */
+/** The image name that the Rust framework uses. */
 const BUNDLE_NAME = "logos-blockchain-testing:local";
 
-type Option = "tag" | "archive" | "bundle" | "tar" | "packages" | "base" | "circuits" | "kzg" | "testnet-image";
+export type Option = "tag" | "archive" | "bundle" | "tar" | "packages" | "base" | "circuits" | "kzg" | "testnet-image";
 
 /** Builds an image of nodes in the engine that will start its containers. */
 export const buildImageTask = task<Option>("build-image", {
@@ -51,7 +52,7 @@ export const buildImageTask = task<Option>("build-image", {
       return ["find the C libraries that this program needs", `build ${name}, unless the engine already has it`];
     }
     return [
-      `take ${options.packages?.replaceAll(",", " and ")} from ${options.tar ?? "a bundle, which tar must name"}`,
+      `take ${options.packages?.replaceAll(",", " and ")} from ${options.tar ?? "the bundle given with tar="}`,
       options.base === "scratch" ? "find the C libraries that they need" : `add them to ${options.base}`,
       `build ${name} with circuits and KZG parameters, unless the engine already has it`,
     ];
@@ -59,12 +60,9 @@ export const buildImageTask = task<Option>("build-image", {
   timeout: "30m",
   recipe: "2",
   async run(context) {
-    const { env, clock, options, note, progress } = context;
+    const { options, note, progress } = context;
     checkFits(options);
-    // Loaded here: every plan knows this task, but few run it.
-    const { engineAddress } = await import("../../host/docker/engine/address.ts");
-    const { connectEngine } = await import("../../host/docker/engine/engine.ts");
-    const engine = await connectEngine(engineAddress(env), clock);
+    const engine = await engineFor(context);
     progress(`building in ${engine.address.url}`);
     const make = options.bundle === "yes" ? bundleImage : nodeImage;
     const { name, id, skipped } = await make(engine, context);
@@ -93,23 +91,5 @@ async function nodeImage(engine: Engine, { clock, folder, options, forced }: Tas
 
 async function bundleImage(engine: Engine, context: TaskContext<Option>): Promise<BuiltImage> {
   const { buildBundleImage } = await import("./bundle-image.ts");
-  const { folder, options } = context;
-  const path = (written: string | undefined) => (written === undefined ? null : resolve(folder, written));
-  const tar = path(options.tar);
-  if (tar === null) {
-    throw new CodedError("NR-TASK-OPTION", "task build-image needs a bundle with real nodes", {
-      hint: "Use tar=FILE or set NOMOS_BINARIES_TAR. nomos-run task build-bundle creates a bundle.",
-    });
-  }
-  const { tag, packages, base } = options;
-  const name = tag ?? (options["testnet-image"] as string);
-  const wanted = {
-    name,
-    tar,
-    packages: (packages as string).split(","),
-    base: base as string,
-    circuits: path(options.circuits),
-    kzg: path(options.kzg),
-  };
-  return await buildBundleImage(engine, wanted, context);
+  return await buildBundleImage(engine, context);
 }

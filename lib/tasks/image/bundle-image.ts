@@ -1,6 +1,6 @@
 import { existsSync } from "node:fs";
 import { stat } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { type BuiltImage, buildImage, buildImageOn } from "../../host/docker/images/image.ts";
@@ -9,56 +9,51 @@ import { linuxProgram } from "../../host/programs/elf.ts";
 import type { TaskContext } from "../../model/task.ts";
 import { metaIn, TAR_FOLDER } from "../../nodes/nomos/bundle-meta.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
+import type { Option } from "./build-image.ts";
 
 const { programs: PROGRAMS, circuits: CIRCUITS, kzgFile: KZG } = IN_IMAGES;
 /** Folder in which real nodes keep their recovery data. */
 const RECOVERY = "/recovery";
 
-/** Docker's processor names by Linux's. */
+/** Docker's architecture names by their Linux names. */
 const ARCHITECTURES: Readonly<Record<string, string>> = { x86_64: "amd64", aarch64: "arm64" };
-
-/** The contents of an image of real nodes. */
-export interface BundleImage {
-  readonly name: string;
-  /** Absolute path of the bundle. */
-  readonly tar: string;
-  readonly packages: readonly string[];
-  /** `scratch`, or an image in the engine. */
-  readonly base: string;
-  /** Absolute path of the circuits; null for those in the bundle. */
-  readonly circuits: string | null;
-  readonly kzg: string | null;
-}
 
 /**
  * Builds an image of real nodes with their circuits and KZG parameters.
  *
- * @throws CodedError NR-TASK-BUNDLE, NR-TASK-INPUT, NR-HOST-ARCHIVE, NR-DOCKER-*
+ * @throws CodedError NR-TASK-OPTION, NR-TASK-BUNDLE, NR-TASK-INPUT, NR-HOST-ARCHIVE, NR-DOCKER-*
  */
-export async function buildBundleImage(engine: Engine, wanted: BundleImage, context: TaskContext): Promise<BuiltImage> {
-  const { name, tar, packages, base } = wanted;
-  const { scratch, clock, note, progress, forced: force } = context;
+export async function buildBundleImage(engine: Engine, context: TaskContext<Option>): Promise<BuiltImage> {
+  const { options, scratch, clock, note, progress, forced: force } = context;
+  const absolute = (written: string | undefined) => (written === undefined ? null : resolve(context.folder, written));
+  const tar = absolute(options.tar);
+  if (tar === null) {
+    throw new CodedError("NR-TASK-OPTION", "task build-image needs a bundle with real nodes", {
+      hint: "Use tar=FILE or set NOMOS_BINARIES_TAR. nomos-run task build-bundle creates a bundle.",
+    });
+  }
+  const packages = (options.packages as string).split(",");
+  const base = options.base as string;
   progress(`unpacking ${tar}`);
   const folder = join(scratch, TAR_FOLDER);
   await context.unpack(tar, folder, { strip: 1 });
   await metaIn(folder, tar); // Refuses any other archive.
   const programs = packages.map((each) => ({ file: join(folder, each), path: `${PROGRAMS}/${each}` }));
-  for (const { file, path } of programs)
-    await checkProgram(engine, file, `${path.slice(PROGRAMS.length + 1)} in ${tar}`);
-  const circuits = await filesAt(wanted.circuits ?? join(folder, "circuits"), CIRCUITS);
+  for (const name of packages) await checkProgram(engine, join(folder, name), `${name} in ${tar}`);
+  const circuits = await filesAt(absolute(options.circuits) ?? join(folder, "circuits"), CIRCUITS);
   if (circuits.length === 0) {
-    throw new CodedError("NR-TASK-INPUT", `${wanted.circuits ?? tar} contains no circuits`, {
+    throw new CodedError("NR-TASK-INPUT", `${absolute(options.circuits) ?? tar} contains no circuits`, {
       hint: "Download them with nomos-run task setup-circuits, then use circuits=FOLDER.",
     });
   }
-  const kzg = await kzgOf(wanted, circuits);
+  const kzg = await kzgOf(absolute(options.kzg), circuits);
   const own: RootFile[] = [
     ...programs.map(({ file, path }) => ({ path, mode: 0o755, content: { file } })),
     ...circuits.filter(({ path }) => path !== `${CIRCUITS}/${KZG_FILE}`),
     { path: KZG, mode: 0o644, content: { file: kzg } },
   ];
   const recipe = {
-    name,
+    name: options.tag ?? (options["testnet-image"] as string),
     command: [`${PROGRAMS}/${packages[0]}`],
     env: { NOMOS_CIRCUITS: CIRCUITS, NOMOS_KZGRS_PARAMS_PATH: KZG },
     folders: [RECOVERY],
@@ -93,11 +88,11 @@ async function checkProgram({ architecture }: Engine, file: string, what: string
 }
 
 /** Finds the file of KZG parameters: the given file, the one in the given folder, or the circuits' own. */
-async function kzgOf({ kzg }: BundleImage, circuits: readonly RootFile[]): Promise<string> {
+async function kzgOf(kzg: string | null, circuits: readonly RootFile[]): Promise<string> {
   if (kzg !== null) {
     const file = (await stat(kzg).catch(() => null))?.isDirectory() ? join(kzg, KZG_FILE) : kzg;
     if ((await stat(file).catch(() => null))?.isFile()) return file;
-    throw new CodedError("NR-TASK-INPUT", `the file of KZG parameters ${file} doesn't exist`);
+    throw new CodedError("NR-TASK-INPUT", `the KZG parameter file ${file} doesn't exist`);
   }
   const content = circuits.find(({ path }) => path === `${CIRCUITS}/${KZG_FILE}`)?.content;
   if (content !== undefined && typeof content !== "string") return content.file;

@@ -7,24 +7,24 @@ const GROUP = "rbac.authorization.k8s.io";
 const LABEL = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?";
 
 const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rbac", {
-  description: "Print the rights that runs on Kubernetes need, for kubectl apply",
+  description: "Print the RBAC rules needed to run on Kubernetes, for kubectl apply",
   options: {
     namespace: {
       summary: "the namespace that all runs use (each run creates its own)",
       variable: "K8S_RUNNER_NAMESPACE",
       check: matching(new RegExp(`^${LABEL}$`), "is not a valid namespace"),
     },
-    "in-cluster": { summary: "yes: add the rights for --in-cluster", default: "no", check: yesOrNo },
-    user: { summary: "a user who gets the rights" },
+    "in-cluster": { summary: "yes: add the permissions for --in-cluster", default: "no", check: yesOrNo },
+    user: { summary: "a user to grant the permissions to" },
     account: {
-      summary: "a service account that gets the rights, as NAMESPACE:NAME",
+      summary: "a service account to grant the permissions to, as NAMESPACE:NAME",
       check: matching(new RegExp(`^${LABEL}:[a-z0-9.-]+$`), "must have the form NAMESPACE:NAME"),
     },
   },
   steps: ({ options }) => [`print a ${options.namespace === undefined ? "ClusterRole" : "Role"}`],
   recipe: "1",
   async run({ options, note }) {
-    // Loaded here: every plan knows this task, but few run it.
+    // Imported lazily: every plan loads this task, but few run it.
     const { rulesFor } = await import("../../host/kubernetes/rights.ts");
     const { default: yaml } = await import("yaml");
     const { namespace, user, account } = options;
@@ -43,5 +43,5 @@ const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rb
   },
 });
 
-/** Prints a Role or ClusterRole, and a binding if somebody is named. */
+/** Prints a Role or ClusterRole, and a binding if a user or service account is given. */
 export const k8sRbac: Task = { ...definition, prints: true };

@@ -1,21 +1,20 @@
 import { chmod, stat } from "node:fs/promises";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
-import { checkedDigest } from "../../host/files/file-digest.ts";
-import type { TaskContext, TaskGiven } from "../../model/task.ts";
+import type { TaskGiven } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
-import { authorization } from "../github.ts";
-import { checkSha256, checkUrl, matching, oneOf } from "../option-checks.ts";
+import { matching, oneOf } from "../option-checks.ts";
 import { hostPlatform } from "../platform.ts";
+import { localFile, releaseOptions, remoteFile, shownFolder } from "../releases.ts";
 
 const RELEASES = "https://github.com/logos-blockchain/logos-blockchain/releases/download";
 const PROGRAM = "logos-blockchain-node";
 /** There are no releases for other platforms. */
 const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-aarch64"];
 
-/** Provides the program of real nodes. */
+/** Installs the binary that real nodes run. */
 export const setupNode = task("setup-node", {
-  description: "Download logos-blockchain-node, the program of real nodes",
+  description: "Download logos-blockchain-node, the binary that real nodes run",
   options: {
     version: {
       summary: "release of the node",
@@ -24,13 +23,11 @@ export const setupNode = task("setup-node", {
     },
     dir: { summary: "folder to create", default: `~/.${PROGRAM}` },
     platform: {
-      summary: "system and processor it is for",
+      summary: "platform to download it for",
       default: hostPlatform() ?? "linux-x86_64",
       check: oneOf(PLATFORMS),
     },
-    url: { summary: "base URL of the releases, without version and file name", default: RELEASES, check: checkUrl },
-    archive: { summary: "a release's tar.gz on this machine, instead of a download" },
-    sha256: { summary: "expected SHA-256 of that file", check: checkSha256 },
+    ...releaseOptions(RELEASES),
   },
   inputs: ({ options: { archive } }) => (archive === undefined ? [] : [archive]),
   outputs: ({ options }) => ({ folder: options["dir"] as string }),
@@ -38,32 +35,20 @@ export const setupNode = task("setup-node", {
   timeout: "30m",
   recipe: "1",
   async run(ctx) {
-    const { out, options } = ctx;
-    const folder = out["folder"] as string;
-    const archive = await archiveOf(ctx);
-    await ctx.unpack(archive, folder);
-    await checkProgram(join(folder, PROGRAM), archive);
-    const shown = resolve(ctx.folder, options["dir"] as string).replace(/^.*\/~\//, "~/");
-    ctx.note(`to run scenarios on it: LOGOS_BLOCKCHAIN_NODE_BIN=${shown}/${PROGRAM}`);
+    const { archive, sha256 } = ctx.options;
+    const folder = ctx.out["folder"] as string;
+    const { path } =
+      archive === undefined
+        ? await remoteFile(ctx, archiveUrl(ctx), join(ctx.scratch, "archive.tar.gz"), sha256)
+        : await localFile(ctx, archive, sha256);
+    await ctx.unpack(path, folder);
+    await checkProgram(join(folder, PROGRAM), path);
+    ctx.note(`to run scenarios on it: LOGOS_BLOCKCHAIN_NODE_BIN=${shownFolder(ctx)}/${PROGRAM}`);
   },
 });
 
 function archiveUrl({ options: { url, version, platform } }: TaskGiven): string {
   return `${url?.replace(/\/+$/, "")}/${version}/${PROGRAM}-${platform}-${version}.tar.gz`;
-}
-
-/** Returns the path of the archive, after a check of its SHA-256 if one is expected. */
-async function archiveOf(ctx: TaskContext): Promise<string> {
-  const { archive, sha256 } = ctx.options;
-  if (archive !== undefined) {
-    const local = resolve(ctx.folder, archive);
-    await checkedDigest(local, sha256);
-    return local;
-  }
-  const path = join(ctx.scratch, "archive.tar.gz");
-  const url = archiveUrl(ctx);
-  await ctx.download(url, path, { sha256, headers: authorization(url, ctx.env) });
-  return path;
 }
 
 async function checkProgram(path: string, archive: string): Promise<void> {

@@ -2,9 +2,9 @@ import { DATA_SOURCE, dashboardFiles } from "./dashboards.ts";
 
 /** A server with metrics. */
 export interface Target {
-  /** The name in graphs. */
+  /** The label that graphs show for this target. */
   readonly node: string;
-  /** `127.0.0.1:18080` */
+  /** Host and port, such as `127.0.0.1:18080`. */
   readonly address: string;
 }
 
@@ -47,7 +47,7 @@ export function prometheus(
   };
 }
 
-/** Returns the flag for accepting pushed metrics. Versions before 2.47 warn and ignore it; version 3 renamed it. */
+/** Returns the flag that enables OTLP ingestion. Versions before 2.47 ignore it; version 3 renamed it. */
 function receiverFlag(version: string): string {
   return Number.parseInt(version, 10) >= 3 ? "--web.enable-otlp-receiver" : "--enable-feature=otlp-write-receiver";
 }

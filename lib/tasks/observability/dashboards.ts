@@ -18,17 +18,17 @@ const rate = (title: string, metric: string): Graph => ({ title, query: `rate(${
  */
 const DASHBOARDS: Readonly<Record<string, readonly Graph[]>> = {
   overview: [
-    level("Height of the tip", "consensus_tip_height"),
+    level("Tip height", "consensus_tip_height"),
     { title: "Blocks behind the highest node", query: "scalar(max(consensus_tip_height)) - consensus_tip_height" },
-    level("Blocks above the last final one", "consensus_tip_height - consensus_finalized_height"),
+    level("Blocks not yet finalised", "consensus_tip_height - consensus_finalized_height"),
     level("Connected peers", "consensus_peers_connected"),
-    level("Transactions waiting", "mempool_transactions_pending"),
+    level("Pending transactions", "mempool_transactions_pending"),
     rate("Requests", "http_requests_total"),
-    rate("Requests that failed", "http_requests_failed_total"),
+    rate("Failed requests", "http_requests_failed_total"),
     { title: "Nodes that can be scraped", query: 'up{job="nodes"}' },
   ],
   consensus: [
-    level("Height of the tip", "consensus_tip_height"),
+    level("Tip height", "consensus_tip_height"),
     level("Final height", "consensus_finalized_height"),
     level("Branches", "consensus_branches_count"),
     rate("Blocks imported", "consensus_blocks_imported_total"),
@@ -43,33 +43,37 @@ const DASHBOARDS: Readonly<Record<string, readonly Graph[]>> = {
   time: [
     level("Slot", "time_current_slot"),
     level("Epoch", "time_current_epoch"),
-    rate("Slots begun", "time_slot_ticks_generated_total"),
+    rate("Slots started", "time_slot_ticks_generated_total"),
     { title: "Slots behind the fastest node", query: "scalar(max(time_current_slot)) - time_current_slot" },
   ],
   mempool: [
-    level("Transactions waiting", "mempool_transactions_pending"),
-    level("Items waiting", "tx_mempool_pending_items"),
+    level("Pending transactions", "mempool_transactions_pending"),
+    level("Pending items", "tx_mempool_pending_items"),
     rate("Transactions added", "mempool_transactions_added_total"),
     rate("Transactions removed", "mempool_transactions_removed_total"),
-    level("Transactions of the tip", "consensus_block_tx_count"),
+    level("Transactions in the tip block", "consensus_block_tx_count"),
     rate("Transactions in blocks", "consensus_block_transactions_total"),
   ],
   "data-availability": [
     rate("Samples verified", "da_samples_verified_total"),
     rate("Samples failed", "da_samples_failed_total"),
-    rate("Blobs asked for", "da_blob_requests_total"),
-    rate("Blobs answered", "da_blob_responses_total"),
+    rate("Blob requests", "da_blob_requests_total"),
+    rate("Blob responses", "da_blob_responses_total"),
   ],
   network: [
     level("Connected peers", "consensus_peers_connected"),
     level("Connections", "network_connections"),
-    level("Connections being made", "network_connections_pending"),
-    rate("Connections made", "consensus_connections_total"),
+    level("Pending connections", "network_connections_pending"),
+    rate("Connections opened", "consensus_connections_total"),
   ],
   api: [
     rate("Requests", "http_requests_total"),
-    rate("Requests that failed", "http_requests_failed_total"),
-    { title: "Answers by status", query: `sum by (node, status) (rate(http_responses_total[${WINDOW}]))`, unit: "ops" },
+    rate("Failed requests", "http_requests_failed_total"),
+    {
+      title: "Responses by status",
+      query: `sum by (node, status) (rate(http_responses_total[${WINDOW}]))`,
+      unit: "ops",
+    },
     {
       title: "Duration, 95th percentile",
       query: `histogram_quantile(0.95, sum by (node, le) (rate(http_request_duration_seconds_bucket[${WINDOW}])))`,
@@ -85,7 +89,7 @@ const DASHBOARDS: Readonly<Record<string, readonly Graph[]>> = {
   ],
   storage: [
     rate("Operations", "storage_api_operations_total"),
-    rate("Operations that failed", "storage_api_operations_failed_total"),
+    rate("Failed operations", "storage_api_operations_failed_total"),
   ],
 };
 

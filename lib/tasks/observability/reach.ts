@@ -18,7 +18,7 @@ interface EngineMachine {
 /** The network of the servers, and the addresses that they scrape from there. */
 export interface Reach {
   readonly place: ServicePlace;
-  /** The run with which the servers end. */
+  /** Set if the servers join a run's network; they are then removed with that run. */
   readonly runId?: string;
   readonly targets: readonly Target[];
   /** The address on which the servers listen in their network. */
@@ -34,17 +34,13 @@ export interface Reach {
  */
 export async function reachOf(
   engine: Engine,
-  {
-    run,
-    named,
-    ports,
-  }: { readonly run: Binding | null; readonly named: readonly string[]; readonly ports: readonly number[] },
+  { run, named, ports }: { run: Binding | null; named: readonly string[]; ports: readonly number[] },
 ): Promise<Reach> {
   const host = engineHost(engine.address);
-  // Servers on this machine serve only it; those on another must be reachable from outside.
+  // With a local engine, listen on loopback only. With a remote one, the servers must be reachable from outside.
   const hostIp = host === "127.0.0.1" ? host : "0.0.0.0";
   const nodes = run?.nodes ?? [];
-  if (!(await isApart(engine))) {
+  if (!(await hasSeparateNetwork(engine))) {
     const targets = nodes.map(({ name, host: own, apiPort, reach = { host: own, apiPort } }) => ({
       node: name,
       address: `${reach.host}:${reach.apiPort}`,
@@ -73,7 +69,7 @@ export async function reachOf(
 }
 
 /** Returns true if the engine's "host" network isn't the network of the machine at its address. */
-async function isApart(engine: Engine): Promise<boolean> {
+async function hasSeparateNetwork(engine: Engine): Promise<boolean> {
   const machine = await engine.does(
     "read the details of the engine's machine",
     (docker): Promise<EngineMachine> => docker.info(),

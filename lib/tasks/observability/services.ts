@@ -40,7 +40,7 @@ export async function beginObservability(engine: Engine, context: Context): Prom
   const host = await publishedHost(engine.address);
   const start = async (service: Service) => {
     progress(`starting ${service.name}`);
-    await startService(engine, service, { clock, signal });
+    await startService(engine, { ...service, ...ends }, { clock, signal });
   };
 
   const url = `http://${host}:${port}`;
@@ -49,15 +49,7 @@ export async function beginObservability(engine: Engine, context: Context): Prom
     listen: `${listen}:${port}`,
     version: await versionOf(engine, images.prometheus, context),
   });
-  await start({
-    ...scraper,
-    name: PROMETHEUS,
-    image: images.prometheus,
-    env: {},
-    place,
-    ...ends,
-    readyUrl: `${url}/-/ready`,
-  });
+  await start({ ...scraper, name: PROMETHEUS, image: images.prometheus, env: {}, place, readyUrl: `${url}/-/ready` });
   if (ends.runId !== undefined) note(`Prometheus is in the network of run ${ends.runId} and ends with that run`);
   note(`Prometheus scrapes ${targets.length === 0 ? "nothing yet" : targets.map(({ node }) => node).join(", ")}`);
   note(`NOMOS_METRICS_QUERY_URL=${url}`);
@@ -66,18 +58,9 @@ export async function beginObservability(engine: Engine, context: Context): Prom
 
   const viewer = grafana({ prometheusUrl: `http://127.0.0.1:${port}`, host: listen, port: grafanaPort });
   const grafanaUrl = `http://${host}:${grafanaPort}`;
-  const ready = `${grafanaUrl}/api/health`;
+  const readyUrl = `${grafanaUrl}/api/health`;
   const beside = place.kind === "own" ? ({ kind: "beside", service: PROMETHEUS } as const) : place;
-  await start({
-    ...viewer,
-    name: GRAFANA,
-    image: images.grafana,
-    args: [],
-    folders: [],
-    place: beside,
-    ...ends,
-    readyUrl: ready,
-  });
+  await start({ ...viewer, name: GRAFANA, image: images.grafana, args: [], folders: [], place: beside, readyUrl });
   note(`NOMOS_GRAFANA_URL=${grafanaUrl}`);
 }
 

@@ -1,8 +1,9 @@
 import { task } from "../../plan/task.ts";
+import { engineFor } from "../engine.ts";
 import { checkImageName, isArchive, matching } from "../option-checks.ts";
 import { GRAFANA, type ObservabilityOption, PROMETHEUS } from "./names.ts";
 
-/** The original's versions. */
+/** The versions that the Rust framework uses. */
 const PROMETHEUS_IMAGE = "prom/prometheus:v2.53.0";
 const GRAFANA_IMAGE = "grafana/grafana:11.4.0";
 
@@ -34,7 +35,7 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
     "prometheus-port": { summary: "port of Prometheus", default: "9090", check: checkPort },
     "grafana-port": { summary: "port of Grafana", default: "3000", check: checkPort },
     "interval-ms": {
-      summary: "time between two scrapes",
+      summary: "scrape interval",
       default: "5000",
       check: matching(/^[1-9]\d{1,6}$/, "must be a number of milliseconds from 10 to 9999999"),
     },
@@ -51,11 +52,9 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
   timeout: "10m",
   recipe: "1",
   async run(context) {
-    // Loaded here: every plan knows this task, but few run it.
-    const { engineAddress } = await import("../../host/docker/engine/address.ts");
-    const { connectEngine } = await import("../../host/docker/engine/engine.ts");
+    // Imported lazily: every plan loads this task, but few run it.
     const { beginObservability, endObservability } = await import("./services.ts");
-    const engine = await connectEngine(engineAddress(context.env), context.clock);
+    const engine = await engineFor(context);
     await (context.options.action === "down" ? endObservability : beginObservability)(engine, context);
   },
 });

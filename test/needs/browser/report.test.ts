@@ -12,9 +12,9 @@ import { latestRun, nomosRun, readEvents, scenario, scratch, start } from "../..
 
 const PATIENCE_MS = 180_000;
 
-/** Opens a page. `troubles` gets its errors, and its requests to other places. */
+/** Opens a page. `troubles` collects its errors and any external requests. */
 async function open(t: TestContext, url: string, options: BrowserContextOptions = {}) {
-  // The browser itself must not call anybody either.
+  // The browser itself must not make network requests either.
   const args = [
     "--disable-background-networking",
     "--disable-quic",
@@ -56,7 +56,7 @@ test("the report of a chaos run", async (t) => {
   const due = new Map(all("tx.submitted").map(({ tx, intended }) => [tx, intended]));
   const { page, troubles } = await open(t, pageOf(latestRun(cwd)), { viewport: { width: 1280, height: 800 } });
 
-  await t.test("shows the values that the events have", async () => {
+  await t.test("shows the same values as the recorded events", async () => {
     assert.equal(await page.locator("h1").innerText(), "passed chaos");
     const figures = all("expectation.judged").flatMap((one) => [
       ...Object.values(one.figures),
@@ -120,7 +120,7 @@ test("the report of a chaos run", async (t) => {
     );
   });
 
-  await t.test("leads from an id to the logs of its moment, and filters them, by keyboard alone", async () => {
+  await t.test("the keyboard alone can jump from an id to the matching logs and filter them", async () => {
     const tabTo = async (selector: string, key = "Tab") => {
       for (
         let presses = 0;
@@ -150,12 +150,12 @@ test("the report of a chaos run", async (t) => {
     assert.ok(lines.length > 5 && lines.every((line) => /^\S+ validator-0 .*proposed/.test(line)), lines.join("\n"));
   });
 
-  await t.test("selects a moment by a click in a chart", async () => {
+  await t.test("clicking in a chart selects that point in time", async () => {
     await page.locator(".u-over").first().click();
     assert.ok(Math.abs(Number(await page.locator("[type=range]").inputValue()) - closed.t / 2) < 1_000);
   });
 
-  await t.test("fits both widths in both schemes", async () => {
+  await t.test("fits narrow and wide screens in both light and dark mode", async () => {
     for (const [colorScheme, paper] of [
       ["dark", "rgb(15, 19, 24)"],
       ["light", "rgb(255, 255, 255)"],
@@ -179,7 +179,7 @@ test("the report of a chaos run", async (t) => {
 
 const MARKUP = `</script><!--<img src=x onerror="throw 1">&amp;'`;
 
-test("shows markup as text, in two runs side by side", async (t) => {
+test("escapes markup when it compares two runs side by side", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 const text = ${JSON.stringify(MARKUP)};
@@ -201,9 +201,9 @@ export default scenario("texts").topologyWith((t) => t.validators(2)).withExpect
   assert.deepEqual([await page.locator("img").count(), troubles], [0, []]);
 });
 
-test("shows a run while it goes on, after a reload and after its end", async (t) => {
+test("shows a run in progress, after a reload, and after it has finished", async (t) => {
   const cwd = scratch(t);
-  // The task holds the run until the test has looked, however slow the machine is.
+  // The task blocks the run until the test has inspected the page, however slow the machine is.
   const source = `import { existsSync } from "node:fs";
 import { scenario, task } from "nomos-run";
 const hold = task("hold", { description: "Waits", timeout: "10m", run: async (ctx) => { while (!existsSync("go")) await ctx.clock.sleep(100); } });

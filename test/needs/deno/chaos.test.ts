@@ -6,7 +6,7 @@ import { latestRun, nomosRun, readEvents, readReport } from "../../support/progr
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
-test("the chaos scenario passes under Deno, heals its restarts and leaves nothing", (t) =>
+test("the chaos scenario passes under Deno, recovers from its restarts and leaves nothing behind", (t) =>
   undisturbed(t, async (cwd) => {
     const { code, stdout, stderr } = await nomosRun(t, CHAOS, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
     assert.equal(code, 0, `${stdout}\n${stderr}`);

@@ -7,7 +7,7 @@ import { latestRun, nomosRun, readReport, scenario } from "../../support/program
 import { undisturbed } from "../../support/undisturbed.ts";
 
 test(
-  "a scenario runs in containers under Deno and leaves nothing",
+  "a scenario runs in containers under Deno and leaves nothing behind",
   {
     skip: !engineAnswers() && "there is no Docker Engine",
   },

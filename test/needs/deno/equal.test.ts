@@ -8,7 +8,7 @@ import { latestRun, nomosRun, scenario, scratch } from "../../support/program.ts
 const NAMES = ["smoke", "chaos", "partition", "transactions", "custom-workload"];
 
 for (const name of NAMES) {
-  test(`Deno and Node give the same plan of ${name}, byte for byte`, async (t) => {
+  test(`Deno and Node produce the same plan for ${name}, byte for byte`, async (t) => {
     const cwd = scratch(t);
     const args = ["plan", scenario(name), "--seed", "7", "--json"];
     const ours = await nomosRun(t, args, { cwd, env: denoAlone(cwd), program: UNDER_DENO });
@@ -19,7 +19,7 @@ for (const name of NAMES) {
 }
 
 for (const name of ["smoke", "chaos"]) {
-  test(`Deno and Node record the same events of a simulated ${name}, byte for byte`, async (t) => {
+  test(`Deno and Node record the same events for a simulated ${name}, byte for byte`, async (t) => {
     const cwd = scratch(t);
     const args = [scenario(name), "--seed", "7", "--deployer", "sim", "--out"];
     const env = denoAlone(cwd);
@@ -29,7 +29,7 @@ for (const name of ["smoke", "chaos"]) {
     assert.equal(theirs.code, 0, theirs.stderr);
     const events = (folder: string) => readFileSync(join(latestRun(join(cwd, folder)), "events.ndjson"), "utf8");
     const [deno, node] = [events("deno"), events("node")];
-    // assert.equal would print both.
+    // assert.equal would print both streams in full.
     assert.ok(deno === node, `${deno.length} and ${node.length} characters`);
     assert.ok(deno.includes('"run.ended"'));
   });
@@ -51,7 +51,7 @@ export default scenario("a").topologyWith((t) => t.networkFull().validators(2))
   assert.match(stdout, /NR-SIM-OUTSIDE in drive: the workload dawdle waits for a real timer/);
 });
 
-test("--version and about name Deno", async (t) => {
+test("--version and the about command mention Deno", async (t) => {
   const cwd = scratch(t);
   const env = denoAlone(cwd);
   for (const word of ["--version", "about"]) {

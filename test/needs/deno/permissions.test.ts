@@ -20,7 +20,7 @@ for (const [i, flag] of ENOUGH_TO_PLAN.entries()) {
     const { status, said } = allowed(t, ENOUGH_TO_PLAN.slice(0, i), ["plan", scenario("smoke")]);
     assert.equal(status, 3, said);
     assert.match(said, /^error NR-HOST-PERMISSION: Deno denied a permission: Requires \w+ access/);
-    assert.match(said, new RegExp(`\\n {2}Run it with ${flag}, or with -A: a run needs all of them\\.\\n$`));
+    assert.match(said, new RegExp(`\\n {2}Run it with ${flag}, or with -A: a run needs all permissions\\.\\n$`));
   });
 }
 

@@ -38,7 +38,7 @@ test("smoke passes and can be rechecked with only Deno on the PATH", (t) =>
     const report = readReport(latestRun(options.cwd));
     assert.equal(report.verdict, "passed");
     assert.equal(report.inventory.created, report.inventory.removed);
-    // A shell marks each node's process, which then turns into Deno.
+    // A shell marks each node's process, and then execs Deno.
     const others = [...programs.values()].filter((program) => program !== realpathSync("/bin/sh"));
     assert.deepEqual(new Set(others), new Set([realpathSync(UNDER_DENO[0])]));
     // The runner, its guardian and three nodes.
@@ -50,10 +50,10 @@ test("smoke passes and can be rechecked with only Deno on the PATH", (t) =>
     assert.match(again.stdout, /the verdict is as recorded: passed/);
   }));
 
-test("a killed run leaves nothing, or clean removes it if its guardian was killed first", async (t) => {
+test("a killed run leaves nothing behind, and clean removes it if its guardian was killed first", async (t) => {
   const { env, program } = lab(t);
   for (let n = 0; n < 3; n++) await t.test(`kill ${n}`, (inner) => killRunner(inner, n, { env, program }));
-  await t.test("the guardian first", (inner) => killGuardianFirst(inner, 0, { env, program }));
+  await t.test("the guardian is killed first", (inner) => killGuardianFirst(inner, 0, { env, program }));
 });
 
 test("Ctrl-C to the process group ends the run cleanly", async (t) => {
@@ -72,7 +72,7 @@ test("Ctrl-C to the process group ends the run cleanly", async (t) => {
   assert.deepEqual(markedProcesses(report.runId), []);
 });
 
-test("up leaves a network up, ps lists it and down removes it", async (t) => {
+test("`up` leaves a network running, `ps` lists it and `down` removes it", async (t) => {
   const options = lab(t);
   const up = await nomosRun(t, ["up", scenario("smoke"), "--profile", "fast"], options);
   assert.equal(up.code, 0, up.stderr);

@@ -124,7 +124,7 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
     assert.equal(flipped.code, 1, flipped.stdout + flipped.stderr);
   }));
 
-test("keeps and removes an etcd network, and replays a run only with the code that ran", (t) =>
+test("keeps and removes an etcd network, and replays a run only with its original code", (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(t, '.withRunDuration("4s")', { cwd });
     const { code, stdout } = await nomosRun(t, ["own.scenario.ts", "--keep"], { cwd });
@@ -150,7 +150,7 @@ test("keeps and removes an etcd network, and replays a run only with the code th
     }
   }));
 
-test("measures how long etcd accepts no writes without a quorum", (t) =>
+test("measures how long etcd rejects writes while it has no quorum", (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(
       t,

@@ -4,14 +4,14 @@ import { join } from "node:path";
 
 /** A wall clock for a single run. */
 export interface OwnClock {
-  /** Start of the command line. The program's path and arguments follow. */
+  /** The prefix of the command line; append the program's path and arguments. */
   readonly program: readonly [command: string, ...args: string[]];
   /** Sets the clock this many seconds ahead of the machine's, or behind it if negative. */
   set(seconds: number): void;
 }
 
 /**
- * Creates a wall clock for a run, whatever programs it starts. The run sees a changed `/etc`, which makes every program
+ * Creates a wall clock for a run, shared by all its processes. The run sees a changed `/etc`, which makes every program
  * load a library that offsets its clock. Needs root and a C compiler.
  * @param folder receives the clock's files
  */

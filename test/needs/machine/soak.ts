@@ -1,7 +1,7 @@
 /**
- * Runs healthy and broken networks on a machine in trouble and on a quiet one: `node test/needs/machine/soak.ts [RUNS]`, 20
- * runs of each by default. In trouble, no healthy network may fail and no broken one pass. On the quiet machine, the
- * healthy ones must pass and the broken ones fail. Needs root and a C compiler.
+ * Runs healthy and broken networks on a disturbed machine and on a quiet one: `node test/needs/machine/soak.ts [RUNS]`,
+ * 20 runs of each by default. On the disturbed machine, no healthy network may fail and no broken one may pass. On the
+ * quiet machine, the healthy ones must pass and the broken ones must fail. Needs root and a C compiler.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -17,8 +17,8 @@ import { markedProcesses } from "../../support/world.ts";
 import { type OwnClock, ownClock } from "./own-clock.ts";
 
 /**
- * In one, three of five validators stop during the run. In the other, every node forgets the transactions that it
- * accepted.
+ * Two broken networks. In the first, three of five validators stop during the run. In the second, every node drops the
+ * transactions that it accepted.
  */
 const BROKEN = `import { scenario } from "nomos-run";
 const broken = (name, nodes, misbehave) => scenario(name).topologyWith((t) => {
@@ -65,7 +65,7 @@ async function freeze(child: ChildProcess, cwd: string, ms: number): Promise<voi
       try {
         process.kill(pid, name);
       } catch {
-        // It has ended: the run may finish before its trouble starts.
+        // The process is gone: the run may finish before the disturbance starts.
       }
     }
   };
@@ -93,7 +93,7 @@ async function series(title: string, troubles: readonly Trouble[], right: Record
   const chance = randomStream(seed, "soak", title);
   for (const network of NETWORKS) {
     const found = new Map<Verdict, number>();
-    // The two broken networks share the runs of one healthy network.
+    // Each broken network gets half as many runs as a healthy one.
     for (let n = 0; n < (network.healthy ? runs : Math.ceil(runs / 2)); n++) {
       const verdict = await run(network, chance.pick(troubles), chance);
       found.set(verdict, (found.get(verdict) ?? 0) + 1);

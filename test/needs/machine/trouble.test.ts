@@ -22,7 +22,7 @@ const MIB = 1024 ** 2;
 const driving = (cwd: string) =>
   awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive", 120_000);
 
-/** Creates a control group of either version with the weight of many programs. Removes it after the test. */
+/** Creates a cgroup (v1 or v2) with a high CPU weight, and removes it after the test. */
 function controlGroup(t: TestContext, controller: "cpu" | "memory"): string {
   const first = `/sys/fs/cgroup/${controller}`;
   const folder = join(existsSync(first) ? first : "/sys/fs/cgroup", `nomos-run-test-${randomUUID()}`);
@@ -49,7 +49,7 @@ function setMostMemory(group: string, bytes: number): void {
   writeFileSync(file, String(bytes));
 }
 
-test("the machine's trouble doesn't count as the network's failure", { concurrency: true }, async (t) => {
+test("host problems are not blamed on the network", { concurrency: true }, async (t) => {
   await Promise.all([
     t.test("a run is inconclusive after the machine froze, and says for how long", async (t) => {
       const cwd = scratch(t);
@@ -72,7 +72,7 @@ test("the machine's trouble doesn't count as the network's failure", { concurren
       );
     }),
 
-    t.test("a run is inconclusive after the clock was set, and says by how much", async (t) => {
+    t.test("a run is inconclusive after the clock jumped, and says by how much", async (t) => {
       const cwd = scratch(t);
       const clock = ownClock(cwd);
       const run = start(t, fast("smoke"), { cwd, program: [...clock.program, EXECUTABLE] });
@@ -83,7 +83,7 @@ test("the machine's trouble doesn't count as the network's failure", { concurren
       assert.match(readReport(latestRun(cwd)).why, /(^|; )this machine's clock was set back by (19\.9|20(\.1)?)s/);
     }),
 
-    t.test("a run is inconclusive under a tight processor quota, and gives its figures", async (t) => {
+    t.test("a run is inconclusive under a tight CPU quota, and reports the quota", async (t) => {
       const cwd = scratch(t);
       const group = controlGroup(t, "cpu");
       const run = startAfter(t, cwd, `echo $$ > ${group}/cgroup.procs`, fast("transactions"));
@@ -105,7 +105,7 @@ test("the machine's trouble doesn't count as the network's failure", { concurren
       const cwd = scratch(t);
       const group = controlGroup(t, "memory");
       setMostMemory(group, 500 * MIB);
-      // It may take long until the memory is used up.
+      // Exhausting the memory can take a while.
       const run = startAfter(t, cwd, `echo $$ > ${group}/cgroup.procs`, [...fast("smoke"), "--duration", "5m"]);
       await driving(cwd);
       // Another program uses more and more memory.
@@ -123,7 +123,7 @@ test("the machine's trouble doesn't count as the network's failure", { concurren
       assert.match(stdout, /error NR-RUN-MEMORY in \w+: the machine ran out of memory, and the system killed/);
     }),
 
-    t.test("a run ends with an error and a report when the disk is full, even during its start", async (t) => {
+    t.test("a run ends with an error and a report when the disk fills up, even during startup", async (t) => {
       for (const moment of ["drive", "deploy"]) {
         const cwd = scratch(t);
         const small = join(cwd, "small");

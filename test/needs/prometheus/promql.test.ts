@@ -6,7 +6,7 @@ import { freePort } from "../../support/free-port.ts";
 import { latestRun, nomosRun, readEvents, readReport, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
-/** Its task waits for the first scrape, which takes Prometheus some seconds. */
+/** The scenario's task waits for the first scrape, which takes Prometheus a few seconds. */
 const SCENARIO = `import { scenario, task } from "nomos-run";
 const ask = () => fetch(process.env.NOMOS_METRICS_QUERY_URL + "/api/v1/query?query=nomos_run_info").then((answer) => answer.text(), () => "");
 const scraped = task("scraped", { description: "Waits", timeout: "3m", run: async (ctx) => { while (!(await ask()).includes("queried")) await ctx.clock.sleep(200); } });
@@ -21,7 +21,7 @@ export default scenario("queried").setup(scraped).topologyWith((t) => t.validato
   } }).build();
 `;
 
-test("Prometheus scrapes the run, and answers its expectation and its custom code", (t) =>
+test("Prometheus scrapes the run, and answers queries from an expectation and from custom code", (t) =>
   undisturbed(t, async (cwd) => {
     const [own, web] = [await freePort(), await freePort()];
     const job = { job_name: "run", scrape_interval: "1s", static_configs: [{ targets: [`127.0.0.1:${own}`] }] };

@@ -21,7 +21,7 @@ const TIMES = 12;
 test(`V8 compiles the same program to the same code ${TIMES} times`, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-compiled-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
-  // The first time, the builder's own cache has no compiled scenario.
+  // On the first build, the builder's cache doesn't contain a compiled scenario yet.
   process.env["XDG_CACHE_HOME"] = join(folder, "home-cache");
   const program = await bundle({ root: REPOSITORY, stamp: { commit: null, inputs: "" } });
   const compiled = () => {

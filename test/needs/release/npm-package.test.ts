@@ -85,7 +85,7 @@ describe("the npm package", () => {
     ]);
   });
 
-  test("has types with their documentation", () => {
+  test("includes type declarations with doc comments", () => {
     writeFileSync(
       join(folder, "types.mts"),
       `import { scenario, type WrittenPlan } from "nomos-run";
@@ -191,7 +191,7 @@ console.log(plan.document.name, typeof run);`,
     assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
   });
 
-  test("names the Node version that it needs when run by an older one", () => {
+  test("reports the required Node version when it is run by an older one", () => {
     copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
     const command = nomosRun(node20, "smoke.scenario.ts");
     assert.equal(command.status, 3);
@@ -211,7 +211,7 @@ console.log(verdict, inventory.created - inventory.removed);`;
 test("works as a command and as a library when installed from its repository's URL", async (t) => {
   const own = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-git-")));
   t.after(() => rmSync(own, { recursive: true, force: true }));
-  // Uses another Node than the checkout, as users may.
+  // Use a different Node version from the checkout's, as users might.
   const env = { ...process.env, PATH: `${dirname(node20)}:${process.env.PATH}` };
   const url = `git+file://${REPOSITORY}`;
   execFileSync("npm", ["install", "--no-audit", "--no-fund", url], { cwd: own, env, stdio: "pipe" });

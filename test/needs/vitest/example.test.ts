@@ -30,7 +30,7 @@ const runsIn = (folder: string): string[] => {
   }
 };
 
-it("the example compiles, passes under vitest and leaves nothing", (t) => {
+it("the example compiles, passes under vitest and leaves nothing behind", (t) => {
   const cwd = example(t);
   const types = spawnSync(resolve(EXAMPLES, "../node_modules/.bin/tsc"), ["-p", "."], { cwd, encoding: "utf8" });
   assert.equal(types.status, 0, types.stdout);
@@ -52,7 +52,7 @@ it("the example compiles, passes under vitest and leaves nothing", (t) => {
   assert.deepEqual(markedProcesses(runId), []);
 });
 
-it("killing vitest during a test leaves no node", async (t) => {
+it("killing vitest during a test leaves no node running", async (t) => {
   const cwd = example(t);
   const vitest = spawn(join(cwd, "node_modules/.bin/vitest"), ["run"], { cwd, stdio: "ignore", detached: true });
   const group = -(vitest.pid ?? 0);

@@ -19,20 +19,20 @@ function kubeconfigs(t: TestContext, ...contents: (string | Uint8Array)[]) {
   return { KUBECONFIG: ["missing", ...contents.keys()].map((name) => join(folder, String(name))).join(":") };
 }
 
-test("takes the first of equal names, and skips empty and missing files", (t) => {
+test("when kubeconfigs are merged, the first entry with a name wins, and empty or missing files are skipped", (t) => {
   const env = kubeconfigs(t, "", config("a", "https://a.test/prefix/"), config("b", "https://b.test"));
   const { name, server, namespace } = loadContext(env);
   assert.deepEqual([name, server, namespace], ["a", "https://a.test/prefix", "team"]);
   assert.equal(loadContext({ ...env, NOMOS_RUN_CONTEXT: "b" }).name, "b");
 });
 
-test("reads a kubeconfig that PowerShell saved, with a token beside it", (t) => {
+test("reads a kubeconfig and its token file that were saved by PowerShell", (t) => {
   const text = config("a", "a.test:6443", "{ tokenFile: token }").replaceAll("\n", "\r\n");
   const context = loadContext(kubeconfigs(t, Buffer.from(`\ufeff${text}`, "utf16le")));
   assert.deepEqual([context.server, context.config.getCurrentUser()?.token], ["https://a.test:6443", "from-file"]);
 });
 
-test("names what is wrong with a kubeconfig, without quoting it", (t) => {
+test("reports what is wrong with a kubeconfig without quoting its contents", (t) => {
   const rows: readonly [string, RegExp][] = [
     ["users:\n- token: secret: [", /can't be read: line 2 is not valid YAML$/],
     ["just text", /has no current context$/],

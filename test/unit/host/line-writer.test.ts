@@ -32,7 +32,7 @@ const MEDDLING: Readonly<Record<string, readonly [(path: string) => void, RegExp
 };
 
 for (const [what, [meddle, says]] of Object.entries(MEDDLING)) {
-  test(`reports an error at the end if another program has ${what} the file`, async (t) => {
+  test(`reports an error on close if another program has ${what} the file`, async (t) => {
     const path = join(scratch(t), "lines");
     const writer = await openLineWriter(path);
     writer.append("one\n");

@@ -31,7 +31,7 @@ function load(folder: string, written = "a.scenario.ts"): Promise<LoadedScenario
   return loadScenario({ written, folder, api, cacheFolder: null, clock: systemClock });
 }
 
-describe("a scenario file can have", () => {
+describe("loads a scenario file with", () => {
   for (const [feature, files] of Object.entries(FEATURES)) {
     test(feature, async () => {
       const { plan, name } = await load(write(files));
@@ -41,7 +41,7 @@ describe("a scenario file can have", () => {
   }
 });
 
-describe("refused with its reason:", () => {
+describe("rejects a scenario file and explains why:", () => {
   for (const [what, { files, written, ...wanted }] of Object.entries(REFUSALS)) {
     test(what, async () => {
       const folder = write(files);
@@ -64,7 +64,7 @@ describe("refused with its reason:", () => {
   }
 });
 
-test("passes on our own coded error from building a plan, with the user's line", async () => {
+test("a coded error from building a plan is reported with the line in the user's file", async () => {
   const folder = write({
     "a.scenario.ts": `${IMPORT}\n\nexport default scenario("x")\n  .withRunDuration("ninety" as never)\n  .topologyWith((t) => t.networkStar().validators(3))\n  .build();\n`,
   });
@@ -76,7 +76,7 @@ test("passes on our own coded error from building a plan, with the user's line",
   });
 });
 
-test("reports the author's line numbers for a compiled file too", async () => {
+test("reports the original line numbers for a compiled file", async () => {
   const folder = write({
     "a.scenario.ts": `${IMPORT}\nenum N {\n  A,\n  B,\n}\nexport default scenario(N[0])\n  .withRunDuration("x" as never)\n  .build();\n`,
   });
@@ -87,7 +87,7 @@ test("reports the author's line numbers for a compiled file too", async () => {
   });
 });
 
-test("FILE#NAME chooses another export", async () => {
+test("FILE#NAME selects a named export", async () => {
   const folder = write({
     "a.scenario.ts": `${IMPORT} export default ${planNamed('"one"')}; export const late = ${planNamed('"two"')};`,
   });

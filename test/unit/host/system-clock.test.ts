@@ -5,7 +5,7 @@ import test from "node:test";
 import { systemClock, wallNow } from "../../../lib/host/machine/system-clock.ts";
 import { scratch } from "../../support/program.ts";
 
-test("never sleeps shorter than requested", async () => {
+test("never wakes up early", async () => {
   for (const ms of [0, 0.3, 1, 2.5, 10]) {
     const begun = systemClock.now();
     await systemClock.sleep(ms);
@@ -16,11 +16,11 @@ test("never sleeps shorter than requested", async () => {
 test("a thousand simultaneous sleeps take as long as one", async () => {
   const longer = systemClock.sleep(1_000).then(() => "one longer sleep");
   const all = Promise.all(Array.from({ length: 1_000 }, () => systemClock.sleep(50))).then(() => "a thousand");
-  // Timers end in order, even after the machine stood still.
+  // Timers fire in order, even if the machine stalls.
   assert.equal(await Promise.race([all, longer]), "a thousand");
 });
 
-test("an aborted sleep ends at once with the signal's reason and removes its listener", async () => {
+test("an aborted sleep rejects immediately with the signal's reason and removes its listener", async () => {
   const controller = new AbortController();
   const { signal } = controller;
   const reason = new Error("enough");

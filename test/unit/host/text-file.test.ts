@@ -29,7 +29,7 @@ describe("reads the same text from a file saved as", () => {
   }
 });
 
-test("names other encodings and the first line that shows them", () => {
+test("rejects other encodings, naming the encoding and the first affected line", () => {
   assert.equal(saidOf(Buffer.from(TEXT)), "nothing");
   assert.equal(
     saidOf(asWindows1252("a\r\nb\ncafé\nü")),
@@ -43,7 +43,7 @@ test("names other encodings and the first line that shows them", () => {
   assert.equal(saidOf(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])), "F: the file is UTF-32LE, which can't be read");
   const cut = Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, -1);
   assert.equal(saidOf(cut), "F: the file is UTF-16LE, but damaged or incomplete");
-  const isNotText = /^F: the file has zero bytes: it is not text, or is UTF-16 or UTF-32 without a byte-order mark$/;
+  const isNotText = /^F: the file contains NUL bytes: it is binary, or UTF-16\/32 without a byte-order mark$/;
   for (const [what, bytes] of Object.entries({
     "a picture": Buffer.from("\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "latin1"),
     "zeros, as a crash leaves them": Buffer.alloc(5000),
@@ -57,7 +57,7 @@ test("names other encodings and the first line that shows them", () => {
   assert.match(notPlainUtf8(Buffer.from(`\ufeff${TEXT}`), "F")?.message ?? "", /UTF-8 with a byte-order mark/);
 });
 
-test("the digest of a UTF-8 file is that of its text; UTF-16 files get others", () => {
+test("a UTF-8 file's digest is the hash of its text, and the same text in UTF-16 has a different digest", () => {
   for (const text of [TEXT, `\ufeff${TEXT}`, TEXT.replaceAll("\n", "\r\n")]) {
     assert.equal(readSource(Buffer.from(text), "/a.ts").digested, text);
   }
@@ -70,7 +70,7 @@ test("reads package.json as Node does, whatever encoding its comments have", () 
   assert.deepEqual([text, isPlain], ["// J\ufffdrgen\n", true]);
 });
 
-test("returns only integers that don't fit a number as their digits", () => {
+test("parses an integer as a string of digits only if it doesn't fit in a number", () => {
   const digits: string[] = [];
   const keep = (each: string) => {
     digits.push(each);

@@ -4,12 +4,12 @@ import { once } from "node:events";
 import test from "node:test";
 import { timeServer } from "../../../lib/host/machine/time-server.ts";
 
-/** Milliseconds since 1970 of a timestamp in a message of the Network Time Protocol. */
+/** Converts a timestamp in an NTP message to milliseconds since 1970. */
 function timeAt(message: Buffer, at: number): number {
   return (message.readUInt32BE(at) - 2_208_988_800) * 1_000 + (message.readUInt32BE(at + 4) / 2 ** 32) * 1_000;
 }
 
-test("tells programs this machine's time, and ignores what isn't a request", async () => {
+test("replies with this machine's time, and ignores invalid requests", async () => {
   const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
   assert.equal(await timeServer("127.0.0.1"), `${host}:${port}`);
   const client = createSocket("udp4");

@@ -14,7 +14,7 @@ finishCompiling();
 process.exit(7);
 `;
 
-test("ends although the heap is full while code is being compiled", () => {
+test("the process exits even if the heap is full while V8 is compiling", () => {
   for (let size = 1; size <= 12; size++) {
     const args = ["--input-type=module", "-e", PROGRAM, String(size)];
     assert.equal(spawnSync(process.execPath, args, { timeout: 60_000, killSignal: "SIGKILL" }).status, 7);

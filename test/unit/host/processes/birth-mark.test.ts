@@ -13,7 +13,7 @@ import { composeRunId, readRunId } from "../../../../lib/host/run-folder/run-id.
 
 const onLinux = { skip: process.platform !== "linux" && "only Linux has these limits" };
 
-test("reads the parts of a run's id, and rejects any other text", () => {
+test("parses a run id, and rejects any other string", () => {
   for (const parts of [
     { wallMs: 1, chance: 0 },
     { wallMs: Date.UTC(2026, 10, 23, 14, 33, 52, 123), chance: 2 ** 30 - 1 },
@@ -28,7 +28,7 @@ test("reads the parts of a run's id, and rejects any other text", () => {
   }
 });
 
-test("reads the mark from a process's limits, and ignores other limits", onLinux, () => {
+test("reads the run's mark from a process's resource limits, and ignores unrelated limits", onLinux, () => {
   const runId = newRunId(wallNow());
   const limitsOf = (id: string, command: string, ...args: string[]) => {
     const [shell = "", ...rest] = bornWith(birthMark(id) ?? { soft: 0n, hard: 0n }, command, args);
@@ -52,35 +52,39 @@ test("reads the mark from a process's limits, and ignores other limits", onLinux
   }
 });
 
-test("finds a process that left its environment, session, parent, folder and files behind", onLinux, async (t) => {
-  const runId = newRunId(wallNow());
-  const root = mkdtempSync(join(tmpdir(), "nomos-run-birth-"));
-  t.after(async () => {
-    await sweepProcesses({ runId, clock: systemClock });
-    rmSync(root, { recursive: true });
-  });
-  const home = join(root, runId, "nodes", "validator-3");
-  mkdirSync(home, { recursive: true });
-  const hide = "cd /; exec setsid env -i /bin/sh -c '/bin/sleep 600 & exit' </dev/null >/dev/null 2>&1";
-  const script = `(${hide}) & exec env -i /bin/sleep 601`;
-  const [shell = "", ...args] = bornWith(birthMark(runId) ?? { soft: 0n, hard: 0n }, "/bin/sh", ["-c", script]);
-  spawn(shell, args, { cwd: home, detached: true, stdio: "ignore" }).unref();
-  const found = await waitFor({
-    clock: systemClock,
-    what: "both processes to be found and their shells to end",
-    timeoutMs: 30_000,
-    intervalMs: 20,
-    look: () => {
-      const seen = processesOf(runId)
-        .map(({ role, node, command }) => `${role} ${node} ${command}`)
-        .toSorted();
-      // Until they have ended, the shells have these commands among their arguments.
-      return seen.length === 2 && seen.every((line) => /^node \S+ \/bin\/sleep \d+$/.test(line))
-        ? { done: true, value: seen }
-        : { done: false, seen: seen.join("; ") };
-    },
-  });
-  assert.deepEqual(found, ["node undefined /bin/sleep 600", "node validator-3 /bin/sleep 601"]);
-  const { removed, left } = await sweepProcesses({ runId, clock: systemClock });
-  assert.deepEqual([removed.length, left], [2, []]);
-});
+test(
+  "finds a process even after it changes its environment, session, parent, folder and open files",
+  onLinux,
+  async (t) => {
+    const runId = newRunId(wallNow());
+    const root = mkdtempSync(join(tmpdir(), "nomos-run-birth-"));
+    t.after(async () => {
+      await sweepProcesses({ runId, clock: systemClock });
+      rmSync(root, { recursive: true });
+    });
+    const home = join(root, runId, "nodes", "validator-3");
+    mkdirSync(home, { recursive: true });
+    const hide = "cd /; exec setsid env -i /bin/sh -c '/bin/sleep 600 & exit' </dev/null >/dev/null 2>&1";
+    const script = `(${hide}) & exec env -i /bin/sleep 601`;
+    const [shell = "", ...args] = bornWith(birthMark(runId) ?? { soft: 0n, hard: 0n }, "/bin/sh", ["-c", script]);
+    spawn(shell, args, { cwd: home, detached: true, stdio: "ignore" }).unref();
+    const found = await waitFor({
+      clock: systemClock,
+      what: "both processes to be found and their shells to end",
+      timeoutMs: 30_000,
+      intervalMs: 20,
+      look: () => {
+        const seen = processesOf(runId)
+          .map(({ role, node, command }) => `${role} ${node} ${command}`)
+          .toSorted();
+        // Until the shells exit, these commands appear in their arguments too.
+        return seen.length === 2 && seen.every((line) => /^node \S+ \/bin\/sleep \d+$/.test(line))
+          ? { done: true, value: seen }
+          : { done: false, seen: seen.join("; ") };
+      },
+    });
+    assert.deepEqual(found, ["node undefined /bin/sleep 600", "node validator-3 /bin/sleep 601"]);
+    const { removed, left } = await sweepProcesses({ runId, clock: systemClock });
+    assert.deepEqual([removed.length, left], [2, []]);
+  },
+);

@@ -5,7 +5,7 @@ import test from "node:test";
 import { carrying, placeCarried } from "../../../../lib/host/docker/containers/carried-files.ts";
 import { nomosRun, scratch } from "../../../support/program.ts";
 
-test("writes a process's carried files where they are missing, and never replaces newer ones", (t) => {
+test("writes a process's carried files if they are missing, and never overwrites newer ones", (t) => {
   const folder = scratch(t);
   const carried = carrying([
     { path: "node.json", content: '{"ä":"\\n"}' },
@@ -20,7 +20,7 @@ test("writes a process's carried files where they are missing, and never replace
   placeCarried({}, folder);
 });
 
-test("carries only text files that fit and have no folder; starts a process with the largest one", async (t) => {
+test("only small text files without a folder are carried, and the largest allowed one works", async (t) => {
   assert.equal(carrying([{ path: "a", content: "x".repeat(128 * 1024) }]), null);
   assert.equal(carrying([{ path: "a", content: new Uint8Array(3) }]), null);
   assert.equal(carrying([{ path: "below/a", content: "" }]), null);
@@ -34,7 +34,7 @@ test("carries only text files that fit and have no folder; starts a process with
   assert.equal(readFileSync(join(cwd, "node.json"), "utf8").length, most);
 });
 
-test("a node that can't write its files exits with 70, not with the code for a taken port", async (t) => {
+test("a node that can't write its files exits with 70, not with the code for a port in use", async (t) => {
   const env = carrying([{ path: "no such folder\0", content: "" }]) ?? assert.fail();
   const { code, stderr } = await nomosRun(t, ["node", "--config", "node.json"], { cwd: scratch(t), env });
   assert.equal(code, 70, stderr);

@@ -12,7 +12,7 @@ import { cutLog } from "../../../../lib/run/guardian/log-watch.ts";
 
 const MIB = 2 ** 20;
 const MOST = 16 * MIB;
-/** Shorter logs are not cut. */
+/** Logs below this size are not truncated. */
 const BEGIN_AT = 6 * MIB;
 
 function scratch(t: TestContext, below: string): string {
@@ -23,7 +23,7 @@ function scratch(t: TestContext, below: string): string {
 
 /**
  * Writes numbered lines as fast as it can, as a node would. While the log is longer than `mostBytes`, it waits until
- * someone cuts the log.
+ * the log is truncated.
  */
 function flood(path: string, lines: number, mostBytes = Number.MAX_SAFE_INTEGER) {
   const log = openSync(path, "a");
@@ -40,7 +40,7 @@ for (let n = 0; n < ${lines}; n += 50) {
   return once(writer, "exit");
 }
 
-/** Returns the numbers of the lines after the note, which must be the log's first line. */
+/** Returns the line numbers that follow the truncation notice, which must be the log's first line. */
 function numbersIn(path: string): number[] {
   const [note = "", ...lines] = readFileSync(path, "utf8").trimEnd().split("\n");
   assert.equal(note.trimEnd(), cutNote(MOST));
@@ -70,9 +70,9 @@ test("keeps a fast-growing log below its limit, without gaps", async (t) => {
   for (const [i, number] of numbers.entries()) assert.equal(number, (numbers[0] ?? 0) + i);
 });
 
-// A file system in memory can't remove part of a file.
+// An in-memory file system can't remove a range from a file.
 const MEMORY = "/dev/shm";
-test("keeps the newest lines of a log on a file system in memory", { skip: !existsSync(MEMORY) }, async (t) => {
+test("keeps the newest lines of a log on an in-memory file system", { skip: !existsSync(MEMORY) }, async (t) => {
   const path = join(scratch(t, MEMORY), "node.log");
   await flood(path, 300_000);
   assert.equal(await cutLog(path, MOST), true);
@@ -82,7 +82,7 @@ test("keeps the newest lines of a log on a file system in memory", { skip: !exis
   assert.deepEqual(numbersIn(path).slice(-2), [299_999, 300_000]);
 });
 
-test("leaves a short or missing log alone, and cuts one without line ends", async (t) => {
+test("leaves a short or missing log alone, and truncates a log that has no newlines", async (t) => {
   const path = join(scratch(t, tmpdir()), "node.log");
   assert.equal(await cutLog(path, MOST), false);
   appendFileSync(path, "x".repeat(BEGIN_AT));

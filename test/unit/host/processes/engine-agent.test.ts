@@ -7,7 +7,7 @@ import { inspect } from "node:util";
 import { engineAgent } from "../../../../lib/host/docker/engine/connections.ts";
 import { scratch } from "../../../support/program.ts";
 
-test("formats the agent of an engine with open connections in one short line", async (t) => {
+test("an engine's HTTP agent prints as one short line, even with open connections", async (t) => {
   const socket = join(scratch(t), "engine.sock");
   const server = createServer((_request, response) => response.end("OK")).listen(socket);
   t.after(() => server.close());

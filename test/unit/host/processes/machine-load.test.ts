@@ -13,7 +13,7 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 test("reports load as the share of processor time spent working", async () => {
   const begun = systemClock.now();
   const load = measureProcessors();
-  // Works for one second of processor time, however long that takes.
+  // Burn one second of CPU time, however long that takes.
   await once(spawn(process.execPath, ["-e", "while (process.cpuUsage().user < 1e6);"], { stdio: "ignore" }), "exit");
   if (process.platform !== "linux") return assert.equal(load(), null);
   const { cores, busyPercent, stolenPercent } = load() ?? assert.fail("no load on Linux");
@@ -45,9 +45,9 @@ test("reads each process once a second, however many nodes run in containers", a
   assert.ok(reads() <= seconds + 0.001, `${reads()} reads in ${seconds} s`);
 });
 
-test("sees that a node waits for a processor even if its main thread sleeps", async (t) => {
+test("detects that a node is starved of CPU even if its main thread is idle", async (t) => {
   if (process.platform !== "linux") return t.skip("only Linux tells how long threads wait");
-  // Real nodes work in other threads. Here, twice as many threads work as there are processors.
+  // Real nodes do their work in other threads. This one runs two busy threads per core.
   const program = `const { Worker } = require("node:worker_threads");
 for (let i = 0; i < ${2 * availableParallelism()}; i++) new Worker("for (;;);", { eval: true });`;
   const node = spawn(process.execPath, ["-e", program], { stdio: "ignore" });

@@ -23,7 +23,7 @@ function newRun(): string {
   runs.push(runId);
   return runId;
 }
-// A failed test leaves its processes, and this process would wait for them.
+// A failed test leaves its processes running, which would keep this process alive.
 after(() => Promise.all(runs.map((runId) => sweepProcesses({ runId, clock: systemClock }))));
 
 function sleeper(runId: string, node: string, script = "exec sleep 600") {
@@ -35,7 +35,7 @@ function sleeper(runId: string, node: string, script = "exec sleep 600") {
   return child;
 }
 
-/** Waits until so many processes of a run sleep. Before that, a process has no marks for a moment. */
+/** Waits until the given number of a run's processes are sleeping. A process has no marks just after it starts. */
 async function sleeps(runId: string, count: number): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -97,7 +97,7 @@ for (const [name, table] of Object.entries(tables)) {
   });
 }
 
-test("a sweep removes all processes of its run, paused ones too, and none of another run", async () => {
+test("a sweep removes all processes of its run, including paused ones, and spares other runs", async () => {
   const [mine, other] = [newRun(), newRun()];
   const children = [
     sleeper(mine, "a"),
@@ -124,7 +124,7 @@ test("a sweep with a grace period lets processes end by themselves, then kills t
   // Each shell starts its sleep after it has set its trap.
   await sleeps(runId, 2);
   const begun = systemClock.now();
-  // The period can't end before the polite process, however slow the machine is.
+  // Freeze the clock until the cooperative process has exited, so that a slow machine can't fail the test.
   const clock = { ...systemClock, now: () => (polite.exitCode === null ? begun : systemClock.now()) };
   const sweep = await sweepProcesses({ runId, clock, graceMs: 400 });
   assert.ok(systemClock.now() - begun >= 400);
@@ -135,7 +135,7 @@ test("a sweep with a grace period lets processes end by themselves, then kills t
   ]);
 });
 
-test("a sweep that waits for a process seldom searches all others", async () => {
+test("a sweep rarely rescans the process table while it waits for a process", async () => {
   const runId = newRun();
   const child = sleeper(runId, "slow", "trap '' TERM; while :; do read -r _; done < /dev/zero");
   await once(child, "spawn");
@@ -150,7 +150,7 @@ test("a sweep that waits for a process seldom searches all others", async () => 
   assert.ok(searches <= 5 + took / 200, `${searches} searches in ${took} ms`);
 });
 
-test("a sweep names the processes that it may not remove", async () => {
+test("a sweep reports the processes that it couldn't kill", async () => {
   const runId = newRun();
   const child = sleeper(runId, "kept");
   await sleeps(runId, 1);
@@ -163,7 +163,7 @@ test("a sweep names the processes that it may not remove", async () => {
   await cleanRun({ runId, clock: systemClock });
 });
 
-test("lists runs found on the machine and tells leftovers from running ones", async () => {
+test("lists the runs on this machine, and distinguishes leftovers from active runs", async () => {
   const [left, running] = [newRun(), newRun()];
   const own = identify(process.pid);
   assert.ok(own);

@@ -36,13 +36,13 @@ const coded = (code: string, message: RegExp) => (error: unknown) => {
   return true;
 };
 
-test("run ids sort by time, and differ within one instant", () => {
+test("run ids sort by time, and are unique even within one millisecond", () => {
   assert.match(newRunId(WALL_MS), /^20261123-143352123-[0-9a-hjkmnp-tv-z]{6}$/);
   assert.ok(newRunId(WALL_MS) < newRunId(WALL_MS + 1));
   assert.equal(new Set(Array.from({ length: 1_000 }, () => newRunId(WALL_MS))).size, 1_000);
 });
 
-test("twenty runs started at once get separate folders, and latest points to one of them", async () => {
+test("twenty concurrent runs get separate folders, and the `latest` link points to one of them", async () => {
   const root = join(lab, "at-once");
   const make = () => createRunFolder({ root, nextId: () => newRunId(WALL_MS) });
   const folders = await Promise.all(Array.from({ length: 20 }, make));
@@ -54,7 +54,7 @@ test("twenty runs started at once get separate folders, and latest points to one
   assert.equal(readFileSync(join(folders[0]?.path ?? "", "run.json"), "utf8"), '{\n  "verdict": "passed"\n}\n');
 });
 
-test("never takes an existing folder", async () => {
+test("never reuses an existing run folder", async () => {
   const root = join(lab, "taken");
   mkdirSync(join(root, "runs/one/logs"), { recursive: true });
   writeFileSync(join(root, "runs/one/run.json"), "evidence");
@@ -64,7 +64,7 @@ test("never takes an existing folder", async () => {
   assert.equal(readFileSync(join(root, "runs/one/run.json"), "utf8"), "evidence");
 });
 
-test("doesn't replace a latest that isn't a link", async () => {
+test("doesn't replace `latest` if it isn't a symbolic link", async () => {
   const root = join(lab, "foreign");
   mkdirSync(root);
   writeFileSync(join(root, "latest"), "mine");
@@ -93,7 +93,7 @@ test("writes lines in order over many batches", async () => {
   await assert.rejects(openLineWriter(path), coded("NR-HOST-WRITE", /EEXIST/));
 });
 
-test("reports an error when the disk is too slow, instead of queueing without end", async () => {
+test("reports an error when the disk is too slow, instead of queueing indefinitely", async () => {
   const writer = await openLineWriter(join(lab, "flood"));
   const line = `${"x".repeat(1_024 * 1_024)}\n`;
   assert.throws(
@@ -105,7 +105,7 @@ test("reports an error when the disk is too slow, instead of queueing without en
   await assert.rejects(writer.close());
 });
 
-test("has each line on the disk at once when asked to, however many come", async () => {
+test("in synchronous mode, every line is written before append returns", async () => {
   const path = join(lab, "line-by-line");
   const writer = await openLineWriter(path, { atOnce: true });
   const line = `${"x".repeat(1_024 * 1_024)}\n`;
@@ -136,7 +136,7 @@ test("reports a coded error when the disk is full", {
   assert.deepEqual(readdirSync(path).sort(), ["events.ndjson", "logs"], "no temporary file is left");
 });
 
-/** Appends until it fails, some batches after the disk is full. */
+/** Appends until that fails, which happens a few batches after the disk fills up. */
 async function fill(writer: LineWriter): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -150,7 +150,7 @@ async function fill(writer: LineWriter): Promise<void> {
   });
 }
 
-test("replaces a file as a whole, with the requested permissions", async () => {
+test("replaces a file atomically, with the requested permissions", async () => {
   const path = join(lab, "secret");
   await writeFileAtomically(path, "one", 0o600);
   await writeFileAtomically(path, "two", 0o600);

@@ -44,7 +44,7 @@ async function signed(ahead: SignAhead, n: number): Promise<void> {
     timeoutMs: 20_000,
     intervalMs: 5,
     look: () => {
-      // Drops all up to this one, which the row has passed.
+      // This discards the earlier transfers, which are no longer needed.
       ahead.take(0, n - 1);
       return ahead.waiting > 0 ? { done: true, value: undefined } : { done: false, seen: "none is" };
     },
@@ -79,7 +79,7 @@ test("transfers signed ahead equal those signed inline, byte for byte", async (t
   }
 });
 
-test("a row continues as it would inline, whichever transfers come from the thread or are taken back", async (t) => {
+test("a wallet's transfers are the same whether they are presigned, signed inline or taken back", async (t) => {
   const [wallet] = walletsOf(1) as [Wallet];
   const plain = new Lane(wallet);
   const expected = Array.from({ length: 30 }, (_, n) => bodyOf(plain, n));
@@ -99,12 +99,12 @@ test("a row continues as it would inline, whichever transfers come from the thre
   assert.ok(fromThread >= 5, `${fromThread} came from the thread`);
 });
 
-test("signs no row further ahead than the limit", async (t) => {
+test("never signs further ahead than the limit", async (t) => {
   const ahead = started(t, walletsOf(5), 3);
   await stocked(ahead, 15);
   await systemClock.sleep(200);
   assert.equal(ahead.waiting, 15);
-  // The thread sleeps until half of the stock is used, so the next one wakes it.
+  // The thread sleeps until half of the presigned transfers are used, so the next request wakes it.
   for (let row = 0; row < 5; row++) assert.ok(ahead.take(row, 0));
   for (let row = 0; row < 3; row++) assert.ok(ahead.take(row, 1));
   await stocked(ahead, 15);
@@ -112,7 +112,7 @@ test("signs no row further ahead than the limit", async (t) => {
   assert.equal(ahead.waiting, 15);
 });
 
-test("a killed thread is a coded error; a closed one isn't", async () => {
+test("a signing thread that is killed gives a coded error, but one that is closed doesn't", async () => {
   const closed = startSigningAhead(walletsOf(2));
   await closed.close();
   assert.equal(closed.failed.aborted, false);
@@ -130,14 +130,14 @@ test("a killed thread is a coded error; a closed one isn't", async () => {
   );
 });
 
-test("a row that can't be signed ends the thread and gives the reason", async (t) => {
+test("a signing failure stops the thread and reports the reason", async (t) => {
   const [wallet] = walletsOf(1) as [Wallet];
   const ahead = started(t, [{ ...wallet, note: "none" }]);
   await once(ahead.failed, "abort");
   assert.match(String(ahead.failed.reason), /"none" is not 64 hex digits/);
 });
 
-test("signs transfers ahead from 200 per second on if all of them return to their owners", async (t) => {
+test("presigns transfers at rates of 200 per second or more, if all are self-transfers", async (t) => {
   const wallets = walletsOf(2);
   const started: SignAhead[] = [];
   const signAhead = (rows: readonly SigningRow[]) => {

@@ -16,7 +16,7 @@ import { CodedError } from "../../../../lib/core/errors.ts";
 import { packTar, unpackTar } from "../../../../lib/host/files/archive.ts";
 import { scratch } from "../../../support/program.ts";
 
-/** Packs files with tar(1) without correcting their names. */
+/** Packs files with tar(1) without sanitising their names. */
 function tar(folder: string, path: string, ...args: string[]): void {
   execFileSync("tar", ["-P", "-czf", path, "-C", folder, ...args]);
 }
@@ -39,7 +39,7 @@ async function refused(work: Promise<unknown>, message: RegExp): Promise<void> {
   });
 }
 
-test("unpacks an archive of tar(1) with modes and links but without the top folder", async (t) => {
+test("unpacks an archive made by tar(1), keeping modes and links and stripping the top folder", async (t) => {
   const { source, into, path } = prepare(t);
   mkdirSync(join(source, "top/bin"), { recursive: true });
   writeFileSync(join(source, "top/bin/tool"), "#!/bin/sh\n");
@@ -82,7 +82,7 @@ test("refuses pipes, damaged archives and files that aren't archives", async (t)
   const { source, into, path } = prepare(t);
   execFileSync("mkfifo", [join(source, "pipe")]);
   tar(source, path, "pipe");
-  await refused(unpackTar(path, into), /pipe is neither file, folder nor link but FIFO/);
+  await refused(unpackTar(path, into), /pipe is a FIFO, not a file, folder or link/);
   writeFileSync(join(source, "big"), Buffer.from(Array.from({ length: 200_000 }, (_, i) => (i * i) & 0xff)));
   tar(source, path, "big");
   const whole = readFileSync(path);
@@ -94,7 +94,7 @@ test("refuses pipes, damaged archives and files that aren't archives", async (t)
   await refused(unpackTar(path, into), /./);
 });
 
-test("packs the same files into the same bytes, which tar(1) can read", async (t) => {
+test("packing is reproducible, and tar(1) can read the result", async (t) => {
   const { source, into, path } = prepare(t);
   await packTar(path, source, ["f"]);
   const first = readFileSync(path);

@@ -8,7 +8,7 @@ import { contents, runProgram } from "./support/program.ts";
 
 const hasCargo = spawnSync("cargo", ["--version"]).status === 0;
 
-/** Creates a checkout with the node's two packages, each a program of one line. */
+/** Creates a checkout with the node's two packages, each a one-line program. */
 function checkout(folder: string): string {
   const root = join(folder, "nomos-node");
   const write = (path: string, text: string) => {
@@ -109,7 +109,7 @@ test("builds and bundles binaries, and restores them only for the right revision
   assert.match(broken.stdout, /has changes that are not in \w{12}/);
   assert.match(
     broken.stderr,
-    /NR-HOST-COMMAND: cargo build .*--features testing,extra --profile dev --offline .* ended with 101:\n(.*\n)*.*error/,
+    /NR-HOST-COMMAND: cargo build .*--features testing,extra --profile dev --offline .* exited with code 101:\n(.*\n)*.*error/,
   );
   assert.match(
     execFileSync(join(cwd, "bin/nomos-node"), { encoding: "utf8" }),

@@ -57,7 +57,7 @@ test("reports the actual limit of open files", async (t) => {
   assert.equal(finding("loopback")?.found, true);
 });
 
-test("gives up on engines and tools that hang, and ends their processes", async (t) => {
+test("gives up on engines and tools that hang, and kills their processes", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "trap '' TERM INT; sleep 97 & sleep 97",
     cargo: "sleep 97",
@@ -70,7 +70,7 @@ test("gives up on engines and tools that hang, and ends their processes", async 
     assert.deepEqual([code, canRun], [3, false]);
     assert.match(finding("Docker Engine")?.detail ?? "", /docker\.sock took longer than 3s/);
     assert.equal(finding("Docker Engine")?.mend, "sudo systemctl restart docker");
-    assert.match(finding("docker command")?.detail ?? "", /doesn't finish/);
+    assert.match(finding("docker command")?.detail ?? "", /--version timed out/);
     return ms;
   });
   const left = readdirSync("/proc").filter((pid) => {
@@ -84,7 +84,7 @@ test("gives up on engines and tools that hang, and ends their processes", async 
   assert.deepEqual(left, []);
 });
 
-test("shows the version of an engine, and the problem of a kubeconfig", async (t) => {
+test("shows the Docker Engine's version and what is wrong with the kubeconfig", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "echo Docker version 27.3.1, build abc",
   });

@@ -25,7 +25,7 @@ async function prepare(t: TestContext) {
       path,
       clock: hurriedClock,
       signal: AbortSignal.timeout(60_000),
-      // A minute, since this clock is fast.
+      // The test clock runs twenty times as fast, so this is one real minute.
       silenceMs: 20 * 60_000,
       onProgress: (done) => void fetch(`${server.url}/received/${plan}/file.bin/${done}`),
       ...options,
@@ -75,7 +75,7 @@ test("reconnects and resumes when a server stops sending", async (t) => {
   const isSilent = () => received === BYTES / 2 && retries.length === 0;
   const clock: Clock = {
     ...hurriedClock,
-    // Only the server's silence counts, not a slow machine's.
+    // Let the timeout expire only when the server stalls, not when the machine is slow.
     async sleep(ms, signal) {
       while (ms === silenceMs && !isSilent()) await hurriedClock.sleep(100, signal);
       await hurriedClock.sleep(ms, signal);
@@ -86,7 +86,7 @@ test("reconnects and resumes when a server stops sending", async (t) => {
   };
   await get("silent", { clock, silenceMs, onProgress, onRetry: (why) => retries.push(why) });
   assert.ok(readFileSync(path).equals(body));
-  assert.deepEqual(retries, ["nothing came for 4s; attempt 2 of 6 in 500ms"]);
+  assert.deepEqual(retries, ["no data received for 4s; attempt 2 of 6 in 500ms"]);
   assert.deepEqual(await ranges(server), [null, "bytes=150000-"]);
 });
 
@@ -103,7 +103,7 @@ test("reports the URL and the server's answer when a download fails", async (t) 
   await rejects(
     get("good", { sha256: "0".repeat(64) }),
     "NR-HOST-CHECKSUM",
-    /has the SHA-256 [0-9a-f]{64}, not 0{64} as expected/,
+    /the SHA-256 of \S+\/good\/file\.bin is [0-9a-f]{64}, not 0{64} as expected/,
   );
   await rejects(get("broken", { timeoutMs: 2_000 }), "NR-CORE-DEADLINE", /took longer than 2s; last seen: 0 of/);
   await rejects(
@@ -118,7 +118,7 @@ test("reports the URL and the server's answer when a download fails", async (t) 
   );
 });
 
-test("ends a download at once when it is aborted", async (t) => {
+test("stops a download immediately when it is aborted", async (t) => {
   const { get } = await prepare(t);
   const abort = new AbortController();
   const reason = new Error("enough");

@@ -144,7 +144,7 @@ test("never replaces a folder that no task made, and replaces such a file only w
   }
 });
 
-test("runs tasks after those that they need, and replaces an output folder through its link", async (t) => {
+test("runs tasks after their dependencies, and replaces an output folder by switching its link", async (t) => {
   const { cwd, ok } = prepare(t);
   const dry = await ok("tree", "--dry-run");
   assert.match(dry, /^shout would run: .*\n(.*\n)*tree would run: shout makes its inputs first$/m);
@@ -166,7 +166,7 @@ test("runs tasks after those that they need, and replaces an output folder throu
   assert.equal(contents(cwd, "made").length, 6, contents(cwd, "made").join(" "));
 });
 
-test("checks names, needs and tools before it starts a task", async (t) => {
+test("checks names, dependencies and tools before it starts any task", async (t) => {
   const { cwd, run } = prepare(t);
   for (const [args, code, text] of [
     [["a"], 64, "NR-TASK-CYCLE: task a needs b needs c needs a"],
@@ -193,8 +193,11 @@ test("leaves no partial output after a task fails or takes too long", async (t) 
   const { cwd, run, ok } = prepare(t);
   const failed = await run("failing");
   assert.equal(failed.code, 3);
-  assert.match(failed.stderr, /^error NR-HOST-COMMAND: echo part > .* ended with 7:\n {4}no such luck\n/);
-  assert.match((await run("forgetful")).stderr, /NR-TASK-OUTPUT: task forgetful ended without making its output never/);
+  assert.match(failed.stderr, /^error NR-HOST-COMMAND: echo part > .* exited with code 7:\n {4}no such luck\n/);
+  assert.match(
+    (await run("forgetful")).stderr,
+    /NR-TASK-OUTPUT: task forgetful finished without creating its output never/,
+  );
   assert.match((await run("late")).stderr, /NR-CORE-DEADLINE: task late took longer than 300ms/);
   assert.deepEqual(contents(cwd, "made"), []);
   assert.match(await ok("once"), /^once: it ran\nonce done/m);
@@ -226,7 +229,7 @@ const sleepers = (cwd: string) => {
   return pids.split("\n").filter((pid) => pid !== "");
 };
 
-/** Killed processes may take a moment to end. Without a signal, they would sleep for longer than this waits. */
+/** Killed processes may take a moment to exit. One that wasn't killed would sleep for longer than this waits. */
 const nothingSleeps = (cwd: string) => until("the end of all commands", () => sleepers(cwd).length === 0, 15_000);
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
@@ -239,7 +242,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
     const { code, stderr } = await finished;
     assert.ok(!existsSync(join(cwd, "made/slow")) && !existsSync(join(cwd, "made/slower")));
     if (signal === "SIGKILL") {
-      // Nothing removes the command now, but its marks identify it.
+      // The command is now orphaned, but its marks still identify it.
       const { stdout } = await runProgram(t, ["ps"], { cwd });
       assert.match(stdout, /^task-slow-\d+ +leftover/m);
       const run = /^task-slow-\d+/m.exec(stdout)?.[0] ?? "";
@@ -271,14 +274,14 @@ test("removes what a killed process left, even if the outputs are up to date", a
   assert.equal(readFileSync(join(cwd, "ran"), "utf8"), "ran\n", "it didn't run again");
 });
 
-test("never leaves a mixed output when it is killed, and recovers on the next call", async (t) => {
+test("a killed task never leaves a mix of old and new files, and recovers on the next run", async (t) => {
   const { cwd, ok } = prepare(t);
   const outputs = () => ({ leaf: read("made/tree/deep/leaf"), note: read("made/note") });
   const read = (path: string) => {
     try {
       return readFileSync(join(cwd, path), "utf8");
     } catch {
-      // It is missing or a broken link; the assertion below tells which.
+      // It is missing or a broken link; the assertion below shows which.
       return null;
     }
   };
@@ -288,7 +291,7 @@ test("never leaves a mixed output when it is killed, and recovers on the next ca
     const text = `round ${round}\n`;
     writeFileSync(join(cwd, "text"), text);
     const { child, finished } = startProgram(t, ["task", "tree"], { cwd });
-    // The delays range from before its first check to after its end.
+    // The delays cover the whole task, from before its first check until after it finishes.
     await systemClock.sleep(60 + round * 35);
     child.kill("SIGKILL");
     await finished;

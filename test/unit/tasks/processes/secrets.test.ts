@@ -9,8 +9,8 @@ import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../../s
 import { standInPlan } from "../../deployers/processes/stand-in/kind.ts";
 
 /**
- * Secrets passed in three ways: through the option's variable, as a value, and as a value for a task that is only
- * named.
+ * A scenario that passes secrets in three ways: through the option's variable, as a value, and as a value for a task
+ * that is referred to by name.
  */
 const CANARIES = { MY_SECRET: "canary-of-the variable's", HANDED: "canary-handed+over/=", NAMED: "canary-named" };
 
@@ -119,10 +119,10 @@ test("passes a secret to its task without showing or recording it", async (t) =>
   assert.equal(without.code, 3);
   assert.match(
     without.said,
-    /NR-TASK-OPTION in tasks: task own needs a value for mine, a secret .* \(Set MY_SECRET\.\)/,
+    /NR-TASK-OPTION in tasks: task own needs a value for the secret option mine \(Set MY_SECRET\.\)/,
   );
   const unnamed = await tell(["replay", "latest"], { MY_SECRET: CANARIES.MY_SECRET, NAMED: CANARIES.NAMED });
-  assert.match(unnamed.said, /task handed needs a value for apiToken, a secret /);
+  assert.match(unnamed.said, /task handed needs a value for the secret option apiToken/);
 });
 
 test("records the tasks of a local run without their secrets", async (t) => {
@@ -135,7 +135,7 @@ test("records the tasks of a local run without their secrets", async (t) => {
   assert.match(readReport(latestRun(cwd)).why, /^task own failed: broke with \[redacted\]$/);
 });
 
-test("refuses a secret on the command line or in --set without repeating it", async (t) => {
+test("refuses a secret on the command line or in --set without echoing it", async (t) => {
   const cwd = folder(t);
   const refused = async (args: string[], said: RegExp) => {
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env: CANARIES });
@@ -188,7 +188,7 @@ test("never shows or records passwords in URLs", async (t) => {
   }
 });
 
-test("hides a short secret only as a whole word, and a long one line by line", () => {
+test("redacts a short secret only as a whole word, and a multi-line secret line by line", () => {
   const hide = textRedactor(["abc", "first line\nsecond line", ""]);
   assert.equal(hide("abc abcd, second line"), "[redacted] abcd, [redacted]");
   const open = { n: 1, list: ["x", null] };

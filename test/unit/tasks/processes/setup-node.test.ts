@@ -35,7 +35,7 @@ test("downloads a release, checks its checksum, and says how to use it", async (
   assert.equal(execFileSync(join(cwd, "node/logos-blockchain-node"), { encoding: "utf8" }), "a real node\n");
 });
 
-test("refuses an archive on this machine that doesn't contain the node", async (t) => {
+test("refuses a local archive that doesn't contain the node", async (t) => {
   const { cwd, tar, run } = await prepare(t, "another-program");
   const { code, stderr } = await run(`archive=${tar}`);
   assert.equal(code, 3, stderr);

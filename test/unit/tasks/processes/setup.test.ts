@@ -78,7 +78,7 @@ test("runs and records a scenario's tasks before it deploys the network", async 
   assert.deepEqual(stages.slice(0, 3), ["preflight", "tasks", "reserve"]);
 });
 
-test("runs tasks for a simulation, whose record doesn't depend on skipped tasks", async (t) => {
+test("runs tasks before a simulation, and records the same events whether or not they were skipped", async (t) => {
   const cwd = prepare(t);
   const simulate = async () => {
     const { code, stdout, stderr } = await runProgram(t, ["a.scenario.ts", "--deployer", "sim", "--seed", "1"], {

@@ -90,12 +90,12 @@ test("reports a failed command with its last lines of output", async () => {
   );
   const error = commandError(thrown, "the command");
   assert.equal(error?.code, "NR-HOST-COMMAND");
-  assert.equal(error?.message, "the command ended with 3:\n    first\n    second\n    bad");
+  assert.equal(error?.message, "the command exited with code 3:\n    first\n    second\n    bad");
   assert.deepEqual(lines.slice(1).toSorted(), ["bad", "first", "second"]);
   assert.equal(commandError(new Error("other"), ""), null);
 });
 
-test("ends commands and all their child processes on an abort", async (t) => {
+test("an abort kills commands and all their child processes", async (t) => {
   const folder = scratch(t);
   const abort = new AbortController();
   const shell = openShell({ folder, env: { ...process.env, MARK: folder }, clock, signal: abort.signal });

@@ -55,12 +55,12 @@ test("reports a node's exit code, logs its output, and passes it no inherited en
   assert.equal(await guardian.signal(node.pid, "SIGTERM"), false);
 });
 
-test("reports a node that ends at once, and appends the log of a second start", async () => {
+test("reports a node that exits immediately, and appends to its log on the second start", async () => {
   for (let i = 0; i < 2; i++) assert.equal((await (await guardian.spawn(spec("brief", "echo hello"))).exited).code, 0);
   assert.equal(readFileSync(join(folder, "brief.log"), "utf8"), "hello\nhello\n");
 });
 
-test("stops, continues and kills a node by signals", async () => {
+test("pauses, resumes and kills a node with signals", async () => {
   const node = await guardian.spawn(spec("sleeper", "exec sleep 600"));
   const pausedIs = (wanted: boolean) =>
     waitFor({
@@ -77,12 +77,8 @@ test("stops, continues and kills a node by signals", async () => {
   await pausedIs(true);
   assert.equal(await guardian.signal(node.pid, "SIGCONT"), true);
   await pausedIs(false);
-  const told: number[] = [];
-  const off = guardian.onExit((exit) => told.push(exit.pid));
   assert.equal(await guardian.signal(node.pid, "SIGKILL"), true);
   assert.equal((await node.exited).signal, "SIGKILL");
-  off();
-  assert.deepEqual(told, [node.pid]);
   assert.equal(lookAt(node), null);
 });
 
@@ -90,7 +86,7 @@ test("a guardian signals only processes that it started", async () => {
   assert.equal(await guardian.signal(process.pid, "SIGKILL"), false);
 });
 
-test("a failed start is a coded error with the reason", async () => {
+test("a node that can't be started gives a coded error with the reason", async () => {
   const cases = [
     {
       change: { command: "/no/such/program" },
@@ -125,9 +121,7 @@ test("a failed start is a coded error with the reason", async () => {
   }
 });
 
-/**
- * Starts a guardian for a separate run. Its deadlines, meant for busy machines, pass quickly once `hurry` is called.
- */
+/** Starts a guardian for a separate run. Calling `hurry` makes its generous timeouts expire quickly. */
 async function hurriedGuardian(t: TestContext, name: string) {
   let hurried = false;
   const id = newRunId(wallNow());
@@ -137,7 +131,7 @@ async function hurriedGuardian(t: TestContext, name: string) {
     logFile: join(folder, `${name}.log`),
     cwd: folder,
   });
-  // The failed test has given the reason.
+  // The test has already failed with the real reason.
   t.after(() => own.stop().catch(() => undefined));
   const hurry = (value: boolean) => {
     hurried = value;
@@ -145,7 +139,7 @@ async function hurriedGuardian(t: TestContext, name: string) {
   return { id, own, hurry };
 }
 
-test("kills a guardian that doesn't answer a stop", async (t) => {
+test("kills a guardian that doesn't answer a stop request", async (t) => {
   const { own: paused, hurry } = await hurriedGuardian(t, "paused");
   await pause(paused.pid);
   hurry(true);
@@ -184,7 +178,7 @@ test("reports a process that starts after its caller stopped waiting", async (t)
 
 const LOG_FLOOD = `i=0; while [ $i -lt 11 ]; do head -c 10000000 /dev/zero | tr '\\0' '\\n'; i=$((i + 1)); done; echo last`;
 
-test("cuts a log that grows too long, reports it once, and keeps the last line", async () => {
+test("truncates a log that grows too long, reports that once, and keeps the last line", async () => {
   const log = join(folder, "chatty.log");
   let cuts = 0;
   const node = await guardian.spawn(spec("chatty", `${LOG_FLOOD}; exec sleep 600`), {
@@ -210,7 +204,7 @@ test("cuts a log that grows too long, reports it once, and keeps the last line",
   assert.equal(cuts, 1);
 });
 
-test("a guardian that can't start is a coded error", async () => {
+test("a guardian that can't start gives a coded error", async () => {
   await assert.rejects(
     startGuardian({
       runId: `${runId}-broken`,
@@ -228,7 +222,7 @@ test("a guardian that can't start is a coded error", async () => {
   );
 });
 
-test("kills a guardian that has done its work, but hangs at its exit", async (t) => {
+test("kills a guardian that finishes cleaning up but then hangs instead of exiting", async (t) => {
   const hang =
     'data:text/javascript,process.on("exit", () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0))';
   const hanging = await startGuardian({

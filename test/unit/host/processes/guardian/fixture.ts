@@ -45,7 +45,7 @@ if (command === "guardian") {
   const nodes = await Promise.all([0, 1, 2].map((i) => start(`node-${i}`)));
   console.log("booted");
   if (mode === "create-in-flight") {
-    // Dies with a request under way and its answer unread.
+    // Die with a request in flight, before reading its answer.
     void start("node-late");
     process.kill(process.pid, "SIGKILL");
   }
@@ -68,7 +68,7 @@ if (command === "guardian") {
     await guardian.signal(node.pid, "SIGKILL");
     await node.exited;
     nodes[i] = await start(`node-${i}`);
-    // Without a pause, ten of these runners would use all of the processor.
+    // Without a pause, ten of these runners would saturate the CPU.
     await systemClock.sleep(20);
   }
 }

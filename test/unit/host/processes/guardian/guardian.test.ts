@@ -29,7 +29,7 @@ function nodesOf({ runId }: Runner): string[] {
     .sort();
 }
 
-/** Waits until the guardian has seen its runner end. */
+/** Waits until the guardian has noticed that its runner exited. */
 async function held(runner: Runner): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -60,9 +60,9 @@ async function nodesEnded(runner: Runner): Promise<void> {
   });
 }
 
-test("clean removes what a guardian and its deputy leave when both are killed at once", async (t) => {
+test("clean removes the leftovers when a guardian and its deputy are killed together", async (t) => {
   for (let i = 0; i < 5; i++) {
-    await t.test(`time ${i + 1}`, async () => {
+    await t.test(`attempt ${i + 1}`, async () => {
       const runner = startRunner(lab, "hold");
       await printed(runner, "booted");
       const running = runOf(runner);
@@ -89,9 +89,9 @@ test("clean removes what a guardian and its deputy leave when both are killed at
   }
 });
 
-test("nothing is left when a runner and its guardian are killed at once", async (t) => {
+test("nothing is left when a runner and its guardian are killed together", async (t) => {
   for (let i = 0; i < 5; i++) {
-    await t.test(`time ${i + 1}`, async () => {
+    await t.test(`attempt ${i + 1}`, async () => {
       const runner = startRunner(lab, "hold");
       await printed(runner, "booted");
       const guardian = runOf(runner)?.guardian;
@@ -104,7 +104,7 @@ test("nothing is left when a runner and its guardian are killed at once", async 
   }
 });
 
-test("a killed guardian gets a successor, which waits for the runner to end", async () => {
+test("a killed guardian is replaced by a new one, which waits for the runner to exit", async () => {
   const runner = startRunner(lab, "outlive");
   await printed(runner, "booted");
   const guardian = runOf(runner)?.guardian;
@@ -143,7 +143,7 @@ test("clean removes a run whose runner is gone and whose guardian is paused", as
   await nothingLeft(runner);
 });
 
-test("a stop removes all processes and names them", async () => {
+test("stopping the guardian removes all processes and lists them", async () => {
   const runner = startRunner(lab, "stop");
   await ended(runner);
   const report = JSON.parse(runner.printed().split("\n")[1] ?? "");
@@ -167,7 +167,7 @@ test("Ctrl-C to the runner's process group reaches neither guardian nor nodes", 
   const log = guardianLog(runner);
   assert.match(log, /runner gone/);
   assert.doesNotMatch(log, /SIGINT/);
-  // The guardian ended all three, after it saw that the runner was gone.
+  // The guardian stopped all three after it noticed that the runner was gone.
   assert.doesNotMatch(log.slice(0, log.indexOf("runner gone")), /ended/);
 });
 
@@ -208,14 +208,14 @@ test("a kept run outlives its runner until its guardian is stopped", async () =>
   assert.equal(readFileSync(`${runner.folder}/node-0.log`, "utf8"), "");
 });
 
-test("holds a kept run without live processes, since its nodes may be containers", async () => {
+test("a kept run stays up even without live processes, since its nodes may be containers", async () => {
   const runner = startRunner(lab, "keep");
   await ended(runner);
   await held(runner);
   const isGuardian = ({ role }: { readonly role: string }) => role === "guardian";
   await sweepProcesses({ runId: runner.runId, clock: systemClock, except: isGuardian });
   await nodesEnded(runner);
-  // Enough time for it to end: it once did so when it had nothing left to wait for.
+  // Wait long enough to catch a guardian that exits because its event loop is empty.
   await systemClock.sleep(300);
   const guardian = processesOf(runner.runId).find(isGuardian);
   assert.ok(guardian && signalProcess(guardian, "SIGTERM"));

@@ -46,7 +46,7 @@ export interface Runner {
   readonly runId: string;
   readonly folder: string;
   readonly process: ChildProcess;
-  /** Returns everything that it printed. */
+  /** Returns everything that the runner has printed. */
   printed(): string;
 }
 
@@ -106,7 +106,7 @@ export function guardianLog(runner: Runner): string {
 
 /**
  * Kills `count` runners at random moments, including during boot, and waits each time until nothing is left.
- * @returns how many had booted when they were killed, and the time of half of the clean-ups and of the slowest in ms
+ * @returns how many had booted when they were killed, and the median and maximum clean-up time in ms
  */
 export async function killSeries(options: { count: number; parallel: number; seed: string }) {
   const lab = openLab();
@@ -117,7 +117,7 @@ export async function killSeries(options: { count: number; parallel: number; see
     for (let i = next++; i < options.count; i = next++) {
       const random = randomStream(options.seed, "kill", i);
       const runner = startRunner(lab);
-      // Half of the moments are during the boot of the runner and its guardian, the rest while nodes start and stop.
+      // Half of the kills happen while the runner and its guardian boot, the rest while nodes start and stop.
       if (random.float() < 0.5) {
         await systemClock.sleep(random.float() * 250);
       } else {

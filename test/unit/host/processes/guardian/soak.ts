@@ -1,4 +1,6 @@
-/** Runs the kill series at length: `node test/unit/host/processes/guardian/soak.ts [COUNT]`. 1,000 kills by default. */
+/**
+ * A longer version of the kill test: `node test/unit/host/processes/guardian/soak.ts [COUNT]`. 1,000 kills by default.
+ */
 import process from "node:process";
 import { systemClock, wallNow } from "../../../../../lib/host/machine/system-clock.ts";
 import { killSeries } from "./harness.ts";

@@ -12,7 +12,7 @@ import { join } from "node:path";
 const [folder = "", reportMs = ""] = process.argv.slice(2);
 const log: { url: string; range: string | null; authorization: string | null }[] = [];
 const counts = new Map<string, number>();
-/** Emits `URL BYTES` when a client reports that it has received so much of a file. */
+/** Emits `URL BYTES` when a client reports that it has received that many bytes of a file. */
 const received = new EventEmitter();
 
 type Plan = (request: IncomingMessage, response: ServerResponse, body: Buffer, count: number) => void;
@@ -56,7 +56,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     response.write(body.subarray(0, body.length / 2));
     breakAt(body.length / 2, request, response);
   },
-  /** Serves another file from the second request on. */
+  /** Serves a different file after the first request. */
   changing: (request, response, body, count) => {
     const current = count === 0 ? Buffer.alloc(body.length, "old") : body;
     send(request, response, current, count === 0 ? body.length / 2 : undefined);
@@ -94,7 +94,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     }, 20);
     response.once("close", () => clearInterval(timer));
   },
-  /** Sends another part than the requested one. */
+  /** Sends a different range from the one requested. */
   wrongpart: (request, response, body, count) => {
     if (count !== 1) return send(request, response, body, count === 0 ? body.length / 2 : undefined);
     response.writeHead(206, { "content-range": `bytes 0-9/${body.length}`, "content-length": 10 });
@@ -129,7 +129,7 @@ const server = createServer((request, response) => {
   try {
     answer(request, response, readFileSync(join(folder, name)), count);
   } catch {
-    // Answers as a server without this file.
+    // Respond like a server that doesn't have this file.
     response.writeHead(404).end();
   }
 });
