@@ -141,7 +141,11 @@ async function make(prepared: PreparedTask, runner: TaskRunner): Promise<Made> {
     runner.report({ type: "progress", task: task.name, text, done: null, total: null });
   const staged = async (work: (staging: Staging) => Promise<Made>) => {
     const staging = await stage(task.name, outputs);
-    return await work(staging).finally(() => staging.remove());
+    try {
+      return await work(staging);
+    } finally {
+      await staging.remove();
+    }
   };
   if (Object.keys(outputs).length === 0) {
     return await staged(async (staging) => {
