@@ -12,7 +12,7 @@ export function flagWords(name: string, value: string): readonly string[] {
   return value === "" ? [`--${name}`] : [`--${name}`, value];
 }
 
-/** Returns the given flags among these that decide what a run does, with the seed that it got. */
+/** Returns those of the given flags that affect what a run does, followed by the seed that it used. */
 export function decidingWords(args: Arguments, options: readonly OptionSpec[], seed: string): readonly string[] {
   const names = options.filter((option) => !RUN_OPTIONS.includes(option)).map((option) => readFlag(option).long);
   const given = names
@@ -21,7 +21,7 @@ export function decidingWords(args: Arguments, options: readonly OptionSpec[], s
   return [...given, ...flagWords("seed", seed)];
 }
 
-/** Returns a whole command line for a shell, with the variables that decide what a run does. */
+/** Returns a complete shell command, including the variables that affect what a run does. */
 export function commandLine(words: readonly string[], env: World["env"]): string {
   const { seed: _seed, out: _out, keep: _keep, ...from } = readEnvironment(env).from;
   const quoted = (word = "") => quoteWord(withoutUrlPasswords(word));

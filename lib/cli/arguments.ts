@@ -2,11 +2,11 @@ import { parseArgs } from "node:util";
 import { CodedError } from "../core/errors.ts";
 import { theNearest } from "../plan/nearest.ts";
 import { COMMON_OPTIONS, type Command, type OptionSpec } from "./command.ts";
+import { argumentError, optionError } from "./refusals.ts";
 
-/** A command's parsed arguments. */
 export interface Arguments {
   readonly positionals: readonly string[];
-  /** Tells whether a flag was given, by its long name. */
+  /** Checks whether a flag was given. All methods take the flag's long name. */
   has(name: string): boolean;
   /** Returns the flag's value, exactly as written. */
   value(name: string): string | undefined;
@@ -25,11 +25,11 @@ export interface OtherFlag {
   unknown(more: readonly string[]): CodedError;
 }
 
-interface Flag {
+export interface Flag extends OptionSpec {
   readonly long: string;
   readonly short: string | undefined;
+  /** The placeholder for its value; undefined if it takes none. */
   readonly takes: string | undefined;
-  readonly spec: OptionSpec;
 }
 
 /**
@@ -37,7 +37,7 @@ interface Flag {
  * @throws CodedError NR-CLI-OPTION or NR-CLI-ARGUMENT for the first argument that the command doesn't accept
  */
 export function readArguments(command: Command, argv: readonly string[]): Arguments {
-  const flags = [...command.options, ...COMMON_OPTIONS].map(readFlag);
+  const flags = flagsOf(command);
   const { tokens } = parseArgs({
     args: [...argv],
     options: Object.fromEntries(
@@ -66,9 +66,7 @@ export function readArguments(command: Command, argv: readonly string[]): Argume
     }
     const value = valueOf(flag, token);
     const values = given.get(flag.long) ?? [];
-    if (values.length > 0 && !flag.spec.repeatable) {
-      throw refused(`--${flag.long} is given twice`, "Give it once.");
-    }
+    if (values.length > 0 && !flag.repeatable) throw optionError(`--${flag.long} is given twice`, "Give it once.");
     given.set(flag.long, [...values, value]);
   }
   if (!given.has("help")) checkPositionals(command, positionals);
@@ -87,8 +85,18 @@ export function readFlag(spec: OptionSpec): Flag {
     long: /--([\w-]+)/.exec(spec.flags)?.[1] ?? "",
     short: /(?:^|\s)-(\w)\b/.exec(spec.flags)?.[1],
     takes: /<(.+)>/.exec(spec.flags)?.[1],
-    spec,
+    ...spec,
   };
+}
+
+/** Returns every flag that a command accepts, including the common ones. */
+export function flagsOf({ options }: Command): readonly Flag[] {
+  return [...options, ...COMMON_OPTIONS].map(readFlag);
+}
+
+/** Returns the ways to write a flag: `--follow`, `-f`. */
+export function spellings({ long, short }: Flag): string[] {
+  return short === undefined ? [`--${long}`] : [`--${long}`, `-${short}`];
 }
 
 function valueOf(
@@ -97,21 +105,23 @@ function valueOf(
 ) {
   if (flag.takes === undefined) {
     if (token.value === undefined) return "";
-    throw refused(`${token.rawName} takes no value, but was given ${JSON.stringify(token.value)}`, "Remove the value.");
+    throw optionError(
+      `${token.rawName} takes no value, but was given ${JSON.stringify(token.value)}`,
+      "Remove the value.",
+    );
   }
   const { value } = token;
   const another = !token.inlineValue && value !== undefined && /^-./.test(value);
   if (value === undefined || value === "" || another) {
     const hint = another ? `, or ${token.rawName}=${value} if the value begins with a dash` : "";
-    throw refused(`${token.rawName} needs a value`, `Write ${token.rawName} <${flag.takes}>${hint}.`);
+    throw optionError(`${token.rawName} needs a value`, `Write ${token.rawName} <${flag.takes}>${hint}.`);
   }
   return value;
 }
 
 function unknownOption(command: Command, written: string, flags: readonly Flag[], more: readonly string[]): CodedError {
-  const own = flags.flatMap(({ long, short }) => [`--${long}`, ...(short === undefined ? [] : [`-${short}`])]);
-  const names = [...own, ...more.map((name) => `--${name}`)];
-  return refused(
+  const names = [...flags.flatMap(spellings), ...more.map((name) => `--${name}`)];
+  return optionError(
     `\`nomos-run ${command.name}\` has no option ${written}`,
     `${theNearest(written, names)}\`nomos-run ${command.name} --help\` lists all options.`,
   );
@@ -122,18 +132,10 @@ function checkPositionals(command: Command, positionals: readonly string[]): voi
   const required = parameters.filter((parameter) => parameter.startsWith("<"));
   const most = parameters.some((parameter) => parameter.includes("...")) ? Number.POSITIVE_INFINITY : parameters.length;
   const usage = `Usage: nomos-run ${command.name} ${command.parameters}`.trimEnd();
-  if (positionals.length < required.length) {
-    const missing = required[positionals.length];
-    throw new CodedError("NR-CLI-ARGUMENT", `${missing} is missing`, { hint: usage });
-  }
+  const missing = required[positionals.length];
+  if (missing !== undefined) throw argumentError(`${missing} is missing`, usage);
   if (positionals.length > most) {
     const extra = positionals.slice(most).map((each) => JSON.stringify(each));
-    throw new CodedError("NR-CLI-ARGUMENT", `\`nomos-run ${command.name}\` doesn't take ${extra.join(", ")}`, {
-      hint: usage,
-    });
+    throw argumentError(`\`nomos-run ${command.name}\` doesn't take ${extra.join(", ")}`, usage);
   }
-}
-
-function refused(message: string, hint: string): CodedError {
-  return new CodedError("NR-CLI-OPTION", message, { hint });
 }

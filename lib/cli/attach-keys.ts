@@ -8,7 +8,7 @@ import type { Wallet } from "../model/sign-ahead.ts";
 
 const HEX = /^[0-9a-fA-F]{64}$/;
 const AMOUNT = /^[1-9]\d*$/;
-/** Note values are 64-bit. */
+/** The value of a note is an unsigned 64-bit integer. */
 const MOST_AMOUNT = 2n ** 64n - 1n;
 
 /**
@@ -24,7 +24,7 @@ export function readKeys(path: string): readonly Wallet[] {
     if (typeof secret !== "string" || !HEX.test(secret)) throw wrong("secret", "64 hex digits");
     if (typeof note !== "string" || !HEX.test(note)) throw wrong("note", "64 hex digits");
     const amount = readAmount(value);
-    if (amount === undefined) throw wrong("value", "a whole number from 1, as text or a number");
+    if (amount === undefined) throw wrong("value", "a positive whole number, written as a string or a number");
     if (amount > MOST_AMOUNT) {
       throw refused(path, `value of entry ${index + 1} is ${amount}; the maximum is ${MOST_AMOUNT}`);
     }
@@ -44,8 +44,8 @@ export function readKeys(path: string): readonly Wallet[] {
 }
 
 /**
- * Parses an amount. The parser passes integers that a number can't hold as text. Others that it has rounded, such as
- * `1.234567890123456789e18`, are refused.
+ * Parses an amount. Integers that are too large for a number arrive as strings. Values that JSON parsing has rounded,
+ * such as `1.234567890123456789e18`, are refused.
  */
 function readAmount(value: unknown): bigint | undefined {
   const digits = String(value);

@@ -27,12 +27,12 @@ export async function readUpRun(folder: string, env: World["env"]): Promise<UpRu
   const runId = basename(folder);
   const { lock } = readRunDocuments(folder);
   const up = (await presentRuns(env, systemClock)).runs.find((run) => run.runId === runId);
-  // Pods are reached through the ports of their relay.
+  // On Kubernetes, a local relay process forwards ports to the pods, so it counts as a sign that nodes are up.
   const relays = up?.processes.filter(({ node }) => node === "relay") ?? [];
   const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...relays];
   if (nodes.length === 0) {
     throw new CodedError("NR-ATTACH-NETWORK", `no node of run ${runId} is up`, {
-      hint: "Start one with nomos-run up FILE; nomos-run ps lists those that are up.",
+      hint: "Start a network with nomos-run up FILE; nomos-run ps lists the running ones.",
     });
   }
   return { runId, folder, lock, binding: readBinding(join(folder, "binding.json")) };
@@ -54,7 +54,7 @@ export function checkSameNetwork(plan: Plan, { lock, runId }: UpRun): void {
     of(plan) === of(theirs) ? [] : [`its ${what}: ${of(theirs)}; the plan's: ${of(plan)}`],
   );
   if (differences.length === 0) return;
-  throw new CodedError("NR-ATTACH-NETWORK", `run ${runId} deployed another network. ${differences.join(". ")}`, {
+  throw new CodedError("NR-ATTACH-NETWORK", `run ${runId} deployed a different network. ${differences.join(". ")}`, {
     hint: "Use the scenario and flags that the network was deployed with.",
   });
 }

@@ -1,6 +1,8 @@
 import { CodedError } from "../core/errors.ts";
 import type { BoundNode } from "../model/binding.ts";
+import type { Plan } from "../model/plan.ts";
 import { theNearest } from "../plan/nearest.ts";
+import { optionError, valueError } from "./refusals.ts";
 
 /** Node addresses from the command line. */
 export interface Targets {
@@ -18,39 +20,36 @@ export function readTargets(nodes: readonly string[], testing: readonly string[]
   const ports = pairs("--testing", testing, "validator-0=18081");
   for (const [name, written] of ports) {
     if (!urls.has(name)) {
-      throw new CodedError("NR-CLI-OPTION", `--testing ${name}=${written} names a node without --node`, {
-        hint: `Give the node an address with --node. Nodes with one: ${[...urls.keys()].join(", ")}.`,
-      });
+      throw optionError(
+        `--testing ${name}=${written} names a node that has no --node address`,
+        `Give the node an address with --node. These nodes have one: ${[...urls.keys()].join(", ")}.`,
+      );
     }
   }
   const bound = [...urls].map(([name, written]): BoundNode => {
     const { host, port } = readUrl(name, written);
     const testingPort = ports.get(name);
-    // An unknown port defaults to the API's, which refuses requests that it doesn't serve.
+    // Without a testing port, fall back to the API port, which simply rejects testing requests.
     return { name, host, apiPort: port, testingPort: readPort(name, testingPort) ?? port, peerPort: port };
   });
-  const places = new Map<string, string>();
-  for (const { name, host, apiPort } of bound) {
-    const place = `${host} ${apiPort}`;
-    const other = places.get(place);
-    if (other !== undefined) {
-      throw new CodedError("NR-CLI-OPTION", `--node ${name} has the address of ${other}`, {
-        hint: "Each node needs its own address: a node compared with itself always agrees.",
-      });
-    }
-    places.set(place, name);
+  for (const node of bound) {
+    const first = bound.find(({ host, apiPort }) => host === node.host && apiPort === node.apiPort);
+    if (first === node) continue;
+    const hint = "Each node needs its own address: a node compared with itself always agrees.";
+    throw optionError(`--node ${node.name} has the address of ${first?.name}`, hint);
   }
   return { nodes: bound, withoutTesting: [...urls.keys()].filter((name) => !ports.has(name)) };
 }
 
 /** @throws CodedError NR-ATTACH-NETWORK unless exactly the plan's nodes have addresses */
-export function checkTargets(targets: readonly BoundNode[], planned: readonly string[]): void {
+export function checkTargets(targets: readonly BoundNode[], { topology }: Plan): void {
+  const planned = topology.nodes.map(({ name }) => name);
   const unknown = targets.map(({ name }) => name).filter((name) => !planned.includes(name));
   const missing = planned.filter((name) => !targets.some((target) => target.name === name));
   const [stranger] = unknown;
   if (stranger !== undefined) {
     throw new CodedError("NR-ATTACH-NETWORK", `the plan has no node ${unknown.join(", ")}`, {
-      hint: `${theNearest(stranger, [...planned])}It has ${planned.join(", ")}.`,
+      hint: `${theNearest(stranger, planned)}It has ${planned.join(", ")}.`,
     });
   }
   if (missing.length === 0) return;
@@ -67,9 +66,7 @@ function pairs(flag: string, written: readonly string[], example: string): Reado
     const equals = text.indexOf("=");
     const name = text.slice(0, Math.max(0, equals));
     if (equals < 1 || equals === text.length - 1) throw malformed(`${flag} ${text}`, `Write ${flag} ${example}.`);
-    if (found.has(name)) {
-      throw new CodedError("NR-CLI-OPTION", `${flag} names ${name} twice`, { hint: "Give each node once." });
-    }
+    if (found.has(name)) throw optionError(`${flag} names ${name} twice`, "Give each node once.");
     found.set(name, text.slice(equals + 1));
   }
   return found;
@@ -95,5 +92,5 @@ function readPort(name: string, written: string | undefined): number | undefined
 }
 
 function malformed(what: string, hint: string): CodedError {
-  return new CodedError("NR-CLI-VALUE", `${what} can't be read`, { hint });
+  return valueError(`${what} can't be read`, hint);
 }

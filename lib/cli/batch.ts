@@ -1,8 +1,8 @@
-import { CodedError } from "../core/errors.ts";
 import type { SetField } from "../plan/choose.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
 import { readSet } from "./plan-flags.ts";
+import { invalidFlag, optionError, valueError } from "./refusals.ts";
 
 /** Flags that run one plan several times. */
 export const BATCH_OPTIONS: readonly OptionSpec[] = [
@@ -13,22 +13,22 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
     summary: "Run once per value of a plan field: wallets.count=10,50; several flags give all combinations",
     repeatable: true,
   },
-  { flags: "--jobs <n>", summary: "Make up to n runs at once, but at most one for each processor" },
-  { flags: "--last-failed", summary: "Instead of files: repeat the runs of the last call that didn't pass" },
+  { flags: "--jobs <n>", summary: "Run up to n scenarios concurrently, at most one per processor" },
+  { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass; takes no files" },
 ];
 
-/** The runs to make of each plan. */
+/** Describes how often each plan runs, and with which variations. */
 export interface Batch {
   /** Combinations of field values to run; one empty combination without a matrix. */
   readonly cells: readonly (readonly SetField[])[];
   /** Number of runs per combination; infinite for `--until-failure` without `--repeat`. */
   readonly times: number;
   readonly untilFailure: boolean;
-  /** Most runs at the same time. */
+  /** Maximum number of concurrent runs. */
   readonly jobs: number;
 }
 
-/** A larger number is a typo: nobody would wait that long. */
+/** Anything larger is probably a typo. */
 const MOST_RUNS = 100_000;
 
 /** @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
@@ -38,20 +38,15 @@ export function readBatch(args: Arguments): Batch {
   const axes = args.values("matrix").map(readAxis);
   const twice = axes.find(([first], i) => axes.slice(0, i).some(([other]) => other?.path === first?.path));
   if (twice) {
-    throw new CodedError("NR-CLI-OPTION", `--matrix ${twice[0]?.path} is given twice`, {
-      hint: "Give it once with all its values, separated by commas.",
-    });
+    throw optionError(
+      `--matrix ${twice[0]?.path} is given twice`,
+      "Give it once with all its values, separated by commas.",
+    );
   }
   const count = axes.reduce((product, axis) => product * axis.length, 1);
-  if (count > MOST_RUNS) {
-    throw new CodedError("NR-CLI-OPTION", `the matrix has ${count} combinations`, {
-      hint: `The limit is ${MOST_RUNS}.`,
-    });
-  }
-  const cells = axes.reduce<readonly (readonly SetField[])[]>(
-    (found, axis) => found.flatMap((cell) => axis.map((field) => [...cell, field])),
-    [[]],
-  );
+  if (count > MOST_RUNS) throw optionError(`the matrix has ${count} combinations`, `The limit is ${MOST_RUNS}.`);
+  let cells: Batch["cells"] = [[]];
+  for (const axis of axes) cells = cells.flatMap((cell) => axis.map((field) => [...cell, field]));
   return { cells, times, untilFailure, jobs: readCount(args, "jobs") ?? 1 };
 }
 
@@ -60,24 +55,18 @@ function readCount(args: Arguments, flag: string): number | undefined {
   if (written === undefined) return undefined;
   const times = /^\d{1,6}$/.test(written) ? Number(written) : 0;
   if (times >= 1 && times <= MOST_RUNS) return times;
-  throw new CodedError("NR-CLI-VALUE", `--${flag} can't be ${JSON.stringify(written)}`, {
-    hint: `It must be a whole number from 1 to ${MOST_RUNS}.`,
-  });
+  throw invalidFlag(`--${flag}`, written, `It must be a whole number from 1 to ${MOST_RUNS}.`);
 }
 
 function readAxis(written: string): readonly SetField[] {
   const { path, value } = readSet(written, "--matrix");
   const values = value.split(",");
   if (values.some((each) => each === "")) {
-    throw new CodedError("NR-CLI-VALUE", `--matrix ${written} has an empty value`, {
-      hint: "Write --matrix path=value,value.",
-    });
+    throw valueError(`--matrix ${written} has an empty value`, "Write --matrix path=value,value.");
   }
   const double = values.find((each, i) => values.indexOf(each) < i);
   if (double !== undefined) {
-    throw new CodedError("NR-CLI-VALUE", `--matrix ${written} has the value ${double} twice`, {
-      hint: "To run a plan several times, use --repeat.",
-    });
+    throw valueError(`--matrix ${written} has the value ${double} twice`, "To run a plan several times, use --repeat.");
   }
   return values.map((each) => ({ path, value: each, at: `--matrix ${path}=${each}` }));
 }

@@ -1,9 +1,8 @@
 import type { Arguments } from "./arguments.ts";
 import type { World } from "./world.ts";
 
-/** A flag of a command. */
 export interface OptionSpec {
-  /** As help shows it: `--seed <text>`, `-f, --follow`. Angle brackets mean that it takes a value. */
+  /** The flag as help shows it: `--seed <text>`, `-f, --follow`. Angle brackets mean that it takes a value. */
   readonly flags: string;
   readonly summary: string;
   /** True if it may be given more than once. */
@@ -23,7 +22,7 @@ export interface CommandDetail {
   readonly options: readonly OptionSpec[];
   /** True if it also accepts flags that it doesn't know, such as the options of a task. */
   readonly takesOthers?: boolean;
-  /** Command lines without the program's name, each with a description. */
+  /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**
    * Resolves with the exit code, or with nothing for 0; throws coded errors.
@@ -32,7 +31,6 @@ export interface CommandDetail {
   run(args: Arguments, world: World, commands: readonly ListedCommand[]): Promise<number | void>;
 }
 
-/** A loaded command. */
 export interface Command extends CommandSummary, CommandDetail {}
 
 /** A command whose file is not loaded yet. */
@@ -40,13 +38,19 @@ export interface ListedCommand extends CommandSummary {
   load(): Promise<CommandDetail>;
 }
 
-/** Loads a listed command's file. */
 export async function loadCommand(listed: ListedCommand): Promise<Command> {
   return { ...listed, ...(await listed.load()) };
 }
 
+/** Returns the options except those whose long name starts with one of `names`. */
+export function without(options: readonly OptionSpec[], ...names: readonly string[]): readonly OptionSpec[] {
+  return options.filter(({ flags }) => !names.some((name) => flags.startsWith(`--${name}`)));
+}
+
+export const JSON_OPTION: OptionSpec = { flags: "--json", summary: "Print one JSON document" };
+
 /** Flags that every command takes. */
 export const COMMON_OPTIONS: readonly OptionSpec[] = [
-  { flags: "-h, --help", summary: "Show this text" },
+  { flags: "-h, --help", summary: "Show this help" },
   { flags: "--debug", summary: "Show where an error comes from" },
 ];

@@ -1,6 +1,6 @@
 import type { ListedCommand } from "./command.ts";
 
-/** Every command, in the order of help. To start fast, the program loads only the one that it runs. */
+/** Every command, in the order that help lists them. To start fast, the program loads only the one that it runs. */
 export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "run",
@@ -65,25 +65,25 @@ export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "why",
     parameters: "<run> [...id]",
-    summary: "Name the culprits of a verdict, or tell the life of a transaction, blob, block, node or fault",
+    summary: "Explain a verdict, or show the history of a transaction, blob, block, node or fault",
     load: async () => (await import("./commands/why.ts")).whyCommand,
   },
   {
     name: "report",
     parameters: "<run> [other]",
-    summary: "Make the HTML report of a recorded run, or of two side by side",
+    summary: "Create the HTML report of a recorded run, or compare two runs side by side",
     load: async () => (await import("./commands/report.ts")).reportCommand,
   },
   {
     name: "export",
     parameters: "<run> [table]",
-    summary: "Give a run's tables as CSV or JSON, or a network as files for Helm, kubectl or Compose",
+    summary: "Export a run's tables as CSV or JSON, or a network as files for Helm, kubectl or Compose",
     load: async () => (await import("./commands/export.ts")).exportCommand,
   },
   {
     name: "recheck",
     parameters: "<run>",
-    summary: "Judge a recorded run again, offline, optionally with other limits",
+    summary: "Judge a recorded run again, offline, optionally with different limits",
     load: async () => (await import("./commands/recheck.ts")).recheckCommand,
   },
   {
@@ -107,7 +107,7 @@ export const COMMANDS: readonly ListedCommand[] = [
   {
     name: "task",
     parameters: "[name] [...options]",
-    summary: "Run a task: fetch circuits, build a bundle, or a custom one",
+    summary: "Run a built-in or custom task, such as fetching circuits or building a bundle",
     load: async () => (await import("./commands/task.ts")).taskCommand,
   },
   {

@@ -1,7 +1,6 @@
 import { CodedError } from "../core/errors.ts";
 import type { Verdict } from "../model/verdict.ts";
 
-/** Exit codes of the program. */
 export const EXIT = {
   passed: 0,
   /** An expectation failed. */
@@ -18,7 +17,7 @@ export const EXIT = {
 export const SIGNAL_EXIT = { SIGINT: 130, SIGTERM: 143, SIGHUP: 129 } as const;
 export type EndSignal = keyof typeof SIGNAL_EXIT;
 
-/** Returns the exit code of a verdict. An interrupted run has that of its signal. */
+/** Returns the exit code for a verdict. An interrupted run exits with the code for its signal. */
 export function verdictExit(verdict: Verdict, signal: EndSignal | null): number {
   return verdict === "interrupted" ? SIGNAL_EXIT[signal ?? "SIGINT"] : EXIT[verdict];
 }

@@ -1,14 +1,12 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { resolve as resolvePath } from "node:path";
-import { CodedError, must } from "../core/errors.ts";
+import { must } from "../core/errors.ts";
 import { COMPOSE_FILE } from "../deployers/compose/compose-file.ts";
 import { composeFiles } from "../deployers/compose/export.ts";
 import { chartFiles, manifestFiles } from "../deployers/kubernetes/export.ts";
 import { writeNodeFiles } from "../deployers/managed/node-files.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
-import type { Plan } from "../model/plan.ts";
-import type { Registry } from "../model/registry.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import { kubernetesSettings } from "../plan/kubernetes.ts";
@@ -19,8 +17,9 @@ import type { Arguments } from "./arguments.ts";
 import { loadPlanFor } from "./load-plans.ts";
 import { planSettings } from "./plan-flags.ts";
 import { readPlannedRun } from "./recorded-run.ts";
+import { optionError, valueError } from "./refusals.ts";
 import { builtIn } from "./registry.ts";
-import { findRunFolder, outFolder } from "./run-places.ts";
+import { findRunFolder } from "./run-places.ts";
 import type { World } from "./world.ts";
 
 /** The formats of an exported network, each with its backend and the command that starts it. */
@@ -40,56 +39,42 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   const { env } = world;
   const folder = resolvePath(world.folder, args.value(format) ?? "");
   if (existsSync(folder) && (!statSync(folder).isDirectory() || readdirSync(folder).length > 0)) {
-    throw new CodedError("NR-CLI-VALUE", `${folder} already exists, and is not an empty folder`, {
-      hint: "Delete it, or name another.",
-    });
+    throw valueError(
+      `${folder} already exists, and is not an empty folder`,
+      "Delete it, or choose a different folder.",
+    );
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
   if (deployer === "k8s" && nodeKind.programOf) {
-    throw new CodedError(
-      "NR-CLI-OPTION",
+    throw optionError(
       `nodes of the kind ${nodeKind.name} can't be exported for Kubernetes: their genesis needs their addresses`,
-      {
-        hint: "Use nomos-run up with --deployer k8s.",
-      },
+      "Use nomos-run up with --deployer k8s.",
     );
   }
   await nodeKind.prepare?.(plan, `export-${process.pid}`);
+  const contents = await files({ plan, nodeKind, genesis: nodeKind.genesis(plan), clock: systemClock, env });
   // Containers run as another user, who must be able to read the files.
-  await writeNodeFiles(
-    folder,
-    await files({ plan, nodeKind, genesis: nodeKind.genesis(plan), clock: systemClock, env }),
-    0o644,
-  );
-  world.output.write(
-    `${printable(`exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`)}\n`,
-  );
+  await writeNodeFiles(folder, contents, 0o644);
+  const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;
+  world.output.write(`${printable(done)}\n`);
 }
 
-async function plannedNetwork(
-  deployer: string,
-  args: Arguments,
-  world: World,
-): Promise<{ plan: Plan; registry: Registry }> {
+async function plannedNetwork(deployer: string, args: Arguments, world: World) {
   const [written = ""] = args.positionals;
   const { registry } = builtIn(args.value("node-bin"));
   const environment = readEnvironment(world.env);
   if (/\.([cm]?[jt]s|tgz)(#.*)?$/.test(written)) {
-    const settings = { ...planSettings(args, environment), deployer };
-    const { plan, customs } = networkOnly(
-      resolve((await loadPlanFor(written, settings, registry, world)).plan, settings, registry),
-    );
+    const settings = { ...planSettings(args, world), deployer };
+    const loaded = await loadPlanFor(written, settings, registry, world);
+    const { plan, customs } = networkOnly(resolve(loaded.plan, settings, registry));
     return { plan, registry: withCustomNodeKind(registry, customs) };
   }
-  const { plan } = readPlannedRun(findRunFolder(outFolder(args, world), written, world.folder)).lock;
+  const { plan } = readPlannedRun(findRunFolder(written, args, world)).lock;
   const flag = ["seed", "profile", "node-kind", "set"].find(args.has);
-  if (flag !== undefined || plan.customNodeKind) {
-    const message = flag
-      ? `--${flag} can't change a recorded run`
-      : `the node kind ${plan.nodeKind} exists only in its scenario file`;
-    throw new CodedError("NR-CLI-OPTION", message, { hint: "Export the scenario file instead." });
-  }
+  const hint = "Export the scenario file instead.";
+  if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);
+  if (plan.customNodeKind) throw optionError(`the node kind ${plan.nodeKind} exists only in its scenario file`, hint);
   const kubernetes = kubernetesSettings(plan.kubernetes, environment);
   return { plan: networkOnly({ plan: { ...plan, deployer, kubernetes } }).plan, registry };
 }

@@ -7,7 +7,7 @@ import { orAbort } from "../core/wait.ts";
 import { checkSettings } from "../deployers/kubernetes/deployment.ts";
 import { runRunnerJob } from "../deployers/kubernetes/runner-job.ts";
 import { Tenancy } from "../deployers/kubernetes/tenancy.ts";
-import { type Guardian, startGuardian } from "../host/guardian/client.ts";
+import { type Guardian } from "../host/guardian/client.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { createRunFolder, newRunId } from "../host/run-folder/run-folder.ts";
 import { packScenario } from "../host/scenario-files/bundle.ts";
@@ -16,18 +16,17 @@ import type { EventSink } from "../model/events.ts";
 import { ENVIRONMENT, readEnvironment } from "../plan/environment.ts";
 import { printable, printableOutput } from "../report/printable.ts";
 import { InventoryBook } from "../run/inventory.ts";
-import { endGuardian } from "../run/part-from-guardian.ts";
-import type { RunReport } from "../run/run-report.ts";
+import { endGuardian, startGuardianIn } from "../run/part-from-guardian.ts";
 import type { StartOptions } from "../run/start.ts";
-import type { Interrupts } from "./interrupts.ts";
 import { ARCHIVE, cacheFolder, loadPlan } from "./load-plans.ts";
 import { readRunDocuments } from "./recorded-run.ts";
-import type { PreparedRun } from "./run-all.ts";
+import { optionError } from "./refusals.ts";
+import type { Call, Outcome, PreparedRun } from "./run-all.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
 
 const BUNDLE = "packed.scenario.tgz";
-/** Variables about this machine, which the runner's pod must not get. */
+/** Variables that only make sense on this machine, and so aren't passed to the runner's pod. */
 const OF_THIS_MACHINE = [
   "out",
   "keep",
@@ -40,58 +39,48 @@ const OF_THIS_MACHINE = [
   "validatorBinary",
 ];
 
-/** Refuses what needs the runner on this machine. @throws CodedError NR-CLI-OPTION */
+/** Refuses flags and plans that need the runner to be on this machine. @throws CodedError NR-CLI-OPTION */
 export function checkInCluster(
   runs: readonly PreparedRun[],
   { keep, ui }: RunSettings,
   jobs: number,
-  env: World["env"],
+  { env }: World,
 ): void {
-  const refuse = (message: string, hint: string) => new CodedError("NR-CLI-OPTION", message, { hint });
   const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
-  if (flag) throw refuse(`--in-cluster can't be used with ${flag}`, "Leave out one of them.");
+  if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Leave out one of them.");
   const kinds = new Set(runs.map(({ resolved }) => resolved.plan.nodeKind));
-  if (kinds.has("nomos"))
-    throw refuse(
-      "--in-cluster can't run nodes of the kind nomos, which need this machine's prover",
-      "Leave out --in-cluster.",
-    );
+  if (kinds.has("nomos")) {
+    const message = "--in-cluster can't run nodes of the kind nomos, which need this machine's prover";
+    throw optionError(message, "Leave out --in-cluster.");
+  }
   if (kinds.has("logos") && readEnvironment(env).values.nodeImage === undefined) {
-    throw refuse(
-      "--in-cluster can't use a node's program from this machine",
-      "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.",
-    );
+    const message = "--in-cluster can't use a node binary from this machine";
+    throw optionError(message, "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.");
   }
   const other = runs.find(({ resolved }) => !resolved.plan.kubernetes)?.resolved.plan;
   if (other)
-    throw refuse(`--in-cluster needs the backend k8s, but ${other.name} uses ${other.deployer}`, "Add --deployer k8s.");
+    throw optionError(
+      `--in-cluster needs the backend k8s, but ${other.name} uses ${other.deployer}`,
+      "Add --deployer k8s.",
+    );
 }
 
 /**
- * Makes one run with its runner in the cluster. This process reports its events and ends up with its folder.
+ * Executes one run with its runner in the cluster. This process reports the events and then receives the run folder.
  * @throws CodedError NR-K8S-*, NR-RUN-JOB
  */
 export async function runInCluster(
   { resolved: { plan }, again }: PreparedRun,
-  {
-    settings,
-    interrupts,
-    world,
-  }: { readonly settings: RunSettings; readonly interrupts: Interrupts; readonly world: World },
+  { settings, interrupts, world }: Call,
   onStart: StartOptions["onStart"],
-): Promise<{ readonly report: RunReport; readonly folder: string }> {
+): Promise<Outcome> {
   const { env, errors } = world;
   checkSettings(env);
   const [, target = "", ...flags] = again;
   const { content, name } = await packed(target, world);
   const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
-  const guardian = await startGuardian({
-    runId,
-    clock: systemClock,
-    logFile: join(folder, "guardian.log"),
-    cwd: folder,
-  });
-  // The run's own events come from the Job.
+  const guardian = await startGuardianIn(folder, runId);
+  // The Job records the run's events; the ones emitted here are only printed.
   const events: EventSink = {
     emit: (_type, data) => "text" in data && errors.write(`kubernetes: ${printable(data.text)}\n`),
   };
@@ -154,7 +143,9 @@ function jobVariables(env: World["env"]): Record<string, string> {
   return Object.fromEntries(passed.map(({ key, name }) => [name, env[from[key] ?? name] ?? ""]));
 }
 
-/** Packs a scenario, unless it is packed. Returns the archive, and the name of its plan for the Job. */
+/**
+ * Packs a scenario unless it is already an archive. Returns the archive, and the name that the Job uses for the plan.
+ */
 async function packed(target: string, world: World): Promise<{ content: Uint8Array; name: string }> {
   const written = readTarget(target, world.folder);
   const name = written.name === undefined ? BUNDLE : `${BUNDLE}#${written.name}`;

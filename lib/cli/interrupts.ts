@@ -11,18 +11,18 @@ import type { World } from "./world.ts";
  * Signals within this time count as one. A Ctrl-C reaches the program from its terminal and again from the shell, npm
  * or `timeout` that started it; when a terminal closes, both the system and the shell send a signal.
  */
-const ONE_MOMENT_MS = 500;
+const DEBOUNCE_MS = 500;
 
 const END_SIGNALS = Object.keys(SIGNAL_EXIT) as EndSignal[];
 
-/** Signals with which a person or a supervisor ends the program. */
+/** The signals that a user or a supervisor sends to stop the program. */
 export interface Interrupts {
   /**
-   * Aborts on the first signal, with NR-CORE-INTERRUPTED as reason: end cleanly. An uncaught error also aborts it, and
-   * is then the reason.
+   * Aborts with NR-CORE-INTERRUPTED on the first signal, which asks for a clean shutdown. An uncaught error also aborts
+   * it, with that error as the cause.
    */
   readonly first: AbortSignal;
-  /** Aborts on a later signal: end at once. */
+  /** Aborts on a later signal, which asks for an immediate exit. */
   readonly second: AbortSignal;
   /** The first signal received. */
   readonly signal: EndSignal | null;
@@ -32,35 +32,32 @@ export interface Interrupts {
 
 /** Keeps the program alive when its terminal closes, if `nohup` started it. */
 export function heedNohup(): void {
-  if (startedByNohup(process.env)) process.on("SIGHUP", () => undefined);
+  if (startedByNohup()) process.on("SIGHUP", () => undefined);
 }
 
-/** Listens for signals. Calls `onFirst` at once, to show the user that the first one has arrived. */
-export function listenForInterrupts(world: World, onFirst: (signal: EndSignal) => void): Interrupts {
+/** Calls `onFirst` as soon as the first signal arrives, so that the caller can acknowledge it. */
+export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) => void): Interrupts {
   const first = new AbortController();
   const second = new AbortController();
-  let heard: EndSignal | null = null;
-  let isSameMoment = true;
+  let received: EndSignal | null = null;
+  let isDuplicate = true;
   const released = new AbortController();
-  const heeded = startedByNohup(process.env) ? END_SIGNALS.filter((name) => name !== "SIGHUP") : END_SIGNALS;
-  const listeners = heeded.map((name) => {
-    const listener = () => {
-      if (heard) {
-        if (isSameMoment) return;
-        second.abort(new CodedError("NR-CORE-INTERRUPTED", `cut short by a second signal, ${name}`));
-        return;
-      }
-      heard = name;
-      void passMoment(released.signal).then((passed) => {
-        isSameMoment = !passed;
-      });
-      first.abort(new CodedError("NR-CORE-INTERRUPTED", `interrupted by ${name}`));
-      onFirst(name);
-    };
-    process.on(name, listener);
-    return { name, listener };
-  });
-  const giveBackUncaught = world.onUncaught((error) => {
+  const handled = startedByNohup() ? END_SIGNALS.filter((name) => name !== "SIGHUP") : END_SIGNALS;
+  const onSignal = (name: EndSignal) => {
+    if (received) {
+      if (!isDuplicate) second.abort(new CodedError("NR-CORE-INTERRUPTED", `cut short by a second signal, ${name}`));
+      return;
+    }
+    received = name;
+    void debounce(released.signal).then((passed) => {
+      isDuplicate = !passed;
+    });
+    first.abort(new CodedError("NR-CORE-INTERRUPTED", `interrupted by ${name}`));
+    onFirst?.(name);
+  };
+  const listeners = handled.map((name) => [name, () => onSignal(name)] as const);
+  for (const [name, listener] of listeners) process.on(name, listener);
+  const removeUncaughtHandler = world.onUncaught((error) => {
     if (first.signal.aborted) world.errors.write(renderError(error, { debug: true }));
     const message = `uncaught error: ${errorText(error)}`;
     first.abort(new CodedError("NR-CORE-INTERNAL", message, { cause: error }));
@@ -69,21 +66,21 @@ export function listenForInterrupts(world: World, onFirst: (signal: EndSignal) =
     first: first.signal,
     second: second.signal,
     get signal() {
-      return heard;
+      return received;
     },
     release() {
       released.abort();
-      giveBackUncaught();
-      for (const { name, listener } of listeners) process.off(name, listener);
+      removeUncaughtHandler();
+      for (const [name, listener] of listeners) process.off(name, listener);
     },
   };
 }
 
-/** Waits until signals count as new ones. Resolves with false if `signal` aborts first. */
-async function passMoment(signal: AbortSignal): Promise<boolean> {
+/** Waits until further signals no longer count as duplicates. Resolves with false if `signal` aborts first. */
+async function debounce(signal: AbortSignal): Promise<boolean> {
   try {
-    await systemClock.sleep(ONE_MOMENT_MS, signal);
-    // A program that stood still hears signals late. Those that wait by now still belong to this moment.
+    await systemClock.sleep(DEBOUNCE_MS, signal);
+    // A stalled process receives its signals late, so any that are pending now still count as duplicates.
     await nextTurn();
     return true;
   } catch {
@@ -92,16 +89,16 @@ async function passMoment(signal: AbortSignal): Promise<boolean> {
 }
 
 /**
- * Tells whether `nohup` started this program or its parent, which means that the program must outlive its terminal.
- * Node resets the signal that `nohup` ignores before any JavaScript runs, so this looks for other traces of `nohup`.
+ * Checks whether `nohup` started this program or its parent, in which case the program must outlive its terminal. Node
+ * restores the default SIGHUP handling before any JavaScript runs, so this looks for other traces of `nohup`.
  */
-function startedByNohup(env: Readonly<Record<string, string | undefined>>): boolean {
+function startedByNohup(): boolean {
   if (process.platform !== "linux") return false;
-  // Shells set `_` to the program that they start, and nohup keeps it when it turns into this one.
-  return basename(env["_"] ?? "") === "nohup" || hasInputOfNohup() || ignoresHangup(process.ppid);
+  // Shells set `_` to the program that they start, and it is unchanged when nohup execs this program.
+  return basename(process.env["_"] ?? "") === "nohup" || hasInputOfNohup() || ignoresHangup(process.ppid);
 }
 
-/** Tells whether standard input is open for writing only: that is what `nohup` replaces a terminal with. */
+/** Checks whether standard input is write-only, which is how `nohup` redirects it from a terminal. */
 function hasInputOfNohup(): boolean {
   const [, flags = "0"] = /^flags:\s*([0-7]+)$/m.exec(readSystemFile("/proc/self/fdinfo/0") ?? "") ?? [];
   return (Number.parseInt(flags, 8) & 3) === 1;

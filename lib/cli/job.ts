@@ -6,34 +6,21 @@ import { createInterface } from "node:readline";
 import { CodedError } from "../core/errors.ts";
 import { selfCommand } from "../host/runtime/self.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { Interrupts } from "./interrupts.ts";
-import type { RunSettings } from "./run-flags.ts";
-import type { World } from "./world.ts";
+import type { Call, Outcome } from "./run-all.ts";
 
 const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };
 const RESULT = '{"type":"result"';
 
 /**
- * Makes one run in a process of its own, because a run needs its thread to keep its pace.
+ * Executes one run in a child process, because runs that share an event loop would disturb each other's timing.
  * @param words the arguments that describe the run
  * @throws CodedError NR-RUN-JOB if the process ends without a verdict
  */
-export async function runAsJob(
-  words: readonly string[],
-  { out, keep, page }: RunSettings,
-  { first, second }: Interrupts,
-  world: World,
-): Promise<{ readonly report: RunReport; readonly folder: string }> {
-  const { command, args } = selfCommand([
-    ...words,
-    "--out",
-    out,
-    "--reporter",
-    "json",
-    ...KEEP_FLAGS[keep],
-    ...(page ? [] : ["--no-report"]),
-  ]);
-  // In a session of its own, it hears only the signals that this process passes on.
+export async function runAsJob(words: readonly string[], { settings, interrupts, world }: Call): Promise<Outcome> {
+  const { out, keep, page } = settings;
+  const flags = ["--out", out, "--reporter", "json", ...KEEP_FLAGS[keep], ...(page ? [] : ["--no-report"])];
+  const { command, args } = selfCommand([...words, ...flags]);
+  // The child gets a separate session, so it receives only the signals that this process forwards.
   const job = spawn(command, args, {
     cwd: world.folder,
     env: world.env,
@@ -41,7 +28,7 @@ export async function runAsJob(
     stdio: ["ignore", "pipe", "inherit"],
   });
   const over = new AbortController();
-  for (const signal of [first, second])
+  for (const signal of [interrupts.first, interrupts.second])
     signal.addEventListener("abort", () => job.kill("SIGINT"), { signal: over.signal });
   let result = "";
   createInterface({ input: job.stdout }).on("line", (line) => {
@@ -50,19 +37,16 @@ export async function runAsJob(
   });
   const [code, signal] = await once(job, "close").finally(() => over.abort());
   if (!result.endsWith("}")) {
-    throw new CodedError(
-      "NR-RUN-JOB",
-      `nomos-run ${words.join(" ")} ended without a verdict: ${signal ?? `exit code ${code}`}`,
-      {
-        hint: "Run that command alone. If the machine ran out of memory, use fewer --jobs.",
-      },
-    );
+    const how = signal ?? `exit code ${code}`;
+    throw new CodedError("NR-RUN-JOB", `nomos-run ${words.join(" ")} ended without a verdict: ${how}`, {
+      hint: "Run that command alone. If the machine ran out of memory, use fewer --jobs.",
+    });
   }
   const { type: _, ...report } = JSON.parse(result) as RunReport & { readonly type: string };
   return { report, folder: newestFolder(join(out, "runs", report.runId)) };
 }
 
-/** Equal simulations have equal ids, and the folders of later ones are numbered. */
+/** Identical simulations share a run id, so the folders of later ones have a numeric suffix. */
 function newestFolder(first: string): string {
   let newest = first;
   for (let n = 2; existsSync(join(`${first}-${n}`, "plan.lock.json")); n++) {

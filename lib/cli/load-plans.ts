@@ -11,7 +11,6 @@ import { refusedForAll } from "../plan/resolve.ts";
 import { SCENARIO_API } from "./scenario-api.ts";
 import type { World } from "./world.ts";
 
-/** A plan and its origin. */
 export interface LoadedPlan extends LoadedScenario {
   /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
   readonly scenario: string;
@@ -20,9 +19,9 @@ export interface LoadedPlan extends LoadedScenario {
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
 export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
   // Otherwise a file that calls process.exit(0) while it loads would count as passed.
-  const takeBack = world.onExit(() => endedBy(written));
+  const removeExitHandler = world.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
-  const giveBack = world.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
+  const removeUncaughtHandler = world.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
   try {
     const options = {
       written: await unpacked(written, world),
@@ -40,8 +39,8 @@ export async function loadPlan(written: string, world: World): Promise<LoadedPla
     };
     return await Promise.race([load(), uncaught.promise]);
   } finally {
-    takeBack();
-    giveBack();
+    removeExitHandler();
+    removeUncaughtHandler();
   }
 }
 
@@ -63,7 +62,7 @@ function endedBy(written: string): CodedError {
   });
 }
 
-/** Creates the error for an exception in a timer, or a rejection that nothing awaits. */
+/** Creates the error for an uncaught exception or an unhandled rejection in a scenario file. */
 function uncaughtIn(written: string, thrown: unknown): CodedError {
   return new CodedError("NR-HOST-SCENARIO-THREW", `uncaught error while loading ${written}: ${errorText(thrown)}`, {
     hint: "The error comes from the file's own code, which runs when it is loaded.",
@@ -89,7 +88,7 @@ export async function loadPlanFor(
   }
 }
 
-/** Returns the cache folder by the XDG base directory specification; null without a home folder. */
+/** Returns the cache folder according to the XDG base directory specification; null if there is no home folder. */
 export function cacheFolder(env: World["env"]): string | null {
   const { XDG_CACHE_HOME: caches, HOME: home } = env;
   if (caches?.startsWith("/")) return join(caches, "nomos-run");

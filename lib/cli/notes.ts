@@ -1,15 +1,22 @@
 import { createConsola } from "consola/basic";
 import { withoutUrlPasswords } from "../core/redaction.ts";
+import type { PresentRuns } from "../host/processes/present-runs.ts";
 
 /** Standard error, with passwords removed from URLs. */
 const stderr = {
   write: (text: string) => process.stderr.write(withoutUrlPasswords(text)),
 } as unknown as NodeJS.WriteStream;
 
-/** Prints remarks to the user on standard error, because standard output may be piped to a program. */
+/** Prints warnings and notices on standard error, because standard output may be piped to another program. */
 export const notes = createConsola({
   level: 3,
   stdout: stderr,
   stderr,
   formatOptions: { date: false, compact: true },
 });
+
+/** Warns of a Docker Engine or a cluster that couldn't be searched for runs. */
+export function warnOfUnreachable({ unreachable, noCluster }: Pick<PresentRuns, "unreachable" | "noCluster">): void {
+  if (unreachable) notes.warn(`can't list containers: ${unreachable.message}`);
+  if (noCluster) notes.warn(`can't list pods: ${noCluster.message}`);
+}

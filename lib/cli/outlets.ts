@@ -9,8 +9,8 @@ import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
 
 /**
- * Opens the outlets that flags and variables ask for. Their libraries are loaded only then.
- * @param output gets lines for scripts
+ * Opens the optional outputs that flags and variables ask for, and loads their libraries on demand.
+ * @param output receives the lines that scripts parse
  * @throws CodedError NR-CLI-VALUE
  */
 export async function openOutlets(
@@ -28,7 +28,7 @@ export async function openOutlets(
   }
   if (metrics) {
     const { serveMetrics } = await import("../report/metrics-server.ts");
-    const server = await serveMetrics(metrics);
+    const server = await serveMetrics(metrics.host, metrics.port);
     errors.write(`metrics are at ${server.url}\n`);
     outlets.push(server);
   }
@@ -40,7 +40,7 @@ function endpointPrinter(output: Output): Outlet {
   const print = ({ folder, plan }: RunHeader) => {
     const { metricsQueryUrl = "<disabled>", grafanaUrl = "<disabled>" } = plan.observability ?? {};
     output.write(`TESTNET_ENDPOINTS prometheus=${metricsQueryUrl} grafana=${grafanaUrl}\n`);
-    // The addresses of a run in a cluster lead nowhere from this machine, and arrive only at its end.
+    // With --in-cluster, the addresses are unreachable from this machine, and this file only arrives after the run.
     if (!existsSync(join(folder, "binding.json"))) return;
     for (const node of (JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding).nodes) {
       const { host, apiPort } = node.reach ?? node;

@@ -7,15 +7,14 @@ import { isDumb, type Screen, wantsColor } from "../report/screen.ts";
 /** Width to assume if the terminal doesn't report one. */
 const DEFAULT_COLUMNS = 120;
 
-/** File descriptors of the program's outputs. */
 const DESCRIPTORS = { stdout: 1, stderr: 2 } as const;
 type StreamName = keyof typeof DESCRIPTORS;
 
-/** One of the program's two outputs. */
+/** Standard output or standard error. */
 export interface Output extends Screen {
   /**
-   * Writes like `write`, but waits for a slow reader, which is faster: opening a stream takes longer than most commands.
-   * For commands that have nothing else to do.
+   * Like `write`, but synchronous. It avoids opening a stream, which takes longer than most commands do. Use it only
+   * when the command has nothing else left to do, because a slow reader blocks it.
    */
   writeNow(text: string): void;
   readonly isTerminal: boolean;
@@ -37,9 +36,9 @@ export function outputOf(name: StreamName): Output {
   const isTerminal = () => (terminal ??= isatty(descriptor) && !isDumb(process.env));
   onceOpened(name, (opened) => {
     stream = opened;
-    // Asks now, because a closed terminal isn't one any more.
+    // Cache the answer now: once a terminal has closed, `isatty` returns false.
     isTerminal();
-    // The run goes on without its output: its folder records everything.
+    // The run continues if its output breaks, because the run folder records everything.
     stream.on("error", (error) => closed.abort(error));
   });
   const write = (text: string | Uint8Array) => {
@@ -49,7 +48,7 @@ export function outputOf(name: StreamName): Output {
     write: (text) => write(withoutUrlPasswords(text)),
     writeNow(text) {
       const bytes = Buffer.from(withoutUrlPasswords(text));
-      // The stream may still hold text from before.
+      // If the stream is already open, bypassing it could overtake text that it has buffered.
       const left = stream ? bytes : writeDirectly(descriptor, bytes);
       if (left.length > 0) write(left);
     },
@@ -91,13 +90,13 @@ function onceOpened(name: StreamName, act: (stream: NodeJS.WriteStream) => void)
   });
 }
 
-/** Writes bytes without a stream. Returns those that it couldn't write: a stream can wait, or tells the error. */
+/** Writes bytes without a stream. Returns whatever is left, for a stream to write later or to report the error. */
 function writeDirectly(descriptor: number, bytes: Uint8Array): Uint8Array {
   let left = bytes;
   try {
     while (left.length > 0) left = left.subarray(writeSync(descriptor, left));
   } catch {
-    // The stream meets the same error.
+    // The stream will hit the same error and report it.
   }
   return left;
 }

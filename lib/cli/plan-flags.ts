@@ -1,14 +1,15 @@
 import { durationMs } from "../core/duration.ts";
-import { CodedError } from "../core/errors.ts";
 import type { SetField, Settings } from "../plan/choose.ts";
-import type { Environment } from "../plan/environment.ts";
+import { readEnvironment } from "../plan/environment.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
+import { invalidFlag, valueError } from "./refusals.ts";
+import type { World } from "./world.ts";
 
 /** Flags that change the plan. */
 export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--duration <time>", summary: "How long to drive the network: 90s, 2m; not scaled by the profile" },
-  { flags: "--seed <text>", summary: "Seed of all random choices; drawn and printed if omitted" },
+  { flags: "--seed <text>", summary: "Seed of all random choices; if omitted, a random one is used and printed" },
   {
     flags: "--profile <name>",
     summary: "default, or fast: 250 ms slots, with the scenario's durations scaled to match",
@@ -19,8 +20,8 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
 ];
 
-/** Combines flags and environment into settings for a plan. */
-export function planSettings(args: Arguments, environment: Environment): Settings {
+export function planSettings(args: Arguments, { env }: World): Settings {
+  const environment = readEnvironment(env);
   return {
     seed: args.value("seed"),
     drawnSeed: drawSeed(),
@@ -34,7 +35,7 @@ export function planSettings(args: Arguments, environment: Environment): Setting
   };
 }
 
-/** Draws 16 hex digits. Seeds are no secrets, and `node:crypto` takes long to load. */
+/** Returns 16 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */
 function drawSeed(): string {
   const half = () => Math.floor(Math.random() * 2 ** 32).toString(16);
   return half().padStart(8, "0") + half().padStart(8, "0");
@@ -45,10 +46,7 @@ function readDuration(written: string | undefined): number | undefined {
   try {
     return durationMs(written);
   } catch (cause) {
-    throw new CodedError("NR-CLI-VALUE", `--duration can't be ${JSON.stringify(written)}`, {
-      hint: "Write a number with its unit: 90s, 1500ms, 2m, 1h.",
-      cause,
-    });
+    throw invalidFlag("--duration", written, "Write a number with its unit: 90s, 1500ms, 2m, 1h.", cause);
   }
 }
 
@@ -60,9 +58,10 @@ function readDuration(written: string | undefined): number | undefined {
 export function readSet(written: string, flag = "--set"): SetField {
   const equals = written.indexOf("=");
   if (equals < 1) {
-    throw new CodedError("NR-CLI-VALUE", `${flag} ${written} has no ${equals < 0 ? "equals sign" : "path"}`, {
-      hint: `Write ${flag} path=value; plan --json shows the paths.`,
-    });
+    throw valueError(
+      `${flag} ${written} has no ${equals < 0 ? "equals sign" : "path"}`,
+      `Write ${flag} path=value; plan --json shows the paths.`,
+    );
   }
   return { path: written.slice(0, equals), value: written.slice(equals + 1), at: `${flag} ${written}` };
 }

@@ -13,10 +13,9 @@ import type { World } from "./world.ts";
 /** The flag of commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
   flags: "--scenario <file>",
-  summary: "Take custom expectations, workloads and tasks from this file; for recheck, it may have changed",
+  summary: "Load custom expectations, workloads and tasks from this file; recheck also accepts a changed file",
 };
 
-/** The scenario file of a recorded run. */
 export interface RecordedScenario {
   /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
   readonly scenario: string;
@@ -26,10 +25,14 @@ export interface RecordedScenario {
   readonly isChanged: boolean;
 }
 
-/** The run whose scenario is wanted. */
+/** The custom code of a recorded run that a command needs. */
 interface Wanted {
   readonly folder: string;
   readonly lock: PlanLock;
+  /** Names what is needed, with a verb: `the expectation own is`. */
+  readonly subject: string;
+  /** The value of `--scenario`. */
+  readonly place: string | undefined;
   /** Set if the file of `--scenario` may differ from the one that ran. */
   readonly allowsChanges?: true;
 }
@@ -37,21 +40,17 @@ interface Wanted {
 /**
  * Loads a run's custom workloads, expectations and tasks: from the given file, else from the original if it is unchanged,
  * else from the copy in the run folder.
- * @param of the ones needed, with a verb: `the expectation own is`
- * @param place the value of `--scenario`
  * @throws CodedError NR-EVIDENCE-SCENARIO
  */
-export async function recordedScenario(
-  wanted: Wanted,
-  of: string,
-  place: string | undefined,
-  world: World,
-): Promise<RecordedScenario> {
-  const { plan, environment } = wanted.lock;
-  const loaded = await loadOriginal(wanted, of, place, world).catch(async (thrown: unknown) => {
-    const copy = environment.sources && join(wanted.folder, environment.sources);
-    if (place !== undefined || !copy || !existsSync(readTarget(copy, wanted.folder).path)) throw thrown;
-    world.errors.write(`${printable(`the scenario file is gone or has changed, so its copy runs: ${copy}`)}\n`);
+export async function recordedScenario(wanted: Wanted, world: World): Promise<RecordedScenario> {
+  const { folder, lock, place } = wanted;
+  const { plan, environment } = lock;
+  const loaded = await loadOriginal(wanted, world).catch(async (thrown: unknown) => {
+    const copy = environment.sources && join(folder, environment.sources);
+    if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
+    world.errors.write(
+      `${printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`)}\n`,
+    );
     return await loadPlan(copy, world);
   });
   const { customs } = loaded.plan;
@@ -60,24 +59,19 @@ export async function recordedScenario(
     .at(0);
   if (missing) {
     throw new CodedError("NR-EVIDENCE-SCENARIO", `the plan in ${place ?? loaded.scenario} has no ${missing.name}`, {
-      hint: "Name the plan of the run: --scenario FILE#NAME.",
+      hint: "Name the plan that the run used: --scenario FILE#NAME.",
     });
   }
   const isChanged = loaded.digest !== environment.scenarioDigest;
   return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };
 }
 
-async function loadOriginal(
-  { lock, allowsChanges }: Wanted,
-  of: string,
-  place: string | undefined,
-  world: World,
-): Promise<LoadedPlan> {
+async function loadOriginal({ lock, subject, place, allowsChanges }: Wanted, world: World): Promise<LoadedPlan> {
   const { scenario, scenarioDigest } = lock.environment;
   const file = place ?? scenario;
   const mayDiffer = allowsChanges && place !== undefined;
   const refused = (why: string, hint: string, cause?: unknown) =>
-    new CodedError("NR-EVIDENCE-SCENARIO", `${of} defined in the scenario file, but ${why}`, { hint, cause });
+    new CodedError("NR-EVIDENCE-SCENARIO", `${subject} defined in the scenario file, but ${why}`, { hint, cause });
   if (file === undefined || (scenarioDigest === null && !mayDiffer)) {
     throw refused("the run doesn't name that file", "Name the file with --scenario FILE.");
   }

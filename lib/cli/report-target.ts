@@ -1,6 +1,8 @@
 import { closeSync, constants, openSync, type Stats, statSync, writeFileSync, writeSync } from "node:fs";
 import { CodedError, systemCode } from "../core/errors.ts";
 import { writeError } from "../host/files/disk-errors.ts";
+import type { Output } from "./output.ts";
+import { valueError } from "./refusals.ts";
 import type { World } from "./world.ts";
 
 /** The destination of a reporter that writes to a file. */
@@ -12,13 +14,13 @@ export interface ReportTarget {
   close(): void;
 }
 
-/** Tells which of the program's own outputs a path names; null for any other file. */
+/** Returns the standard stream that a path refers to; null for any other file. */
 export function ownOutput(path: string): "output" | "errors" | null {
   if (/^\/dev\/(stdout|fd\/1)$|^\/proc\/self\/fd\/1$/.test(path)) return "output";
   return /^\/dev\/(stderr|fd\/2)$|^\/proc\/self\/fd\/2$/.test(path) ? "errors" : null;
 }
 
-/** A file that the caller opened for this program: `3>events.ndjson`. */
+/** Matches the path of a file descriptor that the shell opened for this program, as with `3>events.ndjson`. */
 const DESCRIPTOR = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
 
 /**
@@ -28,37 +30,31 @@ const DESCRIPTOR = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
  */
 export function checkTarget(path: string, shown: string): void {
   if (ownOutput(path)) return;
-  const there = statSync(path, { throwIfNoEntry: false });
+  const stats = statSync(path, { throwIfNoEntry: false });
   const descriptor = DESCRIPTOR.exec(path)?.[1];
-  const refuse = (message: string, hint: string) => new CodedError("NR-CLI-VALUE", `${shown}: ${message}`, { hint });
-  if (descriptor !== undefined && !(there && (there.isFile() || isStream(there)))) {
+  const refuse = (message: string, hint: string) => valueError(`${shown}: ${message}`, hint);
+  if (descriptor !== undefined && !(stats && (stats.isFile() || isStream(stats)))) {
     throw refuse(`file descriptor ${descriptor} is not open`, `Open it for the command: ${descriptor}>FILE.`);
   }
-  if (!there || isStream(there) || descriptor !== undefined) return;
-  if (there.isDirectory()) throw refuse("it is a folder", "Name a file in it.");
-  throw refuse("the file already exists", "Reports don't overwrite files: delete it, or name another.");
+  if (!stats || isStream(stats) || descriptor !== undefined) return;
+  if (stats.isDirectory()) throw refuse("it is a folder", "Name a file in it.");
+  throw refuse("the file already exists", "Reports don't overwrite files: delete it, or choose a different name.");
 }
 
-function isStream(there: Stats): boolean {
-  return there.isFIFO() || there.isCharacterDevice();
+function isStream(stats: Stats): boolean {
+  return stats.isFIFO() || stats.isCharacterDevice();
 }
 
-/** Opens a path that passed {@link checkTarget}. @throws CodedError NR-HOST-WRITE if the file can't be created */
-export function openTarget(path: string, world: World): ReportTarget {
+/**
+ * Opens a path that passed {@link checkTarget}, or standard output for null.
+ * @throws CodedError NR-HOST-WRITE if the file can't be created
+ */
+export function openTarget(path: string | null, world: World): ReportTarget {
+  const ofOutput = (output: Output) => lastDocument({ append: (text) => output.write(text), close: () => undefined });
+  if (path === null) return ofOutput(world.output);
   const own = ownOutput(path);
-  if (own)
-    return lastDocument(
-      (text) => world[own].write(text),
-      () => undefined,
-    );
-  if (statSync(path, { throwIfNoEntry: false })) {
-    const stream = new StreamTarget(path);
-    return lastDocument(
-      (text) => stream.append(text),
-      () => stream.close(),
-    );
-  }
-  return openNewFile(path);
+  if (own) return ofOutput(world[own]);
+  return statSync(path, { throwIfNoEntry: false }) ? lastDocument(new StreamTarget(path)) : openNewFile(path);
 }
 
 function openNewFile(path: string): ReportTarget {
@@ -86,27 +82,26 @@ function openNewFile(path: string): ReportTarget {
   };
 }
 
-function lastDocument(append: (text: string) => void, close: () => void): ReportTarget {
+function lastDocument(stream: Omit<ReportTarget, "replace">): ReportTarget {
   let document = "";
   return {
-    append,
+    append: (text) => stream.append(text),
     replace(text) {
       document = text;
     },
     close() {
-      if (document !== "") append(document);
-      close();
+      if (document !== "") stream.append(document);
+      stream.close();
     },
   };
 }
 
-/** Most bytes to hold for a slow reader: 64 MiB. */
-const MOST_WAITING = 64 * 1_024 * 1_024;
-/** Longest wait at the end for a reader that has stalled. */
-const PATIENCE_MS = 5_000;
-const LOOK_MS = 10;
+const MAX_BUFFERED_BYTES = 64 * 1_024 * 1_024;
+/** How long `close` waits for a reader that makes no progress. */
+const STALL_TIMEOUT_MS = 5_000;
+const POLL_MS = 10;
 
-/** A pipe or device. A late or slow reader doesn't hold up the run before its end. */
+/** A pipe or device. Writes are buffered, so a late or slow reader never blocks the run. */
 class StreamTarget {
   readonly #path: string;
   readonly #waiting: Buffer[] = [];
@@ -114,38 +109,38 @@ class StreamTarget {
   #file: number | undefined;
   #failure: CodedError | undefined;
   /** True once the reader has closed the pipe. */
-  #left = false;
+  #isClosed = false;
 
   constructor(path: string) {
     this.#path = path;
   }
 
   append(text: string): void {
-    if (this.#failure || this.#left) return;
+    if (this.#failure || this.#isClosed) return;
     const bytes = Buffer.from(text);
     this.#waiting.push(bytes);
     this.#bytes += bytes.length;
-    this.#pass();
-    if (this.#bytes > MOST_WAITING) this.#failure = this.#unread();
+    this.#flush();
+    if (this.#bytes > MAX_BUFFERED_BYTES) this.#failure = this.#unread();
   }
 
   /** @throws CodedError the first error of any write */
   close(): void {
     let before = this.#bytes;
-    for (let waited = 0; this.#bytes > 0 && !this.#failure; waited += LOOK_MS) {
-      this.#pass();
+    for (let waited = 0; this.#bytes > 0 && !this.#failure; waited += POLL_MS) {
+      this.#flush();
       if (this.#bytes < before) waited = 0;
       before = this.#bytes;
-      if (waited >= PATIENCE_MS) this.#failure = this.#unread();
+      if (waited >= STALL_TIMEOUT_MS) this.#failure = this.#unread();
       // Blocking is fine here: the program has nothing else left to do.
-      if (before > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
+      if (before > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
     }
     if (this.#file !== undefined) closeSync(this.#file);
     if (this.#failure) throw this.#failure;
   }
 
   /** Writes as much as the reader takes without blocking. */
-  #pass(): void {
+  #flush(): void {
     try {
       this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_APPEND);
       for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
@@ -158,7 +153,7 @@ class StreamTarget {
       const code = systemCode(error);
       // Nobody reads the pipe yet, or it is full.
       if (code === "ENXIO" || code === "EAGAIN") return;
-      if (code === "EPIPE") this.#left = true;
+      if (code === "EPIPE") this.#isClosed = true;
       else this.#failure = writeError(this.#path, error, "file");
       this.#waiting.length = 0;
       this.#bytes = 0;
@@ -166,12 +161,7 @@ class StreamTarget {
   }
 
   #unread(): CodedError {
-    return new CodedError(
-      "NR-HOST-WRITE",
-      `nothing is reading ${this.#path}: ${this.#bytes} bytes of the report are left`,
-      {
-        hint: "Start the reader before the run, or write to a file.",
-      },
-    );
+    const message = `nothing is reading ${this.#path}: ${this.#bytes} bytes of the report weren't written`;
+    return new CodedError("NR-HOST-WRITE", message, { hint: "Start the reader before the run, or write to a file." });
   }
 }

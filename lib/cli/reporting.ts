@@ -13,13 +13,13 @@ import type { World } from "./world.ts";
 /** One `--reporter NAME` or `--reporter NAME=FILE`. */
 export interface ReporterRequest {
   readonly name: ReporterName;
-  /** Absolute; null for standard output. */
+  /** Absolute path of the file; null for standard output. */
   readonly file: string | null;
 }
 
-/** The reporters of one call, for all its runs. */
+/** The reporters that all runs of one command share. */
 export interface Reporting {
-  /** True if standard output is a document, which remarks would corrupt. */
+  /** True if standard output carries JSON or XML, which other text would corrupt. */
   readonly isDocument: boolean;
   /** Opens the reporters for one run. */
   open(header: RunHeader): Reporter;
@@ -65,34 +65,14 @@ function relativeTo(folder: string, path: string): string {
   return written === "" || written.startsWith("..") ? path : written;
 }
 
-interface Channel {
-  open(header: RunHeader): Reporter;
-  close(): void;
-}
-
-function openChannel({ name, file }: ReporterRequest, world: World): Channel {
-  const target = file === null ? null : openTarget(file, world);
-  const write = target ? target.append : (text: string) => world.output.write(text);
-  const screen = target ? { write, columns: () => FILE_COLUMNS, color: false } : world.output;
-  if (name === "junit") {
-    let document = "";
-    const collector = createJunitCollector((whole) => {
-      document = whole;
-      // Written after each run, so a call that is cut short still leaves a report of its finished runs.
-      target?.replace(whole);
-    });
-    return {
-      open: () => collector.reporter(),
-      close() {
-        if (!target) world.output.write(document);
-        target?.close();
-      },
-    };
-  }
-  const close = () => target?.close();
+function openChannel({ name, file }: ReporterRequest, world: World): Pick<Reporting, "open" | "close"> {
+  const { append, replace, close } = openTarget(file, world);
+  // The document is rewritten after each run, so an interrupted command still leaves a report of its finished runs.
+  if (name === "junit") return { open: createJunitCollector(replace).reporter, close };
   if (name === "github") {
-    return { open: (header) => createGithubReporter(withRelativeSites(header, world), write, summary(world)), close };
+    return { open: (header) => createGithubReporter(withRelativeSites(header, world), append, summary(world)), close };
   }
+  const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
   // The panel needs a terminal that can move its cursor.
   const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
   return { open: (header) => createReporter(drawn, header, screen, systemClock), close };
@@ -122,7 +102,7 @@ function summary({ env, errors }: World): ((markdown: string) => void) | null {
   };
 }
 
-/** Returns a reporter that passes everything on to all of these. */
+/** Combines several reporters into one. */
 export function together(reporters: readonly Reporter[]): Reporter {
   const each = (act: (reporter: Reporter) => void) => {
     for (const reporter of reporters) act(reporter);

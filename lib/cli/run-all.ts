@@ -18,12 +18,13 @@ import type { RunReport } from "../run/run-report.ts";
 import { type Parts, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
-import { verdictExit } from "./exit-codes.ts";
+import { type EndSignal, verdictExit } from "./exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import { type FailedRun, writeLastFailed } from "./last-call.ts";
 import { notes } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
+import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
@@ -31,32 +32,40 @@ import type { World } from "./world.ts";
 /** A plan that is ready to run. */
 export interface PreparedRun
   extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources"> {
-  /** The arguments of this program that make this run alone. */
+  /** The command-line arguments that repeat just this run. */
   readonly again: readonly string[];
   readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */
   withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;
 }
 
-/** How often to run the plans, and how many at once. */
+/** How often to run the plans, and how many to run concurrently. */
 type Rounds = Omit<Batch, "cells">;
 const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
 
-/** Everything that the runs of one call share. */
-interface Call {
+/** State that all runs of one command share. */
+export interface Call {
   readonly settings: RunSettings;
   readonly parts: Parts;
   readonly world: World;
   readonly interrupts: Interrupts;
   readonly reporting: Reporting;
   readonly outlets: readonly Outlet[];
-  /** The reporter of the run that this process is making. */
+  /** The reporter of the run in progress in this process. */
   watched: Reporter | null;
+}
+
+/** The report of a run that has ended, and the folder with its evidence. */
+export interface Outcome {
+  readonly report: RunReport;
+  readonly folder: string;
 }
 
 type Finished = Ended & FailedRun;
 
-/** Time for a run to write its report after a second signal. It needs a second or two, and longer on a busy machine. */
+/**
+ * Grace period for writing the report after a second signal. That takes a second or two, and longer on a busy machine.
+ */
 const FORCED_MS = 10_000;
 
 /**
@@ -73,26 +82,27 @@ export async function runAll(
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
   const rounds = batch ?? ONCE;
-  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world.env);
+  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
   const planned = prepared.length * rounds.times;
   const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
   const reporting = openReporting(settings.reporters, world);
-  // Jobs send their own traces.
+  // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;
   const outlets = server ? [...others, server] : others;
   const interrupts = listenForInterrupts(world, (signal) => {
-    const text = `${signal}: taking everything down; a second signal ends at once`;
+    const text = interruptNotice(signal);
     if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);
   });
   const call: Call = { settings, parts, world, interrupts, reporting, outlets, watched: null };
   const { ended, verdict } = await runRounds(prepared, { ...rounds, jobs }, call).finally(interrupts.release);
   reporting.close();
-  if (batch && ended.length > 0) await sumUp(ended, planned, call);
+  if (batch && ended.length > 0) await writeSummary(ended, planned, call);
   if (planned > 1 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
   server?.finish();
-  if (server && !interrupts.first.aborted) await untilSignal(`the report stays at ${server.url} until Ctrl-C`, world);
+  if (server && !interrupts.first.aborted)
+    await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
   for (const outlet of outlets) await outlet.close();
   return verdictExit(verdict, interrupts.signal);
 }
@@ -102,10 +112,10 @@ function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
   if (wanted === 1) return 1;
   if (ui || metrics) {
     const flag = ui ? "--ui" : "--metrics-port";
-    throw new CodedError("NR-CLI-OPTION", `${flag} shows one run at a time`, { hint: `Leave out --jobs or ${flag}.` });
+    throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
   }
   const most = availableParallelism();
-  if (wanted > most) notes.warn(`--jobs is lowered to ${most}, the number of this machine's processors`);
+  if (wanted > most) notes.warn(`--jobs is lowered to ${most}, the number of processors on this machine`);
   return Math.min(wanted, most);
 }
 
@@ -117,7 +127,7 @@ async function serve({ registry }: Parts, { errors }: World): Promise<PageServer
 }
 
 async function untilSignal(text: string, world: World): Promise<void> {
-  const { first, release } = listenForInterrupts(world, () => undefined);
+  const { first, release } = listenForInterrupts(world);
   world.errors.write(`${text}\n`);
   await once(first, "abort").finally(release);
 }
@@ -138,7 +148,7 @@ async function runRounds(
         verdicts.push(interrupts.signal ? "interrupted" : "error");
         break;
       }
-      const running = rounds.jobs > 1 ? runBeside(run, call) : runHere(run, call);
+      const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
       started.push(running);
       const { verdict } = await running;
       verdicts.push(verdict);
@@ -155,13 +165,15 @@ async function runRounds(
   return { ended, verdict: worstVerdict(verdicts) };
 }
 
-/** Writes the files about the call as a whole. The verdicts stand without them. */
-async function sumUp(ended: readonly Finished[], planned: number, { settings, reporting, world }: Call): Promise<void> {
+/** Writes the files that summarise all runs. A failure is only a warning, because it doesn't affect the verdicts. */
+async function writeSummary(
+  ended: readonly Finished[],
+  planned: number,
+  { settings, reporting, world }: Call,
+): Promise<void> {
   try {
-    await writeLastFailed(
-      settings.out,
-      ended.filter(({ verdict }) => verdict !== "passed"),
-    );
+    const failed = ended.filter(({ verdict }) => verdict !== "passed");
+    await writeLastFailed(settings.out, failed);
     if (planned === 1 || !settings.page) return;
     const path = join(settings.out, "summary.html");
     await writeFileAtomically(path, summaryHtml(ended, planned));
@@ -178,11 +190,11 @@ async function sumUp(ended: readonly Finished[], planned: number, { settings, re
 function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings, { deployers }: Parts): void {
   for (const { resolved } of prepared) {
     const { name, deployer } = resolved.plan;
-    if (!deployers.get(deployer)?.simulate) continue;
-    if (keep === "never") continue;
-    throw new CodedError("NR-CLI-OPTION", `the simulated nodes of ${name} can't be kept`, {
-      hint: "They exist only within the run. Omit --keep, or use --deployer local.",
-    });
+    if (keep === "never" || !deployers.get(deployer)?.simulate) continue;
+    throw optionError(
+      `the simulated nodes of ${name} can't be kept`,
+      "They exist only within the run. Omit --keep, or use --deployer local.",
+    );
   }
 }
 
@@ -197,7 +209,7 @@ function* inRounds(prepared: readonly PreparedRun[], { times }: Rounds): Generat
   }
 }
 
-/** Opens the reporters of a run. They name it with the settings that tell it from the others. */
+/** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(
   { resolved: { plan, sources }, again, fields = [] }: PreparedRun,
   place: Pick<RunHeader, "runId" | "folder">,
@@ -212,17 +224,8 @@ function reporterOf(
 
 function finished({ again, fields = [] }: PreparedRun, report: RunReport, folder: string, { env }: World): Finished {
   const { name, verdict, why, seed } = report;
-  return {
-    name,
-    verdict,
-    why,
-    seed,
-    folder,
-    fields,
-    again,
-    command: commandLine(again, env),
-    headlines: headlinesOf(report),
-  };
+  const command = commandLine(again, env);
+  return { name, verdict, why, seed, folder, fields, again, command, headlines: headlinesOf(report) };
 }
 
 async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
@@ -234,15 +237,7 @@ async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
   const here = async () => {
     const keep = run.resolved.plan.kubernetes && readEnvironment(world.env).values.keepPods ? "always" : settings.keep;
     const command = commandLine(run.again, world.env);
-    const options: Omit<StartOptions, "interrupt"> = {
-      ...run,
-      ...settings,
-      keep,
-      parts,
-      command,
-      onStart,
-      runId: world.env[JOB_RUN_ID],
-    };
+    const options = { ...run, ...settings, keep, parts, command, onStart, runId: world.env[JOB_RUN_ID] };
     const { report, folder } = await startInterruptible(options, call.interrupts);
     return { report: await report, folder };
   };
@@ -259,18 +254,25 @@ async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
   }
 }
 
-/** Makes a run beside others. It is reported when it has ended, so that the lines of different runs don't mix. */
-async function runBeside(run: PreparedRun, call: Call): Promise<Finished> {
-  const { settings, interrupts, world } = call;
+/**
+ * Executes a run in a child process. Its events are replayed after it ends, so that the output of concurrent runs
+ * doesn't interleave.
+ */
+async function runConcurrently(run: PreparedRun, call: Call): Promise<Finished> {
+  const { world } = call;
   world.errors.write(`started: ${printable(commandLine(run.again, world.env))}\n`);
-  const { report, folder } = await runAsJob(run.again, settings, interrupts, world);
+  const { report, folder } = await runAsJob(run.again, call);
   const reporter = reporterOf(run, { runId: report.runId, folder }, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
   return finished(run, report, folder, world);
 }
 
-/** Starts a run that a signal ends. After a second signal, its report rejects with NR-RUN-FORCED. */
+export function interruptNotice(signal: EndSignal): string {
+  return `${signal}: taking everything down; a second signal exits immediately`;
+}
+
+/** Starts a run that stops on the first signal. After a second one, its report may reject with NR-RUN-FORCED. */
 export async function startInterruptible(
   options: Omit<StartOptions, "interrupt">,
   { first, second }: Interrupts,

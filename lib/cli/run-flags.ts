@@ -1,15 +1,15 @@
 import { resolve } from "node:path";
-import { CodedError } from "../core/errors.ts";
-import type { Environment } from "../plan/environment.ts";
+import { type Environment, readEnvironment } from "../plan/environment.ts";
 import { REPORTERS } from "../report/create.ts";
 import type { Keep } from "../run/run.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
+import { invalidFlag, optionError } from "./refusals.ts";
 import type { ReporterRequest } from "./reporting.ts";
 import { OUT_OPTION, outFolder } from "./run-places.ts";
 import type { World } from "./world.ts";
 
-/** Flags that apply to a run whatever its plan is. */
+/** Flags that control a run but don't change its plan. */
 export const RUN_OPTIONS: readonly OptionSpec[] = [
   OUT_OPTION,
   { flags: "--keep", summary: "Leave the nodes up after the run" },
@@ -20,29 +20,31 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
   },
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
-  { flags: "--ui", summary: "Show the report in a browser while the run goes on, and afterwards until Ctrl-C" },
+  { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C" },
   { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
 ];
 
 export interface RunSettings {
-  /** Absolute. */
+  /** Absolute path of the folder that stores runs. */
   readonly out: string;
   readonly keep: Keep;
-  /** True if each run gets the report's page. */
+  /** True if each run gets an HTML report. */
   readonly page: boolean;
   readonly ui: boolean;
   /** True if the runner is a Job in the nodes' cluster. */
   readonly inCluster: boolean;
-  /** The address of this program's own metrics. */
+  /** The address to serve this program's metrics on. */
   readonly metrics: { readonly host: string; readonly port: number } | null;
   readonly reporters: readonly ReporterRequest[];
 }
 
-export function runSettings(args: Arguments, environment: Environment, world: World): RunSettings {
+export function runSettings(args: Arguments, world: World): RunSettings {
+  const environment = readEnvironment(world.env);
   if (args.has("keep") && args.has("keep-on-failure")) {
-    throw new CodedError("NR-CLI-OPTION", "--keep and --keep-on-failure can't be used together", {
-      hint: "--keep leaves the nodes up whatever the verdict is.",
-    });
+    throw optionError(
+      "--keep and --keep-on-failure can't be used together",
+      "--keep leaves the nodes up regardless of the verdict.",
+    );
   }
   return {
     out: outFolder(args, world),
@@ -59,9 +61,7 @@ function readMetricsPort(written: string | undefined): RunSettings["metrics"] {
   if (written === undefined) return null;
   const [, host = "127.0.0.1", port] = /^(?:([\w.-]+):)?(\d+)$/.exec(written) ?? [];
   if (Number(port) <= 65_535) return { host, port: Number(port) };
-  throw new CodedError("NR-CLI-VALUE", `--metrics-port can't be ${JSON.stringify(written)}`, {
-    hint: "Write a port up to 65535, such as 9464 or 0.0.0.0:9464.",
-  });
+  throw invalidFlag("--metrics-port", written, "Write a port up to 65535, such as 9464 or 0.0.0.0:9464.");
 }
 
 function keepOf(args: Arguments, environment: Environment): Keep {
@@ -70,31 +70,20 @@ function keepOf(args: Arguments, environment: Environment): Keep {
   return environment.values.keep ? "always" : "never";
 }
 
-/** Returns the requested reporters, with one added for the user if none of them writes to standard output. */
+/** Returns the requested reporters. Adds the default one if none of them writes to standard output. */
 function readReporters(written: readonly string[], world: World): readonly ReporterRequest[] {
   const asked = written.map((text) => readReporter(text, world));
-  const file = asked.find(
-    (request, i) => request.file !== null && asked.some((o, j) => j < i && o.file === request.file),
-  );
-  if (file) {
-    throw new CodedError("NR-CLI-OPTION", `two reporters write to ${file.file}`, {
-      hint: "Give each its own file.",
-    });
+  const repeated = asked.find(({ file }, i) => file !== null && asked.findIndex((other) => other.file === file) < i);
+  if (repeated) throw optionError(`two reporters write to ${repeated.file}`, "Give each reporter its own file.");
+  const onOutput = asked.filter(({ file }) => file === null).map(({ name }) => name);
+  const conflict = (one: string, other: string, hint: string) =>
+    optionError(`--reporter ${one} and --reporter ${other} both write to standard output`, hint);
+  const [first, second] = onOutput.filter((name) => name !== "github");
+  if (first && second) throw conflict(first, second, `Write one to a file: --reporter ${second}=FILE.`);
+  if (onOutput.includes("github") && (first === "json" || first === "junit")) {
+    throw conflict("github", first, `Write the document to a file: --reporter ${first}=FILE.`);
   }
-  const shown = asked.filter(({ file: to, name }) => to === null && name !== "github");
-  const [first, second] = shown;
-  if (first && second) {
-    const message = `--reporter ${first.name} and --reporter ${second.name} both write to standard output`;
-    throw new CodedError("NR-CLI-OPTION", message, { hint: `Write one to a file: --reporter ${second.name}=FILE.` });
-  }
-  const github = asked.some((request) => request.file === null && request.name === "github");
-  if (github && (first?.name === "json" || first?.name === "junit")) {
-    const message = `--reporter github and --reporter ${first.name} both write to standard output`;
-    throw new CodedError("NR-CLI-OPTION", message, {
-      hint: `Write the document to a file: --reporter ${first.name}=FILE.`,
-    });
-  }
-  // Build servers often give a terminal, but their logs can't redraw the panel.
+  // CI systems often provide a terminal, but their logs can't redraw the live panel.
   const isWatched = world.output.isTerminal && ["", "0", "false"].includes(world.env["CI"] ?? "");
   return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null }, ...asked];
 }
@@ -104,15 +93,18 @@ function readReporter(text: string, { folder }: World): ReporterRequest {
   const word = equals < 0 ? text : text.slice(0, equals);
   const name = REPORTERS.find((each) => each === word);
   if (name === undefined) {
-    throw new CodedError("NR-CLI-VALUE", `--reporter can't be ${JSON.stringify(text)}`, {
-      hint: `Use one of ${REPORTERS.join(", ")}, optionally with a file: junit=report.xml.`,
-    });
+    throw invalidFlag(
+      "--reporter",
+      text,
+      `Use one of ${REPORTERS.join(", ")}, optionally with a file: junit=report.xml.`,
+    );
   }
   if (equals < 0) return { name, file: null };
   const file = text.slice(equals + 1);
   if (file === "" || name === "tty") {
-    const hint = name === "tty" ? "It can only draw on a terminal; use plain=FILE." : `Write --reporter ${name}=FILE.`;
-    throw new CodedError("NR-CLI-VALUE", `--reporter can't be ${JSON.stringify(text)}`, { hint });
+    const hint =
+      name === "tty" ? "The tty reporter needs a terminal; use plain=FILE." : `Write --reporter ${name}=FILE.`;
+    throw invalidFlag("--reporter", text, hint);
   }
   // "-" means standard output, as in most programs.
   return { name, file: file === "-" ? null : resolve(folder, file) };

@@ -1,12 +1,13 @@
 import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { CodedError, systemCode } from "../core/errors.ts";
+import { systemCode } from "../core/errors.ts";
 import { listRuns } from "../host/processes/runs.ts";
 import { ENVIRONMENT, valueInForce } from "../plan/environment.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
+import { unknownRunError } from "./refusals.ts";
 import type { World } from "./world.ts";
 
 /** Default folder for runs, relative to the working directory. */
@@ -15,11 +16,11 @@ const DEFAULT_OUT = ".nomos-run";
 /** The flag of every command that creates or reads run folders. */
 export const OUT_OPTION: OptionSpec = {
   flags: "--out <folder>",
-  summary: `Folder for the runs' own folders; by default NOMOS_RUN_OUT, else ${DEFAULT_OUT}`,
+  summary: `Folder that stores runs; by default NOMOS_RUN_OUT, else ${DEFAULT_OUT}`,
 };
 
-/** Returns the absolute path of the folder for runs. @throws RefusedPlan if NOMOS_RUN_OUT and its twin differ */
-export function outFolder(args: Arguments, { env, folder }: Pick<World, "env" | "folder">): string {
+/** Returns the absolute path of the folder for runs. @throws RefusedPlan if NOMOS_RUN_OUT and its alias conflict */
+export function outFolder(args: Arguments, { env, folder }: World): string {
   const given = args.value("out");
   if (given !== undefined) return resolve(folder, given);
   const variable = ENVIRONMENT.find(({ key }) => key === "out");
@@ -32,18 +33,24 @@ export function outFolder(args: Arguments, { env, folder }: Pick<World, "env" | 
 const MADE_FIRST = ["plan.lock.json", "events.ndjson"];
 
 /**
- * Finds the folder of a run by `latest`, an id or the beginning of one, or a path.
- * @param root folder that `--out` named, absolute
+ * Finds a run folder by `latest`, an id, an id prefix or a path.
  * @throws CodedError NR-CLI-RUN-UNKNOWN when none or several match
  */
-export function findRunFolder(root: string, written: string, folder: string): string {
+export function findRunFolder(written: string, args: Arguments, world: World): string {
+  return findIn(outFolder(args, world), written, world.folder);
+}
+
+function findIn(root: string, written: string, folder: string): string {
   const runs = join(root, "runs");
   // Probably an unset shell variable; as a prefix it would match every run.
-  if (written === "") throw unknown("the run's name is empty", "nomos-run list shows all runs.");
+  if (written === "") throw unknownRunError("the run's name is empty", "nomos-run list shows all runs.");
   if (written === "latest") {
     const latest = join(root, "latest");
     if (isFolder(latest)) return realpathSync(latest);
-    throw unknown("there is no latest run", `Nothing has run in ${root} yet; --out names another folder.`);
+    throw unknownRunError(
+      "there is no latest run",
+      `Nothing has run in ${root} yet; use --out to look in a different folder.`,
+    );
   }
   const asPath = resolve(folder, written);
   if (!written.includes("/") && written !== ".." && written !== "." && isFolder(join(runs, written))) {
@@ -51,16 +58,22 @@ export function findRunFolder(root: string, written: string, folder: string): st
   }
   if (written.includes("/") && isFolder(asPath)) {
     if (MADE_FIRST.some((name) => existsSync(join(asPath, name)))) return asPath;
-    throw unknown(`${written} is not the folder of a run`, `It has no ${MADE_FIRST.join(" and no ")}.`);
+    throw unknownRunError(`${written} is not the folder of a run`, `It has no ${MADE_FIRST.join(" and no ")}.`);
   }
   const ids = isFolder(runs) ? readdirSync(runs) : [];
   const matches = ids.filter((id) => id.startsWith(written));
   if (matches.length === 1) return join(runs, matches[0] as string);
   if (matches.length > 1) {
-    throw unknown(`${matches.length} runs begin with ${JSON.stringify(written)}`, `They are ${matches.join(", ")}.`);
+    throw unknownRunError(
+      `${matches.length} runs begin with ${JSON.stringify(written)}`,
+      `Choose one of ${matches.join(", ")}.`,
+    );
   }
   const hint = ids.length === 0 ? "That folder has no runs." : nearestOrAll(written, ids.toReversed());
-  throw unknown(`there is no run ${JSON.stringify(written)} in ${root}`, `${hint} --out names another folder.`);
+  throw unknownRunError(
+    `there is no run ${JSON.stringify(written)} in ${root}`,
+    `${hint} Use --out to look in a different folder.`,
+  );
 }
 
 /**
@@ -71,7 +84,7 @@ export function findNetworkFolder(root: string, written: string, folder: string)
   const folderOf = (runId: string) => join(root, "runs", runId);
   const kept = written === "latest" ? listRuns().filter(({ state }) => state === "kept") : [];
   const newest = kept.findLast(({ runId }) => isFolder(folderOf(runId)));
-  return newest ? realpathSync(folderOf(newest.runId)) : findRunFolder(root, written, folder);
+  return newest ? realpathSync(folderOf(newest.runId)) : findIn(root, written, folder);
 }
 
 function isFolder(path: string): boolean {
@@ -81,8 +94,4 @@ function isFolder(path: string): boolean {
     if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return false;
     throw error;
   }
-}
-
-function unknown(message: string, hint: string): CodedError {
-  return new CodedError("NR-CLI-RUN-UNKNOWN", message, { hint });
 }

@@ -6,8 +6,8 @@ import { RUNTIME } from "../host/runtime/runtime.ts";
 export const VERSION_LINE = `nomos-run ${BUILD} ${process.platform}-${process.arch} ${RUNTIME.name} ${RUNTIME.version}\n`;
 
 /**
- * Prints the version on standard output, without a stream: opening one takes longer than all the rest. Returns false if
- * that fails. The command line then tries again and explains the error.
+ * Prints the version without opening a stream, which would take longer than everything else. Returns false on failure,
+ * in which case the full CLI retries and explains the error.
  */
 export function printVersion(): boolean {
   try {

@@ -15,13 +15,12 @@ export interface World {
    */
   onUncaught(handler: (error: unknown) => void): () => void;
   /**
-   * Sets the error to print and exit with if a scenario's code calls `process.exit`. The newest one counts. Returns a
-   * function that removes it.
+   * Sets the error to print and exit with if a scenario's code calls `process.exit`. The most recent one wins. Returns
+   * a function that removes it.
    */
   onExit(meaning: () => CodedError): () => void;
 }
 
-/** Returns the world of this process. */
 export function processWorld(): World {
   const errors = outputOf("stderr");
   const handlers: ((error: unknown) => void)[] = [];

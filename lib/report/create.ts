@@ -1,7 +1,7 @@
 import type { Clock } from "../core/clock.ts";
 import { LiveRun } from "./live-run.ts";
 import { printableJson } from "./printable.ts";
-import type { Reporter, RunHeader } from "./reporter.ts";
+import { type Reporter, type RunHeader, SILENT } from "./reporter.ts";
 import { every, type Screen } from "./screen.ts";
 import { createTtyReporter } from "./tty.ts";
 import { verdictBlock } from "./verdict-block.ts";
@@ -11,8 +11,8 @@ export const REPORTERS = ["tty", "plain", "json", "junit", "github"] as const;
 export type ReporterName = (typeof REPORTERS)[number];
 
 /**
- * Creates a reporter for one run. The formats `junit` and `github` need more than a screen, so they have functions of
- * their own.
+ * Creates a reporter for one run. The formats `junit` and `github` need more than a screen, so they are created
+ * elsewhere.
  */
 export function createReporter(
   name: Exclude<ReporterName, "junit" | "github">,
@@ -36,20 +36,15 @@ export function createReporter(
  */
 function createJsonReporter(screen: Pick<Screen, "write">): Reporter {
   return {
-    note: () => undefined,
-    abandon: () => undefined,
+    ...SILENT,
     event: (event) => screen.write(`${printableJson(event)}\n`),
     end: (report) => screen.write(`${printableJson({ type: "result", ...report })}\n`),
   };
 }
 
-/** Time between two status lines. */
 const STATUS_EVERY_MS = 10_000;
 
-/**
- * Creates a reporter for pipes and logs: one line for each event that matters, after the time on the run's clock in
- * seconds.
- */
+/** Creates a reporter for pipes and logs. It prints one timestamped line for each notable event. */
 function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
   const { plan } = header;
   const run = new LiveRun(plan, clock);

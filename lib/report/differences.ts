@@ -2,7 +2,7 @@ import { leavesOf } from "../core/canonical-json.ts";
 
 /** A place where two documents differ. */
 export interface Difference {
-  /** Dotted path. List elements go by name, or by position if they have none. */
+  /** Dotted path to the field. List elements are identified by name, or by index if they have no name. */
   readonly path: string;
   /** Undefined if the document has nothing at this path. */
   readonly before: unknown;

@@ -43,7 +43,7 @@ function indented([first = "", ...more]: readonly string[]): string[] {
   return [first, ...more.map((line) => `    ${line}`)];
 }
 
-/** Rebuilds the message from printable texts, which can't break its lines. */
+/** Rebuilds the message from sanitised parts, so that user input can't add lines to it. */
 function refusalLines({ what, problems }: RefusedPlan): string[] {
   return new RefusedPlan(printable(what), printable(problems)).message.split("\n");
 }

@@ -9,7 +9,7 @@ import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
 import { wrap } from "./screen.ts";
 
-/** One reason for a verdict, or for worry, with its culprits, the worst first. */
+/** One reason for a verdict, or a near miss, with its culprits sorted worst first. */
 export interface Reason {
   readonly title: string;
   readonly culprits: readonly string[];
@@ -21,8 +21,8 @@ export function marginsIn(judged: JudgedExpectation): readonly Margin[] {
 }
 
 /**
- * Explains a verdict: errors, trouble of the machine, outcomes that aren't `passed`, limits that were nearly missed,
- * and the run's extremes.
+ * Explains a verdict. Lists errors, problems on the host, expectations that didn't pass, limits that were nearly
+ * exceeded, and the run's extreme values.
  */
 export function reasonsFor(
   report: Pick<RunReport, "errors" | "expectations">,
@@ -37,16 +37,15 @@ export function reasonsFor(
       title: `error ${code} in ${stage}`,
       culprits: [message, ...(hint === null ? [] : [hint])],
     })),
-    ...(trouble.length > 0 ? [{ title: "the machine was in trouble", culprits: trouble }] : []),
+    ...(trouble.length > 0 ? [{ title: "the host machine had problems", culprits: trouble }] : []),
     ...judged.flatMap((one) => reasonOf(one, trouble, history)),
   ];
-  const told = new Set(reasons.flatMap(({ culprits }) => culprits));
+  const mentioned = new Set(reasons.flatMap(({ culprits }) => culprits));
   const extremes = Object.values(CULPRITS)
     .flatMap((find) => find(history).slice(0, 1))
-    .filter((text) => !told.has(text));
-  return extremes.length === 0
-    ? reasons
-    : [...reasons, { title: "extremes of this run", culprits: [...new Set(extremes)] }];
+    .filter((text) => !mentioned.has(text));
+  if (extremes.length === 0) return reasons;
+  return [...reasons, { title: "extremes of this run", culprits: [...new Set(extremes)] }];
 }
 
 function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {
@@ -54,20 +53,12 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   const margins = tight(marginsIn(judged));
   if (outcome === "passed" && margins.length === 0) return [];
   const how = { passed: "nearly failed", failed: "failed", inconclusive: "is inconclusive" }[outcome];
-  // The findings of older runs, and those of a pass, lack the culprits.
-  const culprits = new Set([
-    ...culpritsOf(margins, () => history),
-    ...findings.filter((text) => !trouble.includes(text)),
-  ]);
-  return [
-    {
-      title: `${expectation} ${how}: ${outcome === "passed" ? margins.map(marginText).join("; ") : summary}`,
-      culprits: [...culprits],
-    },
-  ];
+  // Passed expectations, and runs recorded by older versions, have no culprits among their findings.
+  const culprits = [...culpritsOf(margins, () => history), ...findings.filter((text) => !trouble.includes(text))];
+  const detail = outcome === "passed" ? margins.map(marginText).join("; ") : summary;
+  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...new Set(culprits)] }];
 }
 
-/** Renders reasons for a terminal. */
 export function reasonsText(reasons: readonly Reason[], columns: number): string {
   const lines = printable(reasons).flatMap(({ title, culprits }) => [
     "",
@@ -77,7 +68,7 @@ export function reasonsText(reasons: readonly Reason[], columns: number): string
   return lines.map((line) => `${line}\n`).join("");
 }
 
-/** Renders a life for a terminal. */
+/** Renders the history of a transaction, blob, block, node or fault for a terminal. */
 export function lifeText(life: Life, columns: number): string {
   const { kind, id, fate, steps } = printable(life);
   const lines = steps.map(({ t, text }) => `${(t / 1_000).toFixed(3).padStart(10)}s  ${text}`);

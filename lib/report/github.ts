@@ -1,8 +1,8 @@
 import type { RunReport } from "../run/run-report.ts";
 import { printable, printableLines } from "./printable.ts";
-import type { Reporter, RunHeader } from "./reporter.ts";
+import { type Reporter, type RunHeader, SILENT } from "./reporter.ts";
 
-/** Findings quoted in an annotation; the rest are in run.json. */
+/** Maximum number of findings in an annotation; the rest are in run.json. */
 const FINDINGS_SHOWN = 5;
 
 /**
@@ -17,9 +17,7 @@ export function createGithubReporter(
   summarise: ((markdown: string) => void) | null,
 ): Reporter {
   return {
-    event: () => undefined,
-    note: () => undefined,
-    abandon: () => undefined,
+    ...SILENT,
     end(report) {
       for (const line of annotations(report, header)) write(`${line}\n`);
       summarise?.(stepSummary(report));
@@ -65,18 +63,8 @@ function stepSummary(report: RunReport): string {
   const table = rows.length === 0 ? [] : ["| Expectation | Outcome | Found |", "|---|---|---|", ...rows, ""];
   const errors = report.errors.map(({ code, stage, message }) => `- ${code} in ${stage}: ${cell(message)}`);
   const again = `Run ${report.runId}, seed \`${printable(report.seed).replaceAll("`", "'")}\``;
-  return [
-    "",
-    `### ${cell(report.name)}: ${report.verdict}`,
-    "",
-    cell(report.why),
-    "",
-    ...table,
-    ...errors,
-    "",
-    again,
-    "",
-  ].join("\n");
+  const heading = `### ${cell(report.name)}: ${report.verdict}`;
+  return ["", heading, "", cell(report.why), "", ...table, ...errors, "", again, ""].join("\n");
 }
 
 /** Escapes text for a cell of a Markdown table. */

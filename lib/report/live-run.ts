@@ -3,7 +3,7 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import { type EventLine, Narrator } from "./narrator.ts";
 
-/** A run in progress, as its events describe it to people who watch. */
+/** Tracks a run in progress for the live reporters. */
 export class LiveRun {
   readonly #plan: Plan;
   readonly #clock: Clock;
@@ -22,8 +22,7 @@ export class LiveRun {
   event(event: RunEvent): EventLine | null {
     this.#startedAt = this.#clock.now() - event.t;
     this.#progress.event(event);
-    const line = this.#narrator.line(event);
-    return line?.weight === "quiet" ? null : line;
+    return this.#narrator.line(event);
   }
 
   get now(): ProgressFold["now"] {
@@ -35,7 +34,7 @@ export class LiveRun {
     return this.#clock.now() - this.#startedAt;
   }
 
-  /** Describes the chain: `height 15, LIB 5, slot 17`. Returns null if the nodes make none. */
+  /** Describes the chain: `height 15, LIB 5, slot 17`. Returns null for nodes without a blockchain. */
   chain(): string | null {
     const { chain, height, lib } = this.now;
     if (this.#plan.customNodeKind) return null;
@@ -50,20 +49,14 @@ export class LiveRun {
     const read = blobs.read > 0 ? `, ${blobs.read} read back` : "";
     const skipped = faults.skipped > 0 ? `, ${faults.skipped} not started` : "";
     const started = `${faults.started} of ${Math.max(faults.planned, faults.started)} started`;
-    const rows = [
-      [
-        txs.sent,
-        "transactions",
-        `${txs.sent} sent, ${txs.accepted} accepted, ${txs.included} in blocks, ${txs.refused} refused`,
-      ],
-      [blobs.sent, "blobs", `${blobs.sent} sent, ${blobs.dispersed} dispersed, ${blobs.included} in blocks${read}`],
-      [
-        faults.planned + faults.started,
-        "faults",
-        `${started}, ${faults.effective} took effect, ${faults.healed} healed${skipped}`,
-      ],
-    ] as const;
-    return rows.flatMap(([count, title, text]) => (count > 0 ? [[title, text] as const] : []));
+    const txText = `${txs.sent} sent, ${txs.accepted} accepted, ${txs.included} in blocks, ${txs.refused} refused`;
+    const blobText = `${blobs.sent} sent, ${blobs.dispersed} dispersed, ${blobs.included} in blocks${read}`;
+    const faultText = `${started}, ${faults.effective} took effect, ${faults.healed} healed${skipped}`;
+    const rows: [title: string, text: string][] = [];
+    if (txs.sent > 0) rows.push(["transactions", txText]);
+    if (blobs.sent > 0) rows.push(["blobs", blobText]);
+    if (faults.planned + faults.started > 0) rows.push(["faults", faultText]);
+    return rows;
   }
 }
 
@@ -74,11 +67,11 @@ interface SentTransaction {
   height: number | null;
 }
 
-/** Derives a run's progress from its events, for people who watch it. The counts are approximate. */
+/** Derives approximate progress counts from a run's events. */
 export class ProgressFold {
   readonly now = {
     stage: "starting",
-    /** On the run's clock. */
+    /** When the stage started, on the run's clock. */
     stageStartedAt: 0,
     stageDeadlineMs: 0,
     nodesUp: new Set<string>(),
@@ -139,10 +132,7 @@ export class ProgressFold {
     if (event.type === "fault.skipped") now.faults.skipped++;
   }
 
-  /**
-   * Counts the run's own transactions and blobs in a block, each once: for progress, the first branch that holds them
-   * is enough.
-   */
+  /** Counts the run's transactions and blobs in a block. Each counts once, on the first branch that includes it. */
   #block({ height, messages, txs }: EventOf<"block.seen">): void {
     for (const id of txs) {
       const tx = this.#txs.get(id);

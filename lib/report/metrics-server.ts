@@ -9,13 +9,7 @@ import { type Outlet, SILENT } from "./reporter.ts";
  * Serves this program's own metrics for Prometheus.
  * @throws CodedError NR-CLI-VALUE if it can't listen at the address
  */
-export async function serveMetrics({
-  host,
-  port,
-}: {
-  readonly host: string;
-  readonly port: number;
-}): Promise<Outlet & { readonly url: string }> {
+export async function serveMetrics(host: string, port: number): Promise<Outlet & { readonly url: string }> {
   const registry = new Registry();
   const about = (name: string, help: string, ...labelNames: string[]) => ({
     name: `nomos_run_${name}`,
@@ -36,7 +30,7 @@ export async function serveMetrics({
     height: new Gauge(about("node_height", "Height of a node's chain", "node")),
     final: new Gauge(about("node_final_height", "Height of a node's last final block", "node")),
   };
-  // Deno lacks some of the parts of Node that these read.
+  // The default metrics use Node APIs that Deno lacks.
   if (process.versions["deno"] === undefined) collectDefaultMetrics({ register: registry });
 
   const server = createServer(({ url = "" }, response) => {

@@ -2,8 +2,8 @@ import { formatDuration } from "../core/duration.ts";
 import type { EventData, RunEvent } from "../model/events.ts";
 import { printable } from "./printable.ts";
 
-/** Importance of a line to people who watch the run. */
-export type Weight = "quiet" | "plain" | "good" | "warning" | "bad";
+/** Severity of a line, which determines its colour. */
+export type Weight = "plain" | "good" | "warning" | "bad";
 
 export interface EventLine {
   readonly weight: Weight;
@@ -12,19 +12,19 @@ export interface EventLine {
 
 /** Describes events for people, in one line each. */
 export class Narrator {
-  /** Nodes that need not answer: still starting, or ended. */
-  readonly #silent = new Set<string>();
-  /** Nodes whose silence got no line, so its end gets none either. */
-  readonly #untold = new Set<string>();
+  /** Nodes that aren't expected to answer, because they are still starting or have ended. */
+  readonly #excused = new Set<string>();
+  /** Nodes whose outage wasn't reported, so their recovery isn't either. */
+  readonly #unreported = new Set<string>();
 
-  /** Returns the event's line; null for events that matter only in numbers or were expected. */
+  /** Returns the event's line; null for routine events and for those that are only counted. */
   line(event: RunEvent): EventLine | null {
-    if (event.type === "node.started" || event.type === "node.ended") this.#silent.add(event.node);
-    if (event.type === "node.answered") this.#silent.delete(event.node);
+    if (event.type === "node.started" || event.type === "node.ended") this.#excused.add(event.node);
+    if (event.type === "node.answered") this.#excused.delete(event.node);
     if (event.type === "node.reachable") {
-      if (event.reachable && this.#untold.delete(event.node)) return null;
-      if (!event.reachable && this.#silent.has(event.node)) {
-        this.#untold.add(event.node);
+      if (event.reachable && this.#unreported.delete(event.node)) return null;
+      if (!event.reachable && this.#excused.has(event.node)) {
+        this.#unreported.add(event.node);
         return null;
       }
     }
@@ -36,14 +36,10 @@ function eventLine(event: RunEvent): EventLine | null {
   switch (event.type) {
     case "run.started":
       return plain(`run ${event.runId}, seed ${event.seed}`);
-    case "stage.started":
-      return { weight: "quiet", text: `${event.stage}: at most ${formatDuration(event.deadlineMs)}` };
     case "stage.ended": {
       const weight = event.outcome === "done" ? "plain" : event.outcome === "late" ? "warning" : "bad";
       return { weight, text: `${event.stage}: ${event.outcome} after ${formatDuration(Math.round(event.ms))}` };
     }
-    case "task.progress":
-      return { weight: "quiet", text: `${event.task}: ${event.text}` };
     case "task.note":
       return plain(`${event.task}: ${event.text}`);
     case "task.ended":
@@ -74,14 +70,12 @@ function eventLine(event: RunEvent): EventLine | null {
       return { weight: "warning", text: `blob ${event.n} failed: ${event.why}` };
     case "blob.read":
       return event.ok ? null : { weight: "bad", text: `blob ${short(event.blob)} can't be read back: ${event.why}` };
-    case "fault.skipped":
-      return { weight: "quiet", text: `fault ${event.fault} not started: ${event.why}` };
     case "fault.started":
       return plain(`fault ${event.fault}: ${event.kind} ${event.target}`);
     case "fault.effective":
       return plain(`fault ${event.fault} took effect: ${event.seen}`);
     case "fault.ineffective":
-      return { weight: "warning", text: `fault ${event.fault} took no effect: ${event.seen}` };
+      return { weight: "warning", text: `fault ${event.fault} had no effect: ${event.seen}` };
     case "fault.healed":
       return { weight: "good", text: `fault ${event.fault} healed: ${event.seen}` };
     case "fault.unhealed":
@@ -107,7 +101,7 @@ function eventLine(event: RunEvent): EventLine | null {
   }
 }
 
-/** Describes a start by its number and, if there is one, its process. */
+/** Describes a node's start by its number, and by its process if it has one. */
 function startedAs({ start, handle }: EventData<"node.started">): string {
   return [...new Set([`start ${start}`, handle])].join(", ");
 }

@@ -1,13 +1,13 @@
 import { stripVTControlCharacters } from "node:util";
 import { withoutUrlPasswords } from "../core/redaction.ts";
 
-/** Longest text shown to people, in characters; `run.json` and `--json` have all of it. */
+/** Maximum length of displayed text, in characters. `run.json` and `--json` are never truncated. */
 const MOST_CHARACTERS = 8_000;
 
 /** Characters that end a line for a terminal, a log viewer or a program. */
 const LINE_BREAKS = /[\n\v\f\r\u0085\u2028\u2029]\s*/g;
 /** Control characters, lone surrogates, and marks that change the direction of the text after them. */
-const UNSEEN = /(?!\t)[\p{Cc}\p{Cs}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/gu;
+const INVISIBLE = /(?!\t)[\p{Cc}\p{Cs}\u061c\u200e\u200f\u202a-\u202e\u2066-\u2069\ufeff]/gu;
 /** `::error::` at the start of a line, after any blanks: a command for GitHub Actions. */
 const COMMAND = /^(\s*):(?=:[a-z][\w-]*(?: .*)?::)/i;
 /** `##[error]` and `##vso[...]`, anywhere in a line: commands for Azure Pipelines. */
@@ -32,13 +32,13 @@ export function printableOutput(line: string): string {
 
 /** Like {@link printable}, for a line of source code: writes invisible characters as JavaScript escapes. */
 export function printableSource(line: string): string {
-  return shownLine(line.replace(UNSEEN, inJson));
+  return shownLine(line.replace(INVISIBLE, inJson));
 }
 
 /** Like {@link printable}, but keeps line breaks: for places that escape them or where they are harmless. */
 export function printableLines(text: string): string {
   const lines = cut(text).replace(/[\v\f\u0085\u2028\u2029]/g, "\n");
-  return lines.replace(UNSEEN, (character) => (/[\n\r]/.test(character) ? character : written(character)));
+  return lines.replace(INVISIBLE, (character) => (/[\n\r]/.test(character) ? character : escaped(character)));
 }
 
 /**
@@ -54,18 +54,18 @@ export function printableJson(value: unknown, indent = 0): string {
 function shownLine(text: string): string {
   return withoutUrlPasswords(text)
     .replace(LINE_BREAKS, " ")
-    .replace(UNSEEN, written)
-    .replace(OLD_COMMAND, `#${written("#")}`)
-    .replace(COMMAND, `$1${written(":")}`);
+    .replace(INVISIBLE, escaped)
+    .replace(OLD_COMMAND, `#${escaped("#")}`)
+    .replace(COMMAND, `$1${escaped(":")}`);
 }
 
 function cut(text: string): string {
   if (text.length <= MOST_CHARACTERS) return text;
   const kept = text.slice(0, MOST_CHARACTERS - 50).replace(/[\ud800-\udbff]$/, "");
-  return `${kept}… (${text.length - kept.length} characters more)`;
+  return `${kept}… (${text.length - kept.length} more characters)`;
 }
 
-function written(character: string): string {
+function escaped(character: string): string {
   const code = character.charCodeAt(0).toString(16);
   return code.length <= 2 ? `\\x${code.padStart(2, "0")}` : `\\u${code.padStart(4, "0")}`;
 }

@@ -1,19 +1,16 @@
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import type { JudgedExpectation as Expectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
 import { type Screen, wrap } from "./screen.ts";
 import { judgementLines } from "./verdict-block.ts";
 
+/** A judgement of a run and the version that made it. */
+export type Judged = Pick<RunReport, "verdict" | "why" | "build" | "expectations">;
+
 /** The new judgement of a recorded run, beside the recorded one. */
-export interface RecheckReport {
-  readonly runId: string;
-  readonly name: string;
-  readonly verdict: Verdict;
-  readonly why: string;
-  readonly expectations: RunReport["expectations"];
-  /** The version that judges now. */
-  readonly build: string;
-  readonly recorded: { readonly verdict: Verdict; readonly why: string; readonly build: string };
+export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name"> {
+  readonly recorded: Omit<Judged, "expectations">;
   /** Reasons for outcomes that differ from the recorded ones. */
   readonly reasons: readonly Reason[];
   /** One line for each outcome, figure and limit that is not as recorded. */
@@ -58,14 +55,14 @@ export function judgementChanges(before: RunReport["expectations"], after: RunRe
 }
 
 function differences(title: string, before: Judgement["figures"], after: Judgement["figures"]): string[] {
-  // In full: rounded, two different figures could read the same.
+  // Figures aren't rounded here, because two different ones could then look the same.
   const text = (value: Figure | undefined) => String(value ?? "none");
   return [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .filter((name) => before[name] !== after[name])
     .map((name) => `${title}${name} was ${text(before[name])}, ${text(after[name])} now`);
 }
 
-/** A reason why a recorded run gets another verdict now. */
+/** Explains why a recorded run now gets a different verdict. */
 interface Reason {
   /** The expectation whose outcome differs; null when only the verdict of the whole run does. */
   readonly expectation: string | null;
@@ -73,23 +70,13 @@ interface Reason {
   readonly was: Verdict | null;
   readonly is: Verdict | null;
   /**
-   * `set`: a limit given to this recheck. `limit`: a limit that the recording lacks or has with another value.
-   * `rule`: the same limits under another rule.
+   * The cause: a limit from `--set` (`set`), a limit that the recording lacks or has a different value for (`limit`),
+   * or a changed rule with the same limits (`rule`).
    */
   readonly by: "set" | "limit" | "rule";
-  /** One sentence. */
+  /** The explanation, in one sentence. */
   readonly text: string;
 }
-
-/** A judgement of a run and the version that made it. */
-export interface Judged {
-  readonly verdict: Verdict;
-  readonly why: string;
-  readonly build: string;
-  readonly expectations: RunReport["expectations"];
-}
-
-type Expectation = RunReport["expectations"][number];
 
 /** The limits that `--set` changed, or can change. */
 export interface Given {
@@ -126,10 +113,8 @@ function causeOf(before: Expectation, after: Expectation, given: Given, by: stri
   const sets = given.sets.filter((set) => set.expectation === expectation).map(({ written }) => written);
   if (sets.length > 0) return { by: "set", text: `${found} because of ${sets.join(" ")}: ${summary}` };
   if (given.otherCode?.expectations.includes(expectation)) {
-    return {
-      by: "rule",
-      text: `${found} with the code of ${given.otherCode.file}: ${summary}; recorded: ${before.summary}`,
-    };
+    const text = `${found} with the code of ${given.otherCode.file}: ${summary}; recorded: ${before.summary}`;
+    return { by: "rule", text };
   }
   const limits = Object.entries(after.limits).filter(([name, value]) => before.limits[name] !== value);
   if (limits.length > 0) {
@@ -144,8 +129,8 @@ function causeOf(before: Expectation, after: Expectation, given: Given, by: stri
 }
 
 /**
- * Names the versions that judged differently. It can be the same one, because an expectation may use what another one
- * finds.
+ * Names the versions whose judgements differ. Even a single version can disagree with itself, because an expectation
+ * may depend on another one's result.
  */
 function versions(then: Judged, now: Judged): string {
   return then.build === now.build

@@ -5,7 +5,7 @@ import type { RunReport } from "../run/run-report.ts";
 /** Name of the report's page in a run folder. */
 export const PAGE_FILE = "report.html";
 
-/** Facts that a reporter has before the first event. */
+/** What a reporter knows about a run before its first event. */
 export interface RunHeader {
   readonly runId: string;
   readonly plan: Plan;
@@ -21,10 +21,7 @@ export interface RunHeader {
 export interface Reporter {
   /** Called for each event, in order. Must not throw. */
   event(event: RunEvent): void;
-  /**
-   * Shows something that is not an event but that people who watch should know at once, such as that Ctrl-C was
-   * received.
-   */
+  /** Shows an urgent notice that isn't an event, such as that Ctrl-C was received. */
   note(text: string): void;
   /** Called once, after the last event, with what `run.json` holds. */
   end(report: RunReport): void;
@@ -32,14 +29,14 @@ export interface Reporter {
   abandon(): void;
 }
 
-/** Something that shows all runs of a call to other programs. */
+/** Publishes the runs of one command to other programs, for example as metrics, traces or a live page. */
 export interface Outlet {
   open(header: RunHeader): Reporter;
-  /** Never rejects. */
+  /** Must not reject. */
   close(): Promise<void> | void;
 }
 
-/** The parts of a reporter that doesn't need them. */
+/** A reporter that does nothing. Others spread it to fill in the methods that they don't need. */
 export const SILENT: Reporter = {
   event: () => undefined,
   note: () => undefined,

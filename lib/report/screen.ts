@@ -39,7 +39,7 @@ export function paintFor(screen: Pick<Screen, "color">): Paint {
   return screen.color ? (style, text) => styleText(style, text, { validateStream: false }) : (_, text) => text;
 }
 
-/** Characters from here on may take two columns: Chinese, Japanese and Korean ones, and emoji. */
+/** Code points from this one upwards may be two columns wide: Chinese, Japanese, Korean and emoji. */
 const FIRST_WIDE = 0x1100;
 
 /** Cuts a plain line to at most `columns` columns. An ellipsis marks the cut. */
@@ -56,7 +56,7 @@ export function fit(line: string, columns: number): string {
   return line;
 }
 
-/** Breaks a sentence into lines of at most `columns` characters at its spaces, each after `indent`. */
+/** Wraps text at spaces to at most `columns` characters, and indents each line. */
 export function wrap(text: string, columns: number, indent: string): string {
   const lines = wrapped(text, Math.max(20, columns - indent.length));
   return lines.map((line) => indent + line).join("\n");
@@ -67,15 +67,8 @@ export function tableText(written: readonly (readonly string[])[]): string {
   const rows = written.map((row) => row.map((cell) => printable(cell)));
   const columns = Math.max(0, ...rows.map((row) => row.length));
   const widths = Array.from({ length: columns }, (_, i) => Math.max(...rows.map((row) => row[i]?.length ?? 0)));
-  return rows
-    .map((row) =>
-      row
-        .map((cell, i) => cell.padEnd(widths[i] ?? 0))
-        .join("  ")
-        .trimEnd(),
-    )
-    .map((line) => `${line}\n`)
-    .join("");
+  const lines = rows.map((row) => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join("  "));
+  return lines.map((line) => `${line.trimEnd()}\n`).join("");
 }
 
 /** Calls `act` every `intervalMs` until the returned function is called. */

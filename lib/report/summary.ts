@@ -5,10 +5,10 @@ import { escapeHtml, htmlDocument } from "./page/html.ts";
 import { PAGE_FILE } from "./reporter.ts";
 import { tableText } from "./screen.ts";
 
-/** The settings in which a run differs from the others of its call. */
+/** The settings that distinguish a run from the other runs of the same command. */
 export type Fields = readonly (readonly [name: string, value: string])[];
 
-/** A finished run, for the summary of its call. */
+/** A finished run, as the command's summary lists it. */
 export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "seed"> {
   readonly folder: string;
   readonly fields: Fields;
@@ -60,7 +60,7 @@ function tally(ended: readonly Ended[], planned: number): string {
     .join(", ");
 }
 
-/** Renders a page with a row for each run. It belongs into the folder above `runs`. */
+/** Renders a page with a row for each run. Its links are relative to the parent folder of `runs`. */
 export function summaryHtml(ended: readonly Ended[], planned: number): string {
   const columns = (["fields", "headlines"] as const).flatMap((part) =>
     [...new Set(ended.flatMap((run) => run[part].map(([name]) => name)))].map((name) => ({ part, name })),

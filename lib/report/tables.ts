@@ -16,7 +16,7 @@ function table<Item>(items: readonly Item[], columns: Columns<Item>): Table {
   return { columns: Object.keys(columns), rows: items.map((item) => cells.map((cell) => cell(item) ?? null)) };
 }
 
-/** Returns columns that copy fields. */
+/** Returns a column for each of the named fields. */
 function fields<Name extends string>(...names: readonly Name[]): Columns<Readonly<Record<Name, Figure>>> {
   return Object.fromEntries(names.map((name) => [name, (item: Readonly<Record<Name, Figure>>) => item[name]]));
 }
@@ -32,65 +32,39 @@ function scheduled(history: History): Columns<Scheduled> {
 }
 
 /** The tables that `export` offers. */
-export const TABLES = new Map<string, (history: History, events: readonly RunEvent[]) => Table>([
-  [
-    "blocks",
-    ({ blocks }) =>
-      table(
-        blocks,
-        fields(
-          "id",
-          "parent",
-          "height",
-          "slot",
-          "leader",
-          "seenAt",
-          "seenBy",
-          "isCanonical",
-          "finalAt",
-          "transactions",
-        ),
-      ),
-  ],
-  [
-    "transactions",
-    (history) =>
-      table(history.transactions, {
-        ...scheduled(history),
-        acceptedAt: ({ acceptances }) => acceptances[0]?.t,
-        acceptedBy: ({ acceptances }) => acceptances[0]?.node,
-        lastRefusal: ({ refusals }) => refusals.at(-1)?.reason,
-        invalid: ({ invalid }) => invalid,
-      }),
-  ],
-  [
-    "blobs",
-    (history) =>
-      table(history.blobs, {
-        ...scheduled(history),
-        ...fields("dispersedAt", "failed"),
-        readBack: ({ read }) => read?.ok,
-      }),
-  ],
-  [
-    "faults",
-    ({ faults }) =>
-      table(faults, {
-        ...fields("name", "kind", "target", "intended", "state", "seen"),
-        inForceFrom: ({ inForce }) => inForce?.from,
-        inForceUntil: ({ inForce }) => inForce?.to,
-      }),
-  ],
-  [
-    "samples",
-    (_history, events) => ({
-      columns: ["t", "node", "name", "value"],
-      rows: events.flatMap((event) =>
-        Object.entries(samplesOf(event)).map((sample) => [event.t, ("node" in event && event.node) || null, ...sample]),
-      ),
+export const TABLES: Readonly<Record<string, (history: History, events: readonly RunEvent[]) => Table>> = {
+  blocks: ({ blocks }) =>
+    table(
+      blocks,
+      fields("id", "parent", "height", "slot", "leader", "seenAt", "seenBy", "isCanonical", "finalAt", "transactions"),
+    ),
+  transactions: (history) =>
+    table(history.transactions, {
+      ...scheduled(history),
+      acceptedAt: ({ acceptances }) => acceptances[0]?.t,
+      acceptedBy: ({ acceptances }) => acceptances[0]?.node,
+      lastRefusal: ({ refusals }) => refusals.at(-1)?.reason,
+      invalid: ({ invalid }) => invalid,
     }),
-  ],
-]);
+  blobs: (history) =>
+    table(history.blobs, {
+      ...scheduled(history),
+      ...fields("dispersedAt", "failed"),
+      readBack: ({ read }) => read?.ok,
+    }),
+  faults: ({ faults }) =>
+    table(faults, {
+      ...fields("name", "kind", "target", "intended", "state", "seen"),
+      inForceFrom: ({ inForce }) => inForce?.from,
+      inForceUntil: ({ inForce }) => inForce?.to,
+    }),
+  samples: (_history, events) => ({
+    columns: ["t", "node", "name", "value"],
+    rows: events.flatMap((event) =>
+      Object.entries(samplesOf(event)).map((sample) => [event.t, ("node" in event && event.node) || null, ...sample]),
+    ),
+  }),
+};
 
 function samplesOf(event: RunEvent): Readonly<Record<string, Figure>> {
   switch (event.type) {

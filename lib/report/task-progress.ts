@@ -4,7 +4,6 @@ import type { TaskEvent } from "../model/task.ts";
 import { printable, printableJson, printableOutput } from "./printable.ts";
 import { every, fit, paintFor, type Screen } from "./screen.ts";
 
-/** Shows the progress of tasks. */
 export interface TaskProgress {
   event(event: TaskEvent): void;
   /** Stops, and clears the progress line. */
@@ -12,23 +11,23 @@ export interface TaskProgress {
 }
 
 const REDRAW_MS = 250;
-/** Time between two status lines where they can't be redrawn. */
-const STANDING_EVERY_MS = 10_000;
+/** Interval between status lines when the output isn't a terminal. */
+const STATUS_EVERY_MS = 10_000;
 const ERASE_LINE = "\r\u001b[2K";
 const MIB = 2 ** 20;
 
-/** Shows progress on a terminal: one line that is redrawn while a task runs, and lines that stay. */
+/** Shows progress on a terminal: a status line that is redrawn while a task runs, below the permanent lines. */
 export function taskProgressOnTerminal(screen: Screen, clock: Clock, verbose: boolean): TaskProgress {
-  const standing = new Standing(clock);
+  const status = statusLine(clock);
   const paint = paintFor(screen);
   const draw = () => {
-    const text = standing.text();
+    const text = status.text();
     screen.write(text === null ? "" : `${ERASE_LINE}${fit(text, screen.columns() - 1)}`);
   };
   const stop = every(clock, REDRAW_MS, draw);
   return {
     event(event) {
-      standing.event(event);
+      status.event(event);
       const line = lineOf(event, verbose);
       if (line === null) return;
       const style = event.type !== "ended" ? "reset" : event.outcome === "failed" ? "red" : "green";
@@ -44,14 +43,14 @@ export function taskProgressOnTerminal(screen: Screen, clock: Clock, verbose: bo
 
 /** Shows progress in pipes and logs: one line for each event, and a status line every 10 s. */
 export function taskProgressInLines(screen: Pick<Screen, "write">, clock: Clock, verbose: boolean): TaskProgress {
-  const standing = new Standing(clock);
-  const stop = every(clock, STANDING_EVERY_MS, () => {
-    const text = standing.text();
+  const status = statusLine(clock);
+  const stop = every(clock, STATUS_EVERY_MS, () => {
+    const text = status.text();
     if (text !== null) screen.write(`${text}\n`);
   });
   return {
     event(event) {
-      standing.event(event);
+      status.event(event);
       const line = lineOf(event, verbose);
       if (line !== null) screen.write(`${line}\n`);
     },
@@ -74,43 +73,26 @@ export function taskProgressAsJson(screen: Pick<Screen, "write">, clock: Clock):
   };
 }
 
-/** State of the task that is running. */
-class Standing {
-  readonly #clock: Clock;
-  #task: string | null = null;
-  #startedAt = 0;
-  #doing = "";
-
-  constructor(clock: Clock) {
-    this.#clock = clock;
-  }
-
-  event(event: TaskEvent): void {
-    switch (event.type) {
-      case "started":
-        this.#task = event.task;
-        this.#startedAt = this.#clock.now();
-        this.#doing = "";
-        return;
-      case "progress":
-        this.#doing = printable(`${event.text}${share(event.done, event.total)}`);
-        return;
-      case "output":
-        this.#doing = printable(printableOutput(event.text));
-        return;
-      case "ended":
-        this.#task = null;
-        return;
-      default:
-        return;
-    }
-  }
-
-  text(): string | null {
-    if (this.#task === null) return null;
-    const seconds = Math.floor((this.#clock.now() - this.#startedAt) / 1_000);
-    return `${this.#task} (${seconds}s)${this.#doing === "" ? "" : `: ${this.#doing}`}`;
-  }
+/** Tracks the running task for the status line, whose text is null between tasks. */
+function statusLine(clock: Clock) {
+  let running: { readonly task: string; readonly startedAt: number } | null = null;
+  let doing = "";
+  return {
+    event(event: TaskEvent): void {
+      if (event.type === "started") {
+        running = { task: event.task, startedAt: clock.now() };
+        doing = "";
+      }
+      if (event.type === "progress") doing = printable(`${event.text}${share(event.done, event.total)}`);
+      if (event.type === "output") doing = printable(printableOutput(event.text));
+      if (event.type === "ended") running = null;
+    },
+    text(): string | null {
+      if (!running) return null;
+      const seconds = Math.floor((clock.now() - running.startedAt) / 1_000);
+      return `${running.task} (${seconds}s)${doing === "" ? "" : `: ${doing}`}`;
+    },
+  };
 }
 
 /** Describes how many bytes or entries are done. */
@@ -132,9 +114,8 @@ function lineOf(event: TaskEvent, verbose: boolean): string | null {
       // The error that follows says what failed.
       const why = event.outcome === "failed" ? "" : `: ${printable(event.why)}`;
       const outputs = event.outcome === "done" || event.outcome === "skipped" ? Object.values(event.outputs) : [];
-      return [`${event.task} ${event.outcome}${took}${why}`, ...outputs.map((path) => `  ${printable(path)}`)].join(
-        "\n",
-      );
+      const headline = `${event.task} ${event.outcome}${took}${why}`;
+      return [headline, ...outputs.map((path) => `  ${printable(path)}`)].join("\n");
     }
     default:
       return null;

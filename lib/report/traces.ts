@@ -8,7 +8,7 @@ import { wallNow } from "../host/machine/system-clock.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Outlet, SILENT } from "./reporter.ts";
 
-/** A receiver that is down may delay the end of a call by this much. */
+/** An unreachable collector delays the end of the command by at most this long. */
 const TIMEOUT_MS = 10_000;
 /** The port that OTLP reserves for gRPC. */
 const GRPC_PORT = "4317";
@@ -30,7 +30,7 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
 
   const end = ({ name, runId, seed, deployer, nodeKind, verdict, why, stages, startedAt, endedAt }: RunReport) => {
     const lengthMs = Date.parse(endedAt) - Date.parse(startedAt);
-    // Virtual time begins in 1970, where nobody would look for a trace.
+    // Virtual time starts at the Unix epoch, where nobody would search for a trace, so shift it to the present.
     const start = Date.parse(startedAt) || wallNow() - lengthMs;
     const attributes = Object.entries({ id: runId, seed, deployer, node_kind: nodeKind, verdict }).map(
       ([key, value]) => [`nomos_run.${key}`, value],

@@ -9,18 +9,11 @@ import { verdictBlock } from "./verdict-block.ts";
 /** Time between two redraws: short enough to show movement, long enough for a slow terminal. */
 const REDRAW_MS = 250;
 const BAR_WIDTH = 24;
-/** Erases the line that the cursor is in. */
 const ERASE_LINE = "\u001b[2K";
 const HIDE_CURSOR = "\u001b[?25l";
 const SHOW_CURSOR = "\u001b[?25h";
 
-const STYLES = {
-  quiet: "dim",
-  plain: "reset",
-  good: "green",
-  warning: "yellow",
-  bad: "red",
-} as const satisfies Record<Weight, string>;
+const STYLES = { plain: "reset", good: "green", warning: "yellow", bad: "red" } as const;
 
 /**
  * Creates a reporter for terminals: a panel with the run's progress, and above it a line for each event that matters.
@@ -92,7 +85,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
   };
 }
 
-/** Draws a bar that is filled to this share. */
+/** Draws a progress bar for a share between 0 and 1. */
 function bar(share: number): string {
   const filled = Math.round(Math.min(1, share) * BAR_WIDTH);
   return "#".repeat(filled).padEnd(BAR_WIDTH, ".");

@@ -20,12 +20,11 @@ const STYLES = {
   interrupted: "yellow",
 } as const satisfies Record<Verdict, string>;
 
-/** Findings shown for an expectation that did not pass; the rest are in run.json. */
+/** Maximum number of findings shown for each expectation; the rest are in run.json. */
 const FINDINGS_SHOWN = 5;
 
 /**
- * Renders the end of a report for people: the verdict, each expectation with its figures, the errors, and where to
- * look.
+ * Renders the final summary: the verdict, each expectation with its figures, the errors, and where to find out more.
  */
 export function verdictBlock(written: RunReport, { folder, command }: RunHeader, screen: Screen): string {
   const report = { ...printable(written), errors: written.errors };

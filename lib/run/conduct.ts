@@ -1,6 +1,7 @@
-import { CodedError } from "../core/errors.ts";
+import { CodedError, errorText } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
 import type { Cluster } from "../model/cluster.ts";
+import { hasCode } from "./coded.ts";
 import { quoteLog } from "./log-quote.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import type { Network, Run } from "./run.ts";
@@ -37,8 +38,8 @@ async function baseline({ stages }: Run, { health }: Network): Promise<void> {
 }
 
 /**
- * Ends every fault that is still active: resumes paused nodes, clears links and starts nodes that a fault stopped. Then
- * waits until every node that should be up works again. Nodes that ended although no fault stopped them stay down.
+ * Ends every active fault: resumes paused nodes, restores links and starts nodes that a fault stopped. Then waits until
+ * the nodes are healthy again. Nodes that crashed stay down.
  */
 async function heal({ stages }: Run, { cluster, dead, health }: Network): Promise<void> {
   await stages.runForEvidence("heal", async (signal, timeoutMs) => {
@@ -49,7 +50,10 @@ async function heal({ stages }: Run, { cluster, dead, health }: Network): Promis
   });
 }
 
-/** Checks that the nodes can run here, unless a task may bring what they need, and starts the guardian if the run has processes. */
+/**
+ * Starts the guardian if the run has processes. Also checks that the nodes can run here, unless a setup task may still
+ * install what they need.
+ */
 async function preflight(run: Run): Promise<void> {
   const { broken, deployer, nodeKind, plan, runId, setup, stages, teardown } = run;
   run.guardian = await stages.run("preflight", async () => {
@@ -79,16 +83,16 @@ async function tasks({ deployer, nodeKind, plan, recorder, runId, setup, stages,
 }
 
 /**
- * Waits until every node that doesn't join late is ready.
- * @throws CodedError NR-RUN-NODE-DIED at once when a node ends, NR-RUN-READY at the deadline with what each lacks
+ * Waits until all nodes are ready, except those that join late.
+ * @throws CodedError NR-RUN-NODE-DIED as soon as a node exits; NR-RUN-READY on timeout, with what the node still lacks
  */
 async function ready({ clock, recorder, stages }: Run, { cluster, health }: Network): Promise<void> {
   await stages.run("ready", async (signal, timeoutMs) => {
     const died = new AbortController();
     const endOf = (node: string, why = "it never started") => died.abort(diedError(cluster, node, why));
     const unsubscribe = cluster.onEnd(({ node, why }) => endOf(node, why));
-    const there = cluster.nodes().filter(({ planned }) => !planned.joinsLate);
-    for (const node of there) if (node.state === "stopped") endOf(node.planned.name, node.why);
+    const initial = cluster.nodes().filter(({ planned }) => !planned.joinsLate);
+    for (const node of initial) if (node.state === "stopped") endOf(node.planned.name, node.why);
     const inner = AbortSignal.any([signal, died.signal]);
     const becomesReady = (name: string) =>
       waitFor({
@@ -98,7 +102,6 @@ async function ready({ clock, recorder, stages }: Run, { cluster, health }: Netw
         intervalMs: health.lookMs,
         signal: inner,
         code: "NR-RUN-READY",
-        facets: { hint: logHint(name) },
         look: async () => {
           const node = cluster.node(name);
           if (node.state === "stopped") return { done: false, seen: "the node is stopped" };
@@ -106,13 +109,11 @@ async function ready({ clock, recorder, stages }: Run, { cluster, health }: Netw
           if (look.done) recorder.emit("node.ready", { node: name, start: node.start, peers: look.value });
           return look;
         },
-      });
-    const awaitNode = (name: string) =>
-      becomesReady(name).catch((thrown: unknown) => {
-        throw isLate(thrown) ? lateError(cluster, name, thrown) : thrown;
+      }).catch((thrown: unknown) => {
+        throw hasCode(thrown, "NR-RUN-READY") ? lateError(cluster, name, thrown) : thrown;
       });
     try {
-      await Promise.all(there.map(({ planned }) => awaitNode(planned.name)));
+      await Promise.all(initial.map(({ planned }) => becomesReady(planned.name)));
     } finally {
       unsubscribe();
     }
@@ -126,14 +127,10 @@ function diedError(cluster: Cluster, node: string, why: string): CodedError {
   });
 }
 
-function isLate(thrown: unknown): thrown is CodedError {
-  return thrown instanceof CodedError && thrown.code === "NR-RUN-READY";
-}
-
-/** Adds the errors in the node's log, which may tell why it isn't ready. */
-function lateError(cluster: Cluster, node: string, { code, message }: CodedError): CodedError {
+/** Adds the errors from the node's log, which may explain why it isn't ready. */
+function lateError(cluster: Cluster, node: string, timeout: unknown): CodedError {
   const lines = quoteLog(cluster, node, "; the last errors in its log", /\b(ERROR|panicked)\b/);
-  return new CodedError(code, `${message}${lines}`, { hint: logHint(node) });
+  return new CodedError("NR-RUN-READY", `${errorText(timeout)}${lines}`, { hint: logHint(node) });
 }
 
 function logHint(node: string): string {

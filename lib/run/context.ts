@@ -41,7 +41,7 @@ export function contextFor(
     clock: {
       now: () => clock.now(),
       sleep(ms, sleepSignal) {
-        // This mistake is likely: everywhere else in a scenario file, durations are text.
+        // This is an easy mistake, because everywhere else in a scenario file durations are strings.
         if (typeof ms !== "number" || Number.isNaN(ms)) {
           throw new TypeError(`ctx.clock.sleep(${shown(ms)}): pass a number of milliseconds`);
         }
@@ -74,7 +74,7 @@ function signingAhead({ signAhead, teardown }: Run): Pick<RunContext, "signAhead
   return {
     signAhead(rows) {
       let started: SignAhead | undefined;
-      teardown.pushWork("the signing of transactions", async () => started?.close());
+      teardown.pushWork("the transaction signer", async () => started?.close());
       started = signAhead(rows);
       return started;
     },
@@ -87,7 +87,7 @@ function undeclared(piece: string, name: string, declared: readonly string[]): s
 }
 
 /** Events that custom code may emit. Only the run itself may record the others. */
-const SAYABLE: Readonly<Partial<Record<EventType, v.GenericSchema>>> = {
+const CUSTOM_EVENTS: Readonly<Partial<Record<EventType, v.GenericSchema>>> = {
   observation: v.strictObject(EVENT_SCHEMAS.observation.entries),
   warning: v.strictObject(EVENT_SCHEMAS.warning.entries),
 };
@@ -103,8 +103,8 @@ function ownEvents(piece: string, events: EventSink): EventSink {
         new CodedError("NR-RUN-EMIT", `ctx.events.emit(${shown(type)}) of ${piece}: ${why}`, {
           hint: `Write emit("observation", { by: "${piece}", data: { ... } }); record samples with ctx.metric(name, value).`,
         });
-      const schema = Object.hasOwn(SAYABLE, type) ? SAYABLE[type] : undefined;
-      if (!schema) throw refuse(`custom code may emit only ${Object.keys(SAYABLE).join(" and ")}`);
+      const schema = Object.hasOwn(CUSTOM_EVENTS, type) ? CUSTOM_EVENTS[type] : undefined;
+      if (!schema) throw refuse(`custom code may emit only ${Object.keys(CUSTOM_EVENTS).join(" and ")}`);
       let read: unknown;
       try {
         read = readBack(data);
@@ -124,10 +124,10 @@ function ownEvents(piece: string, events: EventSink): EventSink {
  */
 function readBack(data: unknown): unknown {
   const text = JSON.stringify({ data }, function (this: Readonly<Record<string, unknown>>, key, value: unknown) {
-    const given = this[key]; // A Date's `value` is text already.
+    const given = this[key]; // For a Date, `value` has already been converted to a string.
     const isAbsent = given === undefined && !Array.isArray(this);
     if (isAbsent || isJson(given)) return value;
-    throw new TypeError(`${key} is ${shown(given)}, which JSON can't hold`);
+    throw new TypeError(`${key} is ${shown(given)}, which JSON can't represent`);
   });
   return (JSON.parse(text) as { readonly data?: unknown }).data;
 }

@@ -1,7 +1,7 @@
-import type { ErrorCode } from "../core/error-codes.ts";
-import { CodedError, errorText } from "../core/errors.ts";
+import { errorText } from "../core/errors.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { type Verdict, worstVerdict } from "../model/verdict.ts";
+import { hasCode } from "./coded.ts";
 import { conduct } from "./conduct.ts";
 import { leftovers } from "./inventory.ts";
 import { leaveToGuardian } from "./part-from-guardian.ts";
@@ -10,6 +10,9 @@ import { describeError, type ReportedError, type RunReport } from "./run-report.
 import { stageDeadlines } from "./stage-runner.ts";
 import type { Conducted } from "./stages/judge.ts";
 import { inVirtualTime } from "./virtual-time.ts";
+
+/** Records an error in the event stream and in `run.json`. */
+type Report = (thrown: unknown) => void;
 
 /**
  * Runs a plan, from its first event to removing everything that the run created, and writes `run.json`. Never rejects:
@@ -37,10 +40,10 @@ async function execute(options: RunOptions): Promise<RunReport> {
   const kept = await tearDown(run, end.verdict, report);
   const audit = await inventory.audit();
   if (!kept) for (const leftover of leftovers(audit)) report(leftover);
-  // Nothing checks these signals once judging has begun, and its uncaught errors surface one event-loop turn later.
+  // Uncaught errors from judging surface one event-loop turn later, and no stage is left to check these signals.
   await clock.sleep(0);
   for (const { aborted, reason } of [interrupt, recorder.failed]) {
-    if (aborted && !reported.has(reason) && !isInterruption(reason)) report(reason);
+    if (aborted && !reported.has(reason) && !hasCode(reason, "NR-CORE-INTERRUPTED")) report(reason);
   }
 
   const ending = () => {
@@ -49,10 +52,10 @@ async function execute(options: RunOptions): Promise<RunReport> {
   };
   folder.freeReserve();
   recorder.emit("run.verdict", ending());
-  const whole = !recorder.failed.aborted;
+  const wasWritable = !recorder.failed.aborted;
   const events = await recorder.seal();
-  // Only the report can hold errors that closing the stream causes.
-  if (whole && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
+  // An error from closing the event stream can only be recorded in the report.
+  if (wasWritable && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
   const { plan } = run;
   return await writeReport(run, {
     v: 1,
@@ -60,7 +63,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
     name: plan.name,
     ...ending(),
     startedAt: new Date(run.wallAtStart).toISOString(),
-    // Uses the run's clock: the wall clock may have been set during the run.
+    // Derived from the run's clock, because the wall clock may have been adjusted during the run.
     endedAt: new Date(run.wallAtStart + clock.now()).toISOString(),
     seed: plan.seed,
     deployer: plan.deployer,
@@ -79,7 +82,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
 }
 
 /** Does the work of the run, and turns an error that stops it into a verdict. */
-async function conducted(run: Run, report: (thrown: unknown) => void): Promise<Conducted> {
+async function conducted(run: Run, report: Report): Promise<Conducted> {
   const { machine, recorder, signal } = run;
   const readLoad = machine?.measureLoad();
   try {
@@ -90,9 +93,7 @@ async function conducted(run: Run, report: (thrown: unknown) => void): Promise<C
   } catch (thrown) {
     const load = recorder.events.some(({ type }) => type === "machine.load") ? null : readLoad?.();
     if (load) recorder.emit("machine.load", load);
-    const { end, error } = endUnjudged(signal.aborted ? signal.reason : thrown, run);
-    if (error !== undefined) report(error);
-    return end;
+    return { ...endUnjudged(signal.aborted ? signal.reason : thrown, run, report), expectations: [] };
   }
 }
 
@@ -104,47 +105,33 @@ async function writeReport({ folder, redact }: Run, report: RunReport): Promise<
     return document;
   } catch (thrown) {
     const error = describeError(thrown, "tear down");
-    return {
-      ...document,
-      verdict: worstVerdict([document.verdict, "error"]),
-      why: error.message,
-      errors: [...document.errors, error],
-    };
+    const verdict = worstVerdict([document.verdict, "error"]);
+    return { ...document, verdict, why: error.message, errors: [...document.errors, error] };
   }
 }
 
-/** Errors of a network that was too slow, or split before it was judged. A stalled machine can cause them too. */
-const OF_PACE: ReadonlySet<string> = new Set<ErrorCode>([
+/** Errors that mean the network was too slow, or forked before it was judged. A stalled host can cause them too. */
+const TIMING_ERRORS = [
   "NR-CORE-DEADLINE",
   "NR-RUN-BASELINE",
   "NR-RUN-DIVERGED",
   "NR-RUN-READY",
   "NR-RUN-STAGE",
-]);
+] as const;
 
-/**
- * Returns how a run ended that was not judged.
- * @param thrown the error that stopped it
- * @returns its verdict, and the error to report if there is one
- */
-function endUnjudged(
-  thrown: unknown,
-  { interrupt, machine, recorder }: Run,
-): { readonly end: Conducted; readonly error?: unknown } {
-  if (interrupt.aborted && isInterruption(interrupt.reason)) {
-    return { end: { verdict: "interrupted", why: errorText(interrupt.reason), expectations: [] } };
-  }
+/** Returns the verdict of a run that `thrown` stopped before it was judged. Reports the error if it is the cause. */
+function endUnjudged(thrown: unknown, run: Run, report: Report): Pick<Conducted, "verdict" | "why"> {
+  const { interrupt, machine, recorder } = run;
+  if (hasCode(interrupt.reason, "NR-CORE-INTERRUPTED"))
+    return { verdict: "interrupted", why: errorText(interrupt.reason) };
   const trouble = foldMachineTrouble(recorder.events);
-  if (trouble.length > 0 && thrown instanceof CodedError && OF_PACE.has(thrown.code)) {
-    const why = `${trouble.join("; ")}; the run ended before it could be judged: ${thrown.message}`;
-    return { end: { verdict: "inconclusive", why, expectations: [] } };
+  if (trouble.length > 0 && hasCode(thrown, ...TIMING_ERRORS)) {
+    const why = `${trouble.join("; ")}; the run ended before it could be judged: ${errorText(thrown)}`;
+    return { verdict: "inconclusive", why };
   }
   const error = machine?.causeOf(thrown) ?? thrown;
-  return { end: { verdict: "error", why: errorText(error), expectations: [] }, error };
-}
-
-function isInterruption(reason: unknown): boolean {
-  return reason instanceof CodedError && reason.code === "NR-CORE-INTERRUPTED";
+  if (error !== undefined) report(error);
+  return { verdict: "error", why: errorText(error) };
 }
 
 /**
@@ -152,12 +139,12 @@ function isInterruption(reason: unknown): boolean {
  * @param report called with each error; none of them stops the teardown
  * @returns whether the nodes stay up
  */
-async function tearDown(run: Run, verdict: Verdict, report: (thrown: unknown) => void): Promise<boolean> {
+async function tearDown(run: Run, verdict: Verdict, report: Report): Promise<boolean> {
   const { forecast, guardian, plan, stages, teardown } = run;
   const kept = guardian !== null && keeps(run, verdict) && (await leaveToGuardian(guardian, teardown, report));
   const stepTimeoutMs = stageDeadlines(plan, forecast)["tear down"] / 2;
   const work = async () => {
-    for (const { error } of await teardown.run(stepTimeoutMs)) report(error);
+    for (const error of await teardown.run(stepTimeoutMs)) report(error);
   };
   try {
     // Uses its own signal: what stopped the run must not stop the teardown.
@@ -168,7 +155,7 @@ async function tearDown(run: Run, verdict: Verdict, report: (thrown: unknown) =>
   return kept;
 }
 
-/** Tells whether to leave the nodes up. An interrupted run is removed unless `keep` is `always`. */
+/** Decides whether to leave the nodes up. An interrupted run is removed unless `keep` is `always`. */
 function keeps({ broken, keep }: Run, verdict: Verdict): boolean {
   if (broken.signal.aborted) return false;
   if (keep === "on-success") return verdict === "passed";

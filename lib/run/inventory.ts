@@ -26,7 +26,7 @@ export class InventoryBook implements Inventory {
   async audit(): Promise<InventorySummary> {
     const items = await Promise.all(
       this.#entries.map(async ({ item, gone }) => {
-        // The check fails if, for example, the engine has ended for good.
+        // The check can fail, for example when the Docker Engine is down.
         const removed = await gone().catch(() => false);
         const taken = this.#taken.has(item.id);
         if (!taken) this.#events.emit("inventory.removed", { id: item.id, removed });

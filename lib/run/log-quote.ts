@@ -1,13 +1,13 @@
 import type { Cluster } from "../model/cluster.ts";
 
-/** Lines to quote, and characters of each. */
+/** Maximum number of quoted lines, and maximum length of each. */
 const MOST_LINES = 5;
 const MOST_CHARACTERS = 300;
 
 /**
- * Returns the last lines of a node's log for an error's message, or nothing if there are none.
- * @param intro leads to the lines: `; its log ends with`
- * @param matching lines to quote; all by default
+ * Returns the last lines of a node's log for an error message, or an empty string if no line matches.
+ * @param intro text that introduces the lines: `; its log ends with`
+ * @param matching selects the lines to quote; all by default
  */
 export function quoteLog({ log }: Pick<Cluster, "log">, node: string, intro: string, matching = /\S/): string {
   const last: string[] = [];

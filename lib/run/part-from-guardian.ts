@@ -1,10 +1,18 @@
+import { join } from "node:path";
 import { CodedError } from "../core/errors.ts";
-import type { Guardian } from "../host/guardian/client.ts";
+import { type Guardian, startGuardian } from "../host/guardian/client.ts";
+import { systemClock } from "../host/machine/system-clock.ts";
+import { hasCode } from "./coded.ts";
 import type { TeardownStack } from "./teardown.ts";
 
+/** Starts the guardian of a run, with its log in the run folder. */
+export function startGuardianIn(folder: string, runId: string): Promise<Guardian> {
+  return startGuardian({ runId, clock: systemClock, logFile: join(folder, "guardian.log"), cwd: folder });
+}
+
 /**
- * Ends the guardian after the nodes were removed. It is not an error if the guardian was killed meanwhile, for example
- * by a second Ctrl-C, or got no processor time: what matters is that nothing is left.
+ * Stops the guardian after the nodes were removed. A guardian that was killed (by a second Ctrl-C, say) or that doesn't
+ * answer in time is not an error, as long as nothing is left.
  * @throws CodedError NR-RUN-LEFTOVER
  */
 export async function endGuardian(guardian: Guardian): Promise<void> {
@@ -16,7 +24,7 @@ export async function endGuardian(guardian: Guardian): Promise<void> {
       hint: `Remove it with: kill -9 ${left.map(({ pid }) => pid).join(" ")}`,
     });
   } catch (thrown) {
-    if (!isGone(thrown) && !isSilent(thrown)) throw thrown;
+    if (!hasCode(thrown, "NR-HOST-GUARDIAN-DIED", "NR-CORE-DEADLINE")) throw thrown;
   }
 }
 
@@ -33,17 +41,9 @@ export async function leaveToGuardian(
     await teardown.handOver();
     await guardian.keep();
   } catch (thrown) {
-    if (!isGone(thrown)) report(thrown);
+    if (!hasCode(thrown, "NR-HOST-GUARDIAN-DIED")) report(thrown);
     return false;
   }
   teardown.abandon();
   return true;
-}
-
-function isGone(thrown: unknown): boolean {
-  return thrown instanceof CodedError && thrown.code === "NR-HOST-GUARDIAN-DIED";
-}
-
-function isSilent(thrown: unknown): boolean {
-  return thrown instanceof CodedError && thrown.code === "NR-CORE-DEADLINE";
 }

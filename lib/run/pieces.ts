@@ -14,7 +14,6 @@ export interface CustomPieces {
 /** An expectation of the plan, ready to observe and judge. */
 export interface PlannedExpectation {
   readonly kind: string;
-  /** True if it is custom code. */
   readonly custom: boolean;
   /** True if a slow or stalled machine can make it fail. */
   readonly dependsOnPace: boolean;

@@ -1,7 +1,6 @@
 import { CodedError, must } from "../core/errors.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
-import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { worstVerdict } from "../model/verdict.ts";
@@ -10,8 +9,9 @@ import { abandonedText, type Driven } from "./stages/drive.ts";
 import { type Conducted, judgeAll, verdictOf } from "./stages/judge.ts";
 
 /**
- * Judges a recorded run again from its event stream alone. Like the run itself, it uses the events recorded before the
- * judgement began, and judges no expectation when the run ended earlier. Errors and interruptions keep their verdict, because they happened whatever the limits are.
+ * Judges a recorded run again from its event stream alone. Like the run itself, it uses only the events from before the
+ * judge stage, and judges nothing if the run never got that far. Errors and interruptions keep their verdict, because
+ * different limits wouldn't have prevented them.
  * @param plan the recorded plan, or one with other options for its expectations
  */
 export function recheck(options: {
@@ -41,30 +41,21 @@ export function recheck(options: {
     ...(recorded.verdict === "interrupted" ? (["interrupted"] as const) : []),
   ]);
   if (verdict === found.verdict) return { ...found, expectations };
-  return {
-    verdict,
-    why: verdict === "error" ? errors.map(({ message }) => message).join("; ") : recorded.why,
-    expectations,
-  };
+  const why = verdict === "error" ? errors.map(({ message }) => message).join("; ") : recorded.why;
+  return { verdict, why, expectations };
 }
 
 /** Returns the evidence of a recorded run. @throws CodedError NR-PLAN-UNKNOWN */
 export function evidenceOf(plan: Plan, events: readonly RunEvent[], registry: Registry): Omit<Evidence, "judgementOf"> {
-  const nodeKind = nodeKindOf(plan, registry);
+  // Nodes of a custom kind have no chain.
+  if (plan.customNodeKind) return { plan, events, occupancy: () => 0 };
+  const nodeKind = registry.nodeKinds.get(plan.nodeKind);
+  if (!nodeKind) {
+    throw new CodedError("NR-PLAN-UNKNOWN", `the run used ${plan.nodeKind} nodes, which this version doesn't have`, {
+      hint: "Use the version that recorded it.",
+    });
+  }
   return { plan, events, occupancy: (alive, total) => nodeKind.occupancy(plan.consensus, alive, total) };
-}
-
-/**
- * Returns the part of the plan's node kind that judgements need. Nodes of a custom kind have no chain, so their
- * occupancy is 0.
- */
-function nodeKindOf({ nodeKind, customNodeKind }: Plan, registry: Registry): Pick<NodeKind, "occupancy"> {
-  if (customNodeKind) return { occupancy: () => 0 };
-  const known = registry.nodeKinds.get(nodeKind);
-  if (known) return known;
-  throw new CodedError("NR-PLAN-UNKNOWN", `the run used ${nodeKind} nodes, which this version doesn't have`, {
-    hint: "Use the version that recorded it.",
-  });
 }
 
 function drivenIn(events: readonly RunEvent[]): Driven {

@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "../core/clock.ts";
-import { CodedError, errorText } from "../core/errors.ts";
 import type { LineWriter } from "../host/run-folder/line-writer.ts";
 import type { EventData, EventSink, EventType, RunEvent } from "../model/events.ts";
+import { asCoded } from "./coded.ts";
 
 interface RecorderOptions {
   readonly clock: Clock;
@@ -49,7 +49,7 @@ export class Recorder implements EventSink {
     for (const listener of listeners) listener(event);
   }
 
-  /** Writes the last line, which seals the stream. @returns what run.json repeats */
+  /** Writes the last line, which seals the stream. @returns the line count and digest, which run.json repeats */
   async seal(): Promise<EventData<"run.ended">> {
     const sealed = { count: this.#lines, sha256: this.#digest.copy().digest("hex") };
     this.emit("run.ended", sealed);
@@ -74,10 +74,6 @@ export class Recorder implements EventSink {
   }
 
   #fail(thrown: unknown): void {
-    const error =
-      thrown instanceof CodedError
-        ? thrown
-        : new CodedError("NR-RUN-RECORD", `the event stream can't be written: ${errorText(thrown)}`, { cause: thrown });
-    this.#failure.abort(error);
+    this.#failure.abort(asCoded(thrown, "NR-RUN-RECORD", "the event stream can't be written"));
   }
 }

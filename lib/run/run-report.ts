@@ -27,7 +27,7 @@ export interface RunReport {
   readonly verdict: Verdict;
   /** Reason for the verdict, in one sentence. */
   readonly why: string;
-  /** ISO 8601. */
+  /** Start time, in ISO 8601. */
   readonly startedAt: string;
   readonly endedAt: string;
   readonly seed: string;
@@ -116,6 +116,10 @@ export function readReport(value: unknown, at: string): RunReport {
   const report = v.safeParse(RunReportSchema, value);
   if (report.success) return report.output;
   const [issue] = report.issues;
-  const message = `${v.getDotPath(issue) ?? "it"} is ${issue.received}, not ${issue.expected}`;
-  throw new CodedError("NR-EVIDENCE-ALTERED", message, { at, hint: RESTORE });
+  throw alteredError(`${v.getDotPath(issue) ?? "it"} is ${issue.received}, not ${issue.expected}`, at);
+}
+
+/** Creates the error for a file in a run folder that was changed after the run. */
+export function alteredError(message: string, at: string, cause?: unknown): CodedError {
+  return new CodedError("NR-EVIDENCE-ALTERED", message, { at, hint: RESTORE, cause });
 }

@@ -25,17 +25,17 @@ import { TeardownStack } from "./teardown.ts";
 /** Condition for leaving the nodes up after the run. */
 export type Keep = "never" | "on-failure" | "always" | "on-success";
 
-/** Everything that a run is made of. */
+/** The inputs and dependencies of a run. */
 export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings"> {
   readonly runId: string;
   readonly customs: CustomPieces;
   readonly registry: Registry;
   readonly nodeKind: NodeKind;
   readonly deployer: Deployer;
-  /** Stamped into the executable. */
+  /** The version of this build. */
   readonly build: string;
   readonly folder: {
-    /** Absolute. */
+    /** Absolute path of the run folder. */
     readonly path: string;
     writeJson(name: string, value: unknown): Promise<void>;
     readonly events: LineWriter;
@@ -56,33 +56,33 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly interrupt: AbortSignal;
   readonly keep: Keep;
   /** Keys that the user supplied. They are removed from everything that is written. */
-  readonly secrets?: readonly Uint8Array[];
+  readonly secrets?: readonly Uint8Array[] | undefined;
   /** Runs the tasks that the plan needs; absent when it needs none. `events` is null in a simulation. */
   readonly setup?: (events: EventSink | null, signal: AbortSignal) => Promise<void>;
-  /** zx's `$` for the user's own pieces; its commands end with the signal. */
+  /** Returns zx's `$` for custom code. Its commands are killed when the signal aborts. */
   shell(signal: AbortSignal): RunContext["$"];
-  /** Reaches servers other than nodes; absent in a simulation. */
+  /** Fetches from servers other than nodes; absent in a simulation. */
   readonly fetch?: typeof fetch;
   /** Signs transfers in a separate thread; absent in a simulation. */
   readonly signAhead?: NonNullable<RunContext["signAhead"]>;
-  /** Starts watching the machine for trouble that affects the run; absent in a simulation. */
+  /** Starts monitoring the host for problems that affect the run; absent in a simulation. */
   readonly watchMachine?: (options: { events: EventSink; onBroken: (error: CodedError) => void }) => MachineWatch;
-  /** Does the work before the teardown. By default it does all of a run, up to the judgement. */
-  readonly act?: (run: Run) => Promise<Conducted>;
+  /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
+  readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }
 
-/** A run that has begun, with what its stages share. */
+/** A run in progress, with the state that its stages share. */
 export interface Run extends RunOptions {
   readonly recorder: Recorder;
-  /** Removes secrets. */
+  /** Removes secrets from a value before it is written. */
   redact<T>(value: T): T;
   readonly stages: StageRunner;
   readonly teardown: TeardownStack;
   readonly inventory: InventoryBook;
   readonly machine: MachineWatch | undefined;
-  /** Starts the run's processes, once preflight is over; null for a run without processes. */
+  /** The guardian that starts the run's processes. Null before preflight, and for a run without processes. */
   guardian: Guardian | null;
-  /** Aborted with the error when the machine, the backend or the guardian is gone. The nodes can't stay up then. */
+  /** Aborts with the error when the machine, the backend or the guardian fails. The nodes can't be kept after that. */
   readonly broken: AbortController;
   /** Aborts when the run must end early. */
   readonly signal: AbortSignal;
@@ -127,7 +127,7 @@ export function beginRun(options: RunOptions): Run {
 /** A deployed network, with what a run needs to follow it. */
 export interface Network {
   readonly cluster: Cluster;
-  /** Nodes that ended although the run didn't stop them. */
+  /** Nodes that exited unexpectedly. */
   readonly dead: ReadonlySet<string>;
   /** Slot 0 on the run's clock. */
   readonly chainStart: number;

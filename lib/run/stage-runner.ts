@@ -1,9 +1,10 @@
 import type { Clock } from "../core/clock.ts";
-import { CodedError, errorText } from "../core/errors.ts";
+import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
 import type { EventSink } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Forecast } from "../model/workload.ts";
+import { asCoded, hasCode } from "./coded.ts";
 
 /** The stages of a run, in order. */
 export const STAGES = [
@@ -24,16 +25,18 @@ type Stage = (typeof STAGES)[number];
 export interface StageTiming {
   readonly stage: Stage;
   readonly outcome: "done" | "failed" | "late" | "cancelled";
-  /** On the run's clock. */
+  /** Start time on the run's clock. */
   readonly startedAt: number;
   readonly ms: number;
 }
 
 /**
- * Time between the end of a stage's own wait and the stage's deadline, in ms. The wait ends first because its error
- * says what was last seen.
+ * A stage's inner wait times out this many ms before the stage's deadline, because its error is more useful: it
+ * includes the last observed state.
  */
 const INNER_MARGIN_MS = 5_000;
+
+const TIMEOUTS = ["NR-RUN-STAGE", "NR-CORE-DEADLINE"] as const;
 
 /** The work of a stage. Its own waits must end with the signal, and within `timeoutMs`. */
 type StageWork<T> = (signal: AbortSignal, timeoutMs: number) => Promise<T>;
@@ -43,7 +46,7 @@ interface StageRunnerOptions {
   readonly events: EventSink;
   /** Time limits in ms. */
   readonly deadlines: Readonly<Record<Stage, number>>;
-  /** Ends every stage, except those that have their own signal. */
+  /** Aborts every stage that isn't given a different signal. */
   readonly signal: AbortSignal;
 }
 
@@ -84,13 +87,11 @@ export class StageRunner {
       signal.throwIfAborted();
       const limit = { clock, what: `stage ${stage}`, timeoutMs: deadlineMs, signal, code: "NR-RUN-STAGE" } as const;
       // The work has the same signal and winds down by itself.
-      return await orAbort(
-        withDeadline(limit, (inner) => work(inner, deadlineMs - INNER_MARGIN_MS)),
-        signal,
-      );
+      const working = withDeadline(limit, (inner) => work(inner, deadlineMs - INNER_MARGIN_MS));
+      return await orAbort(working, signal);
     } catch (thrown) {
-      outcome = signal.aborted ? "cancelled" : isLate(thrown) ? "late" : "failed";
-      throw asCoded(thrown, stage);
+      outcome = signal.aborted ? "cancelled" : hasCode(thrown, ...TIMEOUTS) ? "late" : "failed";
+      throw asCoded(thrown, "NR-RUN-STAGE", `stage ${stage} failed`);
     } finally {
       const ms = clock.now() - startedAt;
       this.#timings.push({ stage, outcome, startedAt, ms });
@@ -103,22 +104,13 @@ export class StageRunner {
     try {
       await this.run(stage, work);
     } catch (thrown) {
-      if (this.#options.signal.aborted || !isLate(thrown)) throw thrown;
-      this.#options.events.emit("warning", { text: asCoded(thrown, stage).message });
+      if (this.#options.signal.aborted || !hasCode(thrown, ...TIMEOUTS)) throw thrown;
+      this.#options.events.emit("warning", { text: errorText(thrown) });
     }
   }
 }
 
-function isLate(thrown: unknown): boolean {
-  return thrown instanceof CodedError && (thrown.code === "NR-RUN-STAGE" || thrown.code === "NR-CORE-DEADLINE");
-}
-
-function asCoded(thrown: unknown, stage: Stage): CodedError {
-  if (thrown instanceof CodedError) return thrown;
-  return new CodedError("NR-RUN-STAGE", `stage ${stage} failed: ${errorText(thrown)}`, { cause: thrown });
-}
-
-/** Genesis wallets that can be written and read for a node per second, on a busy machine. */
+/** Number of genesis wallets that a busy machine can write and read per second, for one node. */
 const GENESIS_WALLETS_PER_SECOND = 10_000;
 
 /**

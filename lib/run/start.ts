@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { must } from "../core/errors.ts";
-import { startGuardian } from "../host/guardian/client.ts";
 import { watchMachine } from "../host/machine/machine-watch.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { markVariables } from "../host/processes/run-marks.ts";
@@ -22,10 +21,11 @@ import { lockPlan } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { executeRun } from "./execute.ts";
+import { startGuardianIn } from "./part-from-guardian.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
 
-/** Everything that plans can name, and the backends behind the names. */
+/** The registry of everything that a plan can refer to, and the backends that implement it. */
 export interface Parts {
   readonly registry: Registry;
   readonly deployers: ReadonlyMap<string, Deployer>;
@@ -43,19 +43,18 @@ export interface RunRecord {
   /** The command line that repeats it, if it came from one. */
   readonly command?: string | undefined;
   readonly events: readonly RunEvent[];
-  /** Null while the run goes on. */
+  /** Null while the run is in progress. */
   readonly report: RunReport | null;
 }
 
-/** A run that is about to start. */
 export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "secrets"> {
   readonly parts: Parts;
-  /** A new one by default. */
+  /** If omitted, a new id is generated. */
   readonly runId?: string | undefined;
   readonly resolved: ResolvedPlan;
   readonly scenarioDigest: string | null;
   /** File that defined the plan; absent if there was none. */
-  readonly scenario?: string;
+  readonly scenario?: string | undefined;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   readonly sources?: KeptSources | undefined;
@@ -67,12 +66,11 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   onStart(run: { readonly runId: string; readonly folder: string }): (event: RunEvent) => void;
 }
 
-/** A run that has started. */
 export interface StartedRun {
   readonly runId: string;
   /** Absolute path of the run folder. */
   readonly folder: string;
-  /** Never rejects. */
+  /** This promise never rejects: failures become the verdict. */
   readonly report: Promise<RunReport>;
 }
 
@@ -81,7 +79,7 @@ export interface StartedRun {
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE when its evidence can't be written
  */
 export async function startRun(options: StartOptions): Promise<StartedRun> {
-  const { parts, resolved, scenarioDigest, scenario, command, sources } = options;
+  const { parts, resolved, scenarioDigest, scenario, command, sources, interrupt, keep, act, secrets } = options;
   const { plan, digest, customs } = resolved;
   const { setup } = plan;
   const registry = withCustomNodeKind(parts.registry, customs);
@@ -111,10 +109,12 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, value) },
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
-    startGuardian: () => startGuardian({ runId, clock: systemClock, logFile: join(path, "guardian.log"), cwd: path }),
+    startGuardian: () => startGuardianIn(path, runId),
     listeners: [options.onStart({ runId, folder: path }), (event) => void recorded.push(event)],
-    interrupt: options.interrupt,
-    keep: options.keep,
+    interrupt,
+    keep,
+    act,
+    secrets,
     shell: (signal) => {
       const { folder: cwd, env } = parts.place();
       const marked = { ...env, ...markVariables({ runId, role: "runner" }) };
@@ -122,22 +122,20 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     },
     watchMachine: (options) => watchMachine({ ...options, folder: path }),
     ...(plan.observability?.metricsQueryUrl && { fetch: proxiedFetch(parts.place().env) }),
-    signAhead: (rows) => startSigningAhead(rows),
+    signAhead: startSigningAhead,
     ...(setup && {
       setup: async (events, signal) => {
         // Imported only when needed: most runs have no tasks, and their code for downloads and archives takes time to
         // load.
         const { runSetup } = await import("./setup.ts");
-        const tasks = new Map([...registry.tasks, ...customs.tasks]);
-        await runSetup({ runId, setup, tasks, place: parts.place(), events, signal });
+        const known = new Map([...registry.tasks, ...customs.tasks]);
+        await runSetup(setup, { ...parts.place(), known, runId, signal }, events);
       },
     }),
-    ...(options.act && { act: options.act }),
-    ...(options.secrets && { secrets: options.secrets }),
   });
   const report = ending.then(async (ended) => {
     // A network that is only deployed has no verdict to explain.
-    if (options.page !== false && !options.act)
+    if (options.page !== false && !act)
       await parts.writePage?.({ folder: path, plan, command, events: recorded, report: ended });
     return ended;
   });
@@ -145,8 +143,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
 }
 
 /**
- * Returns the id of a simulated run. Seed, scenario and program determine everything that happens in it, so equal runs
- * have equal ids. The id is in the event stream, so it must not contain the time of day.
+ * Returns the id of a simulated run. The seed, scenario and program fully determine such a run, so identical runs share
+ * an id. It appears in the event stream, so it must not contain the time of day.
  */
 function simulatedRunId(planDigest: string, scenarioDigest: string | null): string {
   const digest = createHash("sha256")
@@ -156,8 +154,8 @@ function simulatedRunId(planDigest: string, scenarioDigest: string | null): stri
 }
 
 /**
- * Returns a function that gives the id itself, then `-2`, `-3` and so on, until there is no folder of that name: no
- * run's evidence is overwritten.
+ * Returns a function that yields the id, then the id with `-2`, `-3` and so on, so that no existing run folder is
+ * overwritten.
  */
 function counted(id: string): () => string {
   let count = 0;

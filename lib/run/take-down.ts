@@ -13,12 +13,13 @@ import { readRegular } from "../host/run-folder/regular-file.ts";
 import type { InventoryItem } from "../model/inventory.ts";
 import { type RunReport, readReport } from "./run-report.ts";
 
-/** Result of taking a run down. */
+type Variables = Readonly<Record<string, string | undefined>>;
+
 export interface TakenDown {
   readonly removal: Removal;
   /** The run's report with its current inventory; null if its folder has none. */
   readonly report: RunReport | null;
-  /** The error of a Docker Engine that couldn't be asked, if the run isn't known to use it. */
+  /** The error from an unreachable Docker Engine, if the run isn't known to use one. */
   readonly unreachable?: CodedError;
 }
 
@@ -29,11 +30,7 @@ export interface TakenDown {
  * @param env names the engine if the run's report doesn't
  * @throws CodedError NR-DOCKER-* when the run used an engine that can't be reached
  */
-export async function takeDown(
-  runId: string,
-  folder: string | null,
-  env: Readonly<Record<string, string | undefined>>,
-): Promise<TakenDown> {
+export async function takeDown(runId: string, folder: string | null, env: Variables): Promise<TakenDown> {
   const path = folder === null ? null : join(folder, "run.json");
   const report = path === null ? null : recordedReport(path);
   const { engine, unreachable } = await engineOf(report, folder, env);
@@ -53,7 +50,7 @@ export async function takeDown(
 async function engineOf(
   report: RunReport | null,
   folder: string | null,
-  env: Readonly<Record<string, string | undefined>>,
+  env: Variables,
 ): Promise<{ engine: Engine | null; unreachable?: CodedError }> {
   if (report && report.deployer !== "compose") return { engine: null };
   const { recordedEngine } = await import("../host/docker/engine/address.ts");
@@ -61,21 +58,14 @@ async function engineOf(
   const { connectEngine, presentEngine } = await import("../host/docker/engine/engine.ts");
   try {
     if (recorded) return { engine: await connectEngine(recorded, systemClock) };
-    return { engine: await presentEngine(engineVariables(report, env), systemClock) };
+    // If the run folder doesn't name the engine, the inventory may.
+    const url = report?.inventory.items.map(({ id }) => readItemId(id)?.url).find((each) => each !== undefined);
+    return { engine: await presentEngine(url === undefined ? env : { ...env, DOCKER_HOST: url }, systemClock) };
   } catch (thrown) {
     // Most runs use no engine, so one that is not started must not prevent the removal of their processes.
     if (report || !(thrown instanceof CodedError)) throw thrown;
     return { engine: null, unreachable: thrown };
   }
-}
-
-/** Adds the engine's address from the inventory, for a run whose folder doesn't record its engine. */
-function engineVariables(
-  report: RunReport | null,
-  env: Readonly<Record<string, string | undefined>>,
-): Readonly<Record<string, string | undefined>> {
-  const named = report?.inventory.items.map(({ id }) => readItemId(id)?.url).find((url) => url !== undefined);
-  return named === undefined ? env : { ...env, DOCKER_HOST: named };
 }
 
 async function recordRemoval(
@@ -107,7 +97,7 @@ function recordedReport(path: string): RunReport | null {
   }
 }
 
-/** Tells whether an item no longer exists; false if that can't be checked here. */
+/** Checks whether an item is gone; false if that can't be determined here. */
 async function isGone({ kind, id }: InventoryItem, engine: Engine | null): Promise<boolean> {
   const [, pid, startTicks] = /^pid (\d+) @ (\d+)$/.exec(id) ?? [];
   if (kind === "process" && pid !== undefined) {

@@ -1,18 +1,13 @@
 import type { Clock } from "../core/clock.ts";
-import { CodedError, errorText } from "../core/errors.ts";
+import type { CodedError } from "../core/errors.ts";
 import { withDeadline } from "../core/wait.ts";
+import { asCoded } from "./coded.ts";
 
 interface Step {
   readonly title: string;
   readonly undo: (signal: AbortSignal) => Promise<void>;
   readonly isWork: boolean;
-  readonly handOver?: () => Promise<void>;
-}
-
-/** A teardown step that failed. The others still ran. */
-export interface TeardownFailure {
-  readonly title: string;
-  readonly error: CodedError;
+  readonly handOver?: (() => Promise<void>) | undefined;
 }
 
 /**
@@ -29,15 +24,15 @@ export class TeardownStack {
 
   /** @param handOver prepares the thing to outlive this process */
   push(title: string, undo: (signal: AbortSignal) => Promise<void>, handOver?: () => Promise<void>): void {
-    this.#steps.push({ title, undo, isWork: false, ...(handOver && { handOver }) });
+    this.#steps.push({ title, undo, isWork: false, handOver });
   }
 
-  /** Adds a step that only ends work of this process. */
+  /** Adds a step that stops work in this process. It runs even if the nodes are kept. */
   pushWork(title: string, end: () => Promise<void>): void {
     this.#steps.push({ title, undo: end, isWork: true });
   }
 
-  /** Does work of this process until the teardown, which then waits for its end. */
+  /** Runs work in the background until the teardown, which aborts it and waits for it to finish. */
   background(title: string, work: (over: AbortSignal) => Promise<unknown>): void {
     const over = new AbortController();
     const done = work(over.signal);
@@ -52,7 +47,7 @@ export class TeardownStack {
     for (const { handOver } of this.#steps) await handOver?.();
   }
 
-  /** Drops the steps that would remove things, because they are to stay. Work of this process still ends. */
+  /** Drops the steps that remove resources, so that those stay up. Steps that stop work in this process remain. */
   abandon(): void {
     const steps = this.#steps.splice(0);
     this.#steps.push(...steps.filter(({ isWork }) => isWork));
@@ -60,25 +55,18 @@ export class TeardownStack {
 
   /**
    * Runs every step, each with its own time limit, even if others fail.
-   * @returns the steps that failed or were late
+   * @returns the errors of the steps that failed or timed out
    */
-  async run(stepTimeoutMs: number): Promise<TeardownFailure[]> {
-    const failures: TeardownFailure[] = [];
+  async run(timeoutMs: number): Promise<CodedError[]> {
+    const errors: CodedError[] = [];
     for (let step = this.#steps.pop(); step; step = this.#steps.pop()) {
       const { title, undo } = step;
       try {
-        await withDeadline(
-          { clock: this.#clock, what: title, timeoutMs: stepTimeoutMs, code: "NR-RUN-TEARDOWN" },
-          undo,
-        );
+        await withDeadline({ clock: this.#clock, what: title, timeoutMs, code: "NR-RUN-TEARDOWN" }, undo);
       } catch (thrown) {
-        const error =
-          thrown instanceof CodedError
-            ? thrown
-            : new CodedError("NR-RUN-TEARDOWN", `${title} failed: ${errorText(thrown)}`, { cause: thrown });
-        failures.push({ title, error });
+        errors.push(asCoded(thrown, "NR-RUN-TEARDOWN", `${title} failed`));
       }
     }
-    return failures;
+    return errors;
   }
 }

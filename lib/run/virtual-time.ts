@@ -1,7 +1,6 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { CodedError } from "../core/errors.ts";
 import type { SimulatedTime } from "../model/deployer.ts";
-import type { RunEvent } from "../model/events.ts";
 import type { CustomPieces } from "./pieces.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
@@ -15,18 +14,20 @@ export async function inVirtualTime(
   // Threads and the machine run in real time, which would make simulated runs differ.
   const { setup, signAhead: _, watchMachine: __, fetch: ___, ...inTime } = options;
   const outside = new AbortController();
-  const watch = new OutsideWatch((error) => outside.abort(error));
-  time.onStandstill(() => watch.standstill());
+  const caller = new AsyncLocalStorage<string | null>();
+  const hook = realWaitHook(caller, outside);
+  time.onStandstill(() => outside.abort(standstillError(caller.getStore() ?? "the run")));
   const { path, events, writeJson, freeReserve } = options.folder;
-  watch.start();
+  hook.enable();
   try {
     return await time.drive(
       execute({
         ...inTime,
         clock: time,
         wallAtStart: time.now(),
-        customs: watch.pieces(options.customs),
-        listeners: options.listeners.map((listener) => watch.listener(listener)),
+        customs: tracked(options.customs, caller),
+        // A listener's I/O must not be blamed on the code that emitted the event.
+        listeners: options.listeners.map((listener) => (event) => caller.run(null, () => listener(event))),
         folder: {
           path,
           freeReserve,
@@ -40,17 +41,14 @@ export async function inVirtualTime(
       }),
     );
   } finally {
-    watch.stop();
+    hook.disable();
   }
 }
 
-/** Asynchronous context of a custom workload or expectation. */
-interface Watched {
-  readonly who: string;
-  told: boolean;
-}
+/** Names the custom workload or expectation whose code is running. */
+type Caller = AsyncLocalStorage<string | null>;
 
-/** Asynchronous resources that wait for the real world, with their usual names. */
+/** The types of async resource that wait for the real world, with descriptions for error messages. */
 const OUTSIDE: Readonly<Record<string, string>> = {
   Timeout: "a real timer",
   FSREQCALLBACK: "a file",
@@ -59,74 +57,46 @@ const OUTSIDE: Readonly<Record<string, string>> = {
   PIPEWRAP: "a socket or another process",
   UDPWRAP: "a socket",
   PROCESSWRAP: "another process",
-  GETADDRINFOREQWRAP: "a name's address",
+  GETADDRINFOREQWRAP: "a DNS lookup",
   WORKER: "a worker thread",
 };
 
-const hints = {
-  start:
-    "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep and read files while the scenario loads, or run it with --deployer local.",
-  standstill: "In a simulation time passes only while all code sleeps. Give ctx.clock.sleep more than 0 ms.",
-};
-
 /**
- * Watches custom workloads and expectations in a simulated run. While their code waits for the real world, virtual
- * minutes can pass, and a different number in each run.
+ * Creates a hook that ends the run when custom code waits for the real world. Minutes of virtual time can pass during
+ * such a wait, and a different amount in each run.
  */
-class OutsideWatch {
-  readonly #storage = new AsyncLocalStorage<Watched | null>();
-  readonly #onOutside: (error: CodedError) => void;
-  readonly #hook: { enable(): unknown; disable(): unknown };
+function realWaitHook(caller: Caller, outside: AbortController) {
+  const init = (_id: number, type: string) => {
+    const who = caller.getStore();
+    const what = OUTSIDE[type];
+    if (!who || what === undefined || outside.signal.aborted) return;
+    const hint =
+      "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep and read files while the scenario loads, or run it with --deployer local.";
+    outside.abort(new CodedError("NR-SIM-OUTSIDE", `${who} waits for ${what}`, { hint }));
+  };
+  // Tracking every promise would halve the simulation's speed, and promises themselves do no I/O.
+  const callbacks = { init, trackPromises: false };
+  return createHook(callbacks);
+}
 
-  /** @param onOutside called for the first such wait of each workload or expectation */
-  constructor(onOutside: (error: CodedError) => void) {
-    this.#onOutside = onOutside;
-    const init = (_id: number, type: string) => {
-      const watched = this.#storage.getStore();
-      const what = OUTSIDE[type];
-      if (!watched || watched.told || what === undefined) return;
-      watched.told = true;
-      onOutside(new CodedError("NR-SIM-OUTSIDE", `${watched.who} waits for ${what}`, { hint: hints.start }));
-    };
-    // Following every promise would halve the simulation's speed, and promises by themselves wait for nothing.
-    const callbacks = { init, trackPromises: false };
-    this.#hook = createHook(callbacks);
-  }
+function standstillError(who: string): CodedError {
+  return new CodedError("NR-SIM-STANDSTILL", `${who} keeps sleeping for 0 ms, so no time passes`, {
+    hint: "In a simulation time passes only while all code sleeps. Give ctx.clock.sleep more than 0 ms.",
+  });
+}
 
-  start(): void {
-    this.#hook.enable();
-  }
-
-  stop(): void {
-    this.#hook.disable();
-  }
-
-  /** Reports that the code that is running keeps time from passing. */
-  standstill(): void {
-    const who = this.#storage.getStore()?.who ?? "the run";
-    const message = `${who} keeps sleeping for 0 ms, so no time passes`;
-    this.#onOutside(new CodedError("NR-SIM-STANDSTILL", message, { hint: hints.standstill }));
-  }
-
-  /** Wraps workloads and expectations so that everything they do is watched. */
-  pieces({ workloads, expectations }: CustomPieces): CustomPieces {
-    const watch = <T extends object>(who: string, piece: T): T =>
-      new Proxy(piece, {
-        get: (target, key) => {
-          const value: unknown = Reflect.get(target, key);
-          if (typeof value !== "function") return value;
-          return (...args: unknown[]) =>
-            this.#storage.run({ who, told: false }, () => Reflect.apply(value, target, args) as unknown);
-        },
-      });
-    return {
-      workloads: new Map([...workloads].map(([name, piece]) => [name, watch(`the workload ${name}`, piece)])),
-      expectations: new Map([...expectations].map(([name, piece]) => [name, watch(`the expectation ${name}`, piece)])),
-    };
-  }
-
-  /** Wraps a listener, so that its work doesn't count as a wait of the code that emits the event. */
-  listener(listener: (event: RunEvent) => void): (event: RunEvent) => void {
-    return (event) => this.#storage.run(null, () => listener(event));
-  }
+/** Wraps custom workloads and expectations so that `caller` names them in everything that they do. */
+function tracked({ workloads, expectations }: CustomPieces, caller: Caller): CustomPieces {
+  const track = <T extends object>(who: string, piece: T): T =>
+    new Proxy(piece, {
+      get: (target, key) => {
+        const value: unknown = Reflect.get(target, key);
+        if (typeof value !== "function") return value;
+        return (...args: unknown[]) => caller.run(who, () => Reflect.apply(value, target, args) as unknown);
+      },
+    });
+  return {
+    workloads: new Map([...workloads].map(([name, piece]) => [name, track(`the workload ${name}`, piece)])),
+    expectations: new Map([...expectations].map(([name, piece]) => [name, track(`the expectation ${name}`, piece)])),
+  };
 }

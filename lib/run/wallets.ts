@@ -7,15 +7,15 @@ import type { EventSink } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
 
-/** Wallets made at a time, before other code gets a turn: about 15 ms of work. */
+/** Number of wallets to create before yielding to the event loop: about 15 ms of work. */
 const STEP = 250;
-/** Number of wallets, and ms on the run's clock, after which a progress line appears: whichever comes first. */
-const TELL_EACH = 10_000;
-const TELL_EVERY_MS = 1_000;
+/** Progress is reported after this many wallets or this much time, whichever comes first. */
+const REPORT_EVERY_WALLETS = 10_000;
+const REPORT_EVERY_MS = 1_000;
 
 /**
- * Creates the keys of a plan's wallets, so that later users have them at once. It often gives other code a turn, so
- * that Ctrl-C works, and reports its progress.
+ * Derives and caches the keys of a plan's wallets. Yields to the event loop often so that Ctrl-C works, and reports its
+ * progress.
  */
 export async function makeWallets(
   plan: Plan,
@@ -23,13 +23,14 @@ export async function makeWallets(
 ): Promise<void> {
   const { count } = plan.wallets;
   const wallets = derivedWallets(plan);
-  let told = { made: 0, at: clock.now() };
+  let reported = { made: 0, at: clock.now() };
   for (let made = STEP; made < count; made += STEP) {
     wallets.first(made);
-    // A simulation's record stays the same each time: no time passes on its clock meanwhile, so only the number counts.
-    if (made - told.made >= TELL_EACH || clock.now() - told.at >= TELL_EVERY_MS) {
+    // No virtual time passes here, so in a simulation only the count triggers a report, and the events stay
+    // reproducible.
+    if (made - reported.made >= REPORT_EVERY_WALLETS || clock.now() - reported.at >= REPORT_EVERY_MS) {
       events.emit("task.note", { task: "wallets", text: `${made} of ${count} made` });
-      told = { made, at: clock.now() };
+      reported = { made, at: clock.now() };
     }
     await clock.sleep(0, signal);
   }

@@ -6,7 +6,7 @@ import { contextFor } from "./context.ts";
 import { makeExpectations, makeWorkloads, type PlannedExpectation } from "./pieces.ts";
 import { currentSlot, type Network, type Run } from "./run.ts";
 
-/** The judged part of a run: from the first common block to the end of the stage settle. */
+/** The judged part of a run, from the first common block to the end of the settle stage. */
 export interface Window {
   /** End of the drive on the run's clock. */
   readonly driveEnds: number;

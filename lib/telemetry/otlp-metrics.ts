@@ -27,9 +27,9 @@ interface Request {
 }
 
 /**
- * Reads the metrics that a program pushed as OTLP in protobuf. Returns the sum of each metric under `NAME`, and that for
- * each value of a label under `NAME{LABEL="VALUE"}`. A histogram gives `NAME_count` and `NAME_sum`.
- * @throws Error if the bytes are no such message
+ * Decodes an OTLP protobuf metrics request. Returns each metric's total under `NAME`, and its total for each label
+ * value under `NAME{LABEL="VALUE"}`. A histogram yields `NAME_count` and `NAME_sum`.
+ * @throws Error if the bytes aren't a valid request
  */
 export function readOtlpMetrics(bytes: Uint8Array): Record<string, number> {
   const { resources } = REQUEST.toObject(REQUEST.decode(bytes), { arrays: true, longs: Number }) as Request;
@@ -53,7 +53,7 @@ export function readOtlpMetrics(bytes: Uint8Array): Record<string, number> {
   return Object.fromEntries([...sums].filter(([, value]) => Number.isFinite(value)));
 }
 
-/** Writes a name as Prometheus does, so that thresholds can name it. */
+/** Converts a name to its Prometheus form, so that thresholds can refer to it. */
 function plain(name: string): string {
   return name.replaceAll(/[^\w:]/g, "_");
 }

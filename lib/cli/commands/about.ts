@@ -6,7 +6,7 @@ import { readFlag } from "../arguments.ts";
 import { type CommandDetail, type ListedCommand, loadCommand } from "../command.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 
-/** Shows what this build is, and with `--json` what it can do. */
+/** Shows the version of this build. With `--json`, also lists its commands, scenario API and error codes. */
 export const aboutCommand: CommandDetail = {
   options: [{ flags: "--json", summary: "Print one JSON document with commands, scenario API and error codes" }],
   examples: [
@@ -28,7 +28,7 @@ const Names = v.array(v.string());
 /** The document that `about --json` prints. Other builds read it too. */
 export const AboutSchema = v.object({
   v: v.literal(1),
-  /** Version, commit and sources. */
+  /** The version, the commit and a digest of the sources. */
   build: v.string(),
   /** Operating system and processor, as Node names them. */
   system: v.string(),
@@ -42,7 +42,6 @@ export const AboutSchema = v.object({
 });
 export type About = v.InferOutput<typeof AboutSchema>;
 
-/** Describes this build. */
 export async function aboutThis(commands: readonly ListedCommand[]): Promise<About> {
   const loaded = await Promise.all(commands.map(loadCommand));
   return {

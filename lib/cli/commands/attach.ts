@@ -6,18 +6,18 @@ import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachFindings } from "../../plan/checks/expectations.ts";
 import type { Settings } from "../../plan/choose.ts";
-import { readEnvironment } from "../../plan/environment.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
-import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
+import { resolve } from "../../plan/resolve.ts";
 import { walletsOf } from "../../run/wallets.ts";
 import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
 import { readKeys } from "../attach-keys.ts";
 import { checkSameNetwork, readUpRun, type UpRun } from "../attach-run.ts";
 import { checkTargets, readTargets, type Targets } from "../attach-targets.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, without } from "../command.ts";
 import { loadPlan } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
 import { RUN_OPTIONS, type RunSettings, runSettings } from "../run-flags.ts";
@@ -29,14 +29,14 @@ export const attachCommand: CommandDetail = {
   options: [
     { flags: "--node <name=url>", summary: "Address of a node's HTTP API; once for each node", repeatable: true },
     { flags: "--testing <name=port>", summary: "Port of a node's testing server, needed for blobs", repeatable: true },
-    { flags: "--run <run>", summary: "A network that up or --keep left up on this machine, instead of addresses" },
+    { flags: "--run <run>", summary: "Attach to a network that up or --keep left running on this machine" },
     { flags: "--allow-writes", summary: "Let workloads send transactions and blobs; otherwise the run only reads" },
     {
       flags: "--keys <file>",
       summary: "JSON file with the wallets to send from; their secrets are never shown or recorded",
     },
-    ...PLAN_OPTIONS.filter(({ flags }) => !/--(deployer|node-bin)/.test(flags)),
-    ...RUN_OPTIONS.filter(({ flags }) => !/--keep/.test(flags)),
+    ...without(PLAN_OPTIONS, "deployer", "node-bin"),
+    ...without(RUN_OPTIONS, "keep"),
   ],
   examples: [
     ["attach watch.scenario.ts --run latest", "judge the newest network left up, without sending anything"],
@@ -44,24 +44,19 @@ export const attachCommand: CommandDetail = {
     ["attach watch.scenario.ts --node validator-0=http://10.0.0.5:8080", "a node on another machine"],
   ],
   async run(args, world) {
-    const environment = readEnvironment(world.env);
-    const settings = planSettings(args, environment);
-    const how = runSettings(args, environment, world);
+    const settings = planSettings(args, world);
+    const how = runSettings(args, world);
     const { up, targets } = await networkOf(args, how, world);
     const keysFile = args.value("keys");
     const keys = keysFile === undefined ? [] : readKeys(resolvePath(world.folder, keysFile));
     const parts = builtIn();
     const allowWrites = args.has("allow-writes");
+    const hasProcesses = up?.lock.plan.deployer === "local";
 
     const deployerFor = (wallets: typeof keys) =>
       createAttachedDeployer({
         nodes: targets.nodes,
-        own: up && {
-          runId: up.runId,
-          folder: up.folder,
-          hasProcesses: isOfProcesses(up),
-          chainStartMs: up.binding.chainStartMs,
-        },
+        own: up && { runId: up.runId, folder: up.folder, hasProcesses, chainStartMs: up.binding.chainStartMs },
         allowWrites,
         wallets,
         openTransport: (node) => createUndiciTransport(node, systemClock),
@@ -74,37 +69,38 @@ export const attachCommand: CommandDetail = {
     const { plan, forecast } = resolved;
     if (resolved.customs.nodeKind) {
       throw new CodedError("NR-ATTACH-NETWORK", `nodes of the kind ${plan.nodeKind} have no blockchain to follow`, {
-        hint: "Let the scenario start its own network, with nomos-run run.",
+        hint: "Use nomos-run run, which starts a network for the scenario.",
       });
     }
-    checkTargets(
-      targets.nodes,
-      plan.topology.nodes.map((node) => node.name),
-    );
+    checkTargets(targets.nodes, plan);
     if (up) checkSameNetwork(plan, up);
     const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
     const kept = nodeKind.keptWallets?.(plan);
     if (kept && keysFile !== undefined) {
-      throw new CodedError("NR-CLI-OPTION", `nodes of the kind ${plan.nodeKind} can't use the wallets of --keys`, {
-        hint: "They pay from wallets of their own. Leave out --keys.",
-      });
+      throw optionError(
+        `nodes of the kind ${plan.nodeKind} can't use the wallets of --keys`,
+        "They pay from their built-in wallets. Leave out --keys.",
+      );
     }
     const wallets = up && !kept ? walletsOf(plan, nodeKind.genesis(plan)) : keys;
     const { withoutTesting } = targets;
-    const hasProcesses = isOfProcesses(up);
     const usable = kept?.keys.length ?? wallets.length;
     const means = { allowWrites, wallets: usable, isOwnRun: up !== null, hasProcesses, withoutTesting };
-    refuse(resolved, attachFindings(plan, forecast, means, registry));
+    const problems = attachFindings(plan, forecast, means, registry).map((finding) => resolved.sources.locate(finding));
+    if (problems.length > 0) throw new RefusedPlan(`the plan ${JSON.stringify(plan.name)}`, problems);
     deployers.set(ATTACHED, deployerFor(wallets));
 
     const secrets = keys.map(({ secret }) => secret);
     const again = ["attach", ...args.positionals, ...decidingWords(args, attachCommand.options, plan.seed)];
-    return runAll(
-      [{ resolved, scenarioDigest: digest, scenario, secrets, again, sources: sourcesOf(loaded, world.env, secrets) }],
-      how,
-      { ...parts, registry, deployers },
-      world,
-    );
+    const run = {
+      resolved,
+      scenarioDigest: digest,
+      scenario,
+      secrets,
+      again,
+      sources: sourcesOf(loaded, world.env, secrets),
+    };
+    return runAll([run], how, { ...parts, registry, deployers }, world);
   },
 };
 
@@ -120,38 +116,28 @@ async function networkOf(
   const written = args.value("run");
   const nodes = args.values("node");
   if ((written === undefined) === (nodes.length === 0)) {
-    const message = written === undefined ? "nothing to attach to was named" : "--run and --node exclude each other";
-    throw new CodedError("NR-CLI-OPTION", message, {
-      hint: "Give --run RUN for a network left up on this machine, or --node NAME=http://HOST:PORT for each node.",
-    });
+    const message =
+      written === undefined ? "attach needs either --run or --node" : "--run and --node can't be used together";
+    throw optionError(
+      message,
+      "Give --run RUN for a network left up on this machine, or --node NAME=http://HOST:PORT for each node.",
+    );
   }
   if (written === undefined) return { up: null, targets: readTargets(nodes, args.values("testing")) };
   const fixed = ["testing", "keys", "seed", "profile", "node-kind"].find((flag) => args.has(flag));
   if (fixed !== undefined) {
-    throw new CodedError("NR-CLI-OPTION", `--${fixed} and --run can't be used together`, {
-      hint: "The recorded run determines it.",
-    });
+    throw optionError(
+      `--${fixed} and --run can't be used together`,
+      "The run that deployed the network has already set it. Leave it out.",
+    );
   }
   const up = await readUpRun(findNetworkFolder(out, written, world.folder), world.env);
   return { up, targets: { nodes: up.binding.nodes, withoutTesting: [] } };
 }
 
-/** Tells whether a network's nodes are processes on this machine. */
-function isOfProcesses(up: UpRun | null): boolean {
-  return up?.lock.plan.deployer === "local";
-}
-
-/** Returns the settings that the network's own plan determines. */
+/** Returns the settings that must match the plan which the network was deployed with. */
 function givenBy(up: UpRun | null): Pick<Settings, "seed" | "profile" | "nodeKind"> {
   if (!up) return {};
   const { seed, profile, nodeKind } = up.lock.plan;
   return { seed, profile, nodeKind };
-}
-
-function refuse({ plan, sources }: ResolvedPlan, findings: ReturnType<typeof attachFindings>): void {
-  if (findings.length === 0) return;
-  throw new RefusedPlan(
-    `the plan ${JSON.stringify(plan.name)}`,
-    findings.map((finding) => sources.locate(finding)),
-  );
 }

@@ -1,12 +1,11 @@
 import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { spelledPath } from "../../host/files/paths.ts";
 import { packScenario } from "../../host/scenario-files/bundle.ts";
 import type { CommandDetail } from "../command.ts";
 import { cacheFolder, loadPlan } from "../load-plans.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
 
-/** File name ending of packed scenarios. */
 const BUNDLE_ENDING = ".scenario.tgz";
 
 /** Packs a scenario into one file, to run it elsewhere. */
@@ -14,10 +13,10 @@ export const bundleCommand: CommandDetail = {
   options: [
     {
       flags: "--asset <path>",
-      summary: "A file or folder that the scenario reads, to pack as well",
+      summary: "Also pack this file or folder, which the scenario reads",
       repeatable: true,
     },
-    { flags: "--to <file>", summary: `The archive; NAME${BUNDLE_ENDING} in this folder by default` },
+    { flags: "--to <file>", summary: `Path of the archive; NAME${BUNDLE_ENDING} in this folder by default` },
   ],
   examples: [
     ["bundle chaos.scenario.ts", "pack it and everything it imports into chaos.scenario.tgz"],
@@ -32,25 +31,18 @@ export const bundleCommand: CommandDetail = {
     const assets = args.values("asset").map((asset) => spelledPath(resolve(folder, asset)));
     const absent = assets.find((asset) => !existsSync(asset));
     if (absent !== undefined) {
-      throw new CodedError(
-        "NR-CLI-VALUE",
-        `--asset can't be ${JSON.stringify(relative(folder, absent))}: it isn't there`,
-        {
-          hint: "Name an existing file or folder.",
-        },
+      throw valueError(
+        `--asset can't be ${JSON.stringify(relative(folder, absent))}: it doesn't exist`,
+        "Name an existing file or folder.",
       );
     }
     const name = basename(path).replace(/(\.scenario)?\.m?[jt]s$/, "");
     const out = resolve(folder, args.value("to") ?? `${name}${BUNDLE_ENDING}`);
     if (!out.endsWith(BUNDLE_ENDING)) {
-      throw new CodedError("NR-CLI-VALUE", `--to can't be ${JSON.stringify(args.value("to"))}`, {
-        hint: `The name must end in ${BUNDLE_ENDING}.`,
-      });
+      throw invalidFlag("--to", args.value("to"), `The name must end in ${BUNDLE_ENDING}.`);
     }
     if (existsSync(out)) {
-      throw new CodedError("NR-CLI-VALUE", `${relative(folder, out)} already exists`, {
-        hint: "Delete it, or name another with --to.",
-      });
+      throw valueError(`${relative(folder, out)} already exists`, "Delete it, or choose a different name with --to.");
     }
     const packed = await packScenario({ path, files, assets, out, cacheFolder: cacheFolder(env) });
     output.write(`wrote ${relative(folder, out)}:\n${packed.map((each) => `  ${each}\n`).join("")}`);

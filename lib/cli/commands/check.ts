@@ -13,10 +13,10 @@ import { COMPILER_OPTIONS } from "./init.ts";
 /** TypeScript's errors for UTF-16 without a byte-order mark, which the scenario loader can read. */
 const UNREADABLE = /\bTS(1127|1490)\b/;
 
-/** Checks a scenario file as an editor does. */
+/** Type-checks a scenario file, as an editor would. */
 export const checkCommand: CommandDetail = {
   options: [],
-  examples: [["check chaos.scenario.ts", "its types, and that it exports a plan"]],
+  examples: [["check chaos.scenario.ts", "check its types, and that it exports a plan"]],
   async run(args, world) {
     const { output, env, folder } = world;
     const [written = ""] = args.positionals;
@@ -37,7 +37,7 @@ export const checkCommand: CommandDetail = {
     }
     const { refused } = await loadPlan(written, world);
     if (refused.length > 0) throw allRefused(refused);
-    output.write(`${written}: its types are right and it exports a plan\n`);
+    output.write(`${written}: it has no type errors and exports a plan\n`);
   },
 };
 

@@ -2,9 +2,11 @@ import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { leftOf, type PresentRun, presentRuns, removalText, removeRun } from "../../host/processes/present-runs.ts";
 import { nearest } from "../../plan/nearest.ts";
+import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { notes } from "../notes.ts";
+import { notes, warnOfUnreachable } from "../notes.ts";
+import { optionError, unknownRunError } from "../refusals.ts";
 
 /** Removes processes and containers that runs left behind. Run folders stay. */
 export const cleanCommand: CommandDetail = {
@@ -18,18 +20,14 @@ export const cleanCommand: CommandDetail = {
     ["clean --all", "also remove networks that were left up on purpose"],
   ],
   async run(args, { output, env }) {
-    const { runs, engine, unreachable, noCluster } = await presentRuns(env, systemClock);
-    if (unreachable) notes.warn(`containers are not looked for: ${unreachable.message}`);
-    if (noCluster) notes.warn(`pods are not looked for: ${noCluster.message}`);
-    const chosen = choose(runs, args.positionals[0], { all: args.has("all"), force: args.has("force") });
-    if (chosen.length === 0) {
-      output.write("nothing to remove\n");
-      return EXIT.passed;
-    }
+    const present = await presentRuns(env, systemClock);
+    warnOfUnreachable(present);
+    const chosen = choose(present.runs, args);
+    if (chosen.length === 0) return output.write("nothing to remove\n");
     let left = 0;
     for (const { runId, inCluster } of chosen) {
-      const removal = await removeRun(runId, engine, systemClock, { inCluster });
-      output.write(`${runId}: ${removalText(removal) ?? "nothing was left of it"}\n`);
+      const removal = await removeRun(runId, present.engine, systemClock, { inCluster });
+      output.write(`${runId}: ${removalText(removal) ?? "already gone"}\n`);
       for (const { what, remove } of leftOf(removal)) notes.warn(`${what} is still there; remove it with: ${remove}`);
       left += leftOf(removal).length;
     }
@@ -37,27 +35,21 @@ export const cleanCommand: CommandDetail = {
   },
 };
 
-function choose(
-  runs: readonly PresentRun[],
-  written: string | undefined,
-  { all, force }: { all: boolean; force: boolean },
-): readonly PresentRun[] {
+function choose(runs: readonly PresentRun[], args: Arguments): readonly PresentRun[] {
+  const [written] = args.positionals;
+  const all = args.has("all");
+  const force = args.has("force");
   if (written === undefined) {
-    if (force) {
-      throw new CodedError("NR-CLI-OPTION", "--force needs the name of a run", {
-        hint: "--force removes one run at a time.",
-      });
-    }
+    if (force) throw optionError("--force needs the name of a run", "--force removes one run at a time.");
     return runs.filter(({ state }) => state === "leftover" || (all && state === "kept"));
   }
-  if (all)
-    throw new CodedError("NR-CLI-OPTION", "--all can't be used with a run's name", { hint: "Omit one of them." });
+  if (all) throw optionError("--all can't be used with a run's name", "Omit one of them.");
   const run = runs.find(({ runId }) => runId === written);
   if (!run) {
     const ids = runs.map(({ runId }) => runId);
     const hint =
-      ids.length === 0 ? "There are no runs to remove." : `The nearest run to remove is ${nearest(written, ids)}.`;
-    throw new CodedError("NR-CLI-RUN-UNKNOWN", `no process, container or pod belongs to run ${written}`, { hint });
+      ids.length === 0 ? "There are no runs to remove." : `The most similar run is ${nearest(written, ids)}.`;
+    throw unknownRunError(`no process, container or pod belongs to run ${written}`, hint);
   }
   if (run.state === "elsewhere" && !force) {
     throw new CodedError(
@@ -70,7 +62,7 @@ function choose(
   }
   if (run.state === "running" && !force) {
     throw new CodedError("NR-CLI-RUN-ALIVE", `run ${written} has not ended: its runner is pid ${run.runner?.pid}`, {
-      hint: "Press Ctrl-C there, or send it SIGTERM. --force kills it.",
+      hint: "Press Ctrl-C in its terminal, or send it SIGTERM. --force kills it.",
     });
   }
   return [run];

@@ -1,5 +1,4 @@
 import { formatDuration } from "../../core/duration.ts";
-import { CodedError } from "../../core/errors.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { shortestRunMs } from "../../plan/forecast.ts";
@@ -9,9 +8,10 @@ import type { WrittenPlan } from "../../plan/written.ts";
 import { scenario } from "../../scenario/scenario.ts";
 import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, without } from "../command.ts";
 import { notes } from "../notes.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
@@ -19,7 +19,7 @@ import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
 const DEFAULT_RUN_MS = 60_000;
 const DEFAULT_NODES = 1;
 
-/** Runs a network without a scenario file, like `run-examples.sh -t 60 -v 3 -e 2 MODE` of the Rust framework. */
+/** Runs a network without a scenario file, like `run-examples.sh -t 60 -v 3 -e 2 MODE` in the Rust framework. */
 export const demoCommand: CommandDetail = {
   options: [
     {
@@ -27,45 +27,41 @@ export const demoCommand: CommandDetail = {
       summary: "How long to drive the network; 60 by default; extended if judging needs more time",
     },
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
-    { flags: "-e, --executors <n>", summary: "1 by default; without one there are no blobs" },
-    ...PLAN_OPTIONS.filter(({ flags }) => !/--(duration|deployer)/.test(flags)),
+    { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
+    ...without(PLAN_OPTIONS, "duration", "deployer"),
     ...RUN_OPTIONS,
   ],
   examples: [
     ["demo", "one validator and one executor on this machine"],
     ["demo -t 60 -v 3 -e 2 local", "five nodes"],
-    ["demo -v 3 -e 2 --profile fast", "five nodes in an eighth of the time"],
+    ["demo -v 3 -e 2 --profile fast", "five nodes, eight times as fast"],
   ],
   async run(args, world) {
     const environment = readEnvironment(world.env);
-    const how = runSettings(args, environment, world);
+    const how = runSettings(args, world);
     const parts = builtIn(args.value("node-bin"));
     const { registry, deployers } = parts;
     const [deployer] = args.positionals;
     if (deployer !== undefined && !deployers.has(deployer)) {
-      const hint = deployer === "host" ? "Here it is called local." : `There are ${[...deployers.keys()].join(", ")}.`;
-      throw new CodedError("NR-CLI-VALUE", `there is no backend ${JSON.stringify(deployer)}`, { hint });
+      const hint =
+        deployer === "host"
+          ? "In nomos-run, that backend is called local."
+          : `The backends are ${[...deployers.keys()].join(", ")}.`;
+      throw valueError(`there is no backend ${JSON.stringify(deployer)}`, hint);
     }
     const wanted = secondsMs(args) ?? environment.values.demoRunMs ?? DEFAULT_RUN_MS;
     const validators = count(args, "validators") ?? environment.values.demoValidators ?? DEFAULT_NODES;
     const executors = count(args, "executors") ?? environment.values.demoExecutors ?? DEFAULT_NODES;
-    if (validators + executors === 0) {
-      throw new CodedError("NR-CLI-VALUE", "a demo needs at least one node", {
-        hint: "Set -v or -e to 1 or more.",
-      });
-    }
+    if (validators + executors === 0) throw valueError("a demo needs at least one node", "Set -v or -e to 1 or more.");
     const written = demoPlan(validators, executors);
-    const settings: Settings = { ...planSettings(args, environment), deployer };
+    const settings: Settings = { ...planSettings(args, world), deployer };
 
-    const asWanted = resolve(written, { ...settings, durationMs: wanted }, registry);
-    const shortest = shortestRunMs(asWanted.plan, asWanted.forecast);
-    const resolved =
-      wanted >= shortest
-        ? asWanted
-        : resolve(written, { ...settings, durationMs: shortest, seed: asWanted.plan.seed }, registry);
+    let resolved = resolve(written, { ...settings, durationMs: wanted }, registry);
+    const shortest = shortestRunMs(resolved.plan, resolved.forecast);
     if (wanted < shortest) {
+      resolved = resolve(written, { ...settings, durationMs: shortest, seed: resolved.plan.seed }, registry);
       notes.warn(
-        `${formatDuration(wanted)} is too short to tell this network from one at half speed, so it runs for ${formatDuration(shortest)}`,
+        `${formatDuration(wanted)} is too short to detect a network that runs at half speed, so the demo runs for ${formatDuration(shortest)}`,
       );
     }
     const again = ["demo", ...args.positionals, ...decidingWords(args, demoCommand.options, resolved.plan.seed)];
@@ -74,8 +70,8 @@ export const demoCommand: CommandDetail = {
 };
 
 /**
- * Creates a plan with transactions and blobs at rates that any such network sustains. Its problems name no source line,
- * because the user wrote none.
+ * Creates a plan whose transaction and blob rates any such network can sustain. Problems are reported without source
+ * lines, because the user wrote no file.
  */
 function demoPlan(validators: number, executors: number): WrittenPlan {
   const demo = scenario("demo")
@@ -88,10 +84,8 @@ function demoPlan(validators: number, executors: number): WrittenPlan {
     return { ...demo.build(), sites: new Map() };
   } catch (thrown) {
     if (!(thrown instanceof RefusedPlan)) throw thrown;
-    throw new RefusedPlan(
-      "the demo",
-      thrown.problems.map(({ code, message, hint }) => ({ code, message, hint })),
-    );
+    const problems = thrown.problems.map(({ code, message, hint }) => ({ code, message, hint }));
+    throw new RefusedPlan("the demo", problems);
   }
 }
 
@@ -99,16 +93,12 @@ function secondsMs(args: Arguments): number | undefined {
   const written = args.value("run-seconds");
   if (written === undefined) return undefined;
   if (/^\d{1,7}$/.test(written) && Number(written) > 0) return Number(written) * 1_000;
-  throw malformed("-t", written, "a whole number of seconds from 1");
+  throw invalidFlag("-t", written, "It must be a whole number of seconds, at least 1.");
 }
 
 function count(args: Arguments, flag: "validators" | "executors"): number | undefined {
   const written = args.value(flag);
   if (written === undefined) return undefined;
   if (/^\d{1,7}$/.test(written)) return Number(written);
-  throw malformed(`--${flag}`, written, "a whole number from 0");
-}
-
-function malformed(flag: string, written: string, form: string): CodedError {
-  return new CodedError("NR-CLI-VALUE", `${flag} can't be ${JSON.stringify(written)}`, { hint: `It must be ${form}.` });
+  throw invalidFlag(`--${flag}`, written, "It must be a whole number, 0 or more.");
 }

@@ -1,34 +1,34 @@
-import { resolve } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { theNearest } from "../../plan/nearest.ts";
 import { paintFor } from "../../report/screen.ts";
 import { type Diagnosis, diagnose } from "../../tasks/doctor/doctor.ts";
 import { BACKENDS, doctorName } from "../../tasks/doctor/finding.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import type { Output } from "../output.ts";
-import { runSettings } from "../run-flags.ts";
+import { argumentError } from "../refusals.ts";
+import { outFolder } from "../run-places.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {
-  options: [{ flags: "--json", summary: "Print one JSON document" }],
+  options: [JSON_OPTION],
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
     ["doctor k8s --json", "the same for Kubernetes, as JSON"],
   ],
   async run(args, world) {
-    const environment = readEnvironment(world.env);
+    readEnvironment(world.env); // Invalid variables are refused first.
     const asked = doctorName(args.positionals[0]);
     if (!(BACKENDS as readonly string[]).includes(asked)) {
-      throw new CodedError("NR-CLI-ARGUMENT", `there is no backend ${JSON.stringify(asked)}`, {
-        hint: `${theNearest(asked, [...BACKENDS])}There are ${BACKENDS.join(", ")}.`,
-      });
+      throw argumentError(
+        `there is no backend ${JSON.stringify(asked)}`,
+        `${theNearest(asked, BACKENDS)}The backends are ${BACKENDS.join(", ")}.`,
+      );
     }
-    const { out } = runSettings(args, environment, world);
-    const place = { env: world.env, folder: world.folder, out: resolve(world.folder, out), clock: systemClock };
+    const out = outFolder(args, world);
+    const place = { env: world.env, folder: world.folder, out, clock: systemClock };
     const diagnoses = await diagnose(place);
     const canRun = diagnoses.find(({ of }) => of === asked)?.canRun ?? false;
     if (args.has("json")) world.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);

@@ -6,11 +6,11 @@ import { nearest } from "../../plan/nearest.ts";
 import { takeDown } from "../../run/take-down.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { notes } from "../notes.ts";
+import { notes, warnOfUnreachable } from "../notes.ts";
 import { findNetworkFolder, OUT_OPTION, outFolder } from "../run-places.ts";
 import type { World } from "../world.ts";
 
-/** Shortest beginning of an id to search for: the date in it. */
+/** Minimum length of an id prefix: the date that ids start with. */
 const SHORTEST_ID = 8;
 
 /** Takes down a network that `up` or `--keep` left up. */
@@ -24,16 +24,17 @@ export const downCommand: CommandDetail = {
     const { runId, folder, run } = find(args.positionals[0] ?? "", outFolder(args, world), world);
     if (run?.state === "running") {
       throw new CodedError("NR-CLI-RUN-ALIVE", `run ${runId} has not ended: its runner is pid ${run.runner?.pid}`, {
-        hint: "Press Ctrl-C there, or send it SIGTERM.",
+        hint: "Press Ctrl-C in its terminal, or send it SIGTERM.",
       });
     }
     if (run && !run.guardian) notes.warn(`the guardian of ${runId} is gone; removing its nodes anyway`);
-    const { removal, report, unreachable } = await takeDown(runId, folder, world.env);
-    if (unreachable) notes.warn(`containers are not looked for: ${unreachable.message}`);
+    const takenDown = await takeDown(runId, folder, world.env);
+    warnOfUnreachable(takenDown);
+    const { removal, report, unreachable } = takenDown;
     const left = leftOf(removal);
     for (const { what, remove } of left) notes.warn(`${what} is still there; remove it with: ${remove}`);
     const made = report
-      ? `; ${report.inventory.removed} of ${report.inventory.created} things that it created are gone`
+      ? `; ${report.inventory.removed} of ${report.inventory.created} resources that it created are gone`
       : "";
     const what = removalText(removal);
     world.output.write(`${runId}: ${what ?? "nothing was up"}${made}\n`);
@@ -41,17 +42,17 @@ export const downCommand: CommandDetail = {
     const beside = what === null && folder !== null ? keptBeside(folder) : [];
     for (const other of beside)
       world.output.write(`${other} is still up; take it down with: nomos-run down ${other}\n`);
-    const isLookedFor = !unreachable || what !== null;
-    const isWhole =
-      isLookedFor && left.length === 0 && (!report || report.inventory.created === report.inventory.removed);
-    return isWhole ? EXIT.passed : EXIT.error;
+    const wasSearched = !unreachable || what !== null;
+    const isComplete =
+      wasSearched && left.length === 0 && (!report || report.inventory.created === report.inventory.removed);
+    return isComplete ? EXIT.passed : EXIT.error;
   },
 };
 
 interface Found {
   readonly runId: string;
   readonly folder: string | null;
-  /** Its processes on this machine. */
+  /** The run's processes on this machine, if it has any. */
   readonly run: RunOnMachine | undefined;
 }
 
@@ -59,10 +60,9 @@ interface Found {
 function find(written: string, out: string, world: World): Found {
   const runs = listRuns();
   const onMachine = runs.filter(({ runId }) => written.length >= SHORTEST_ID && runId.startsWith(written));
-  const [only] = onMachine;
-  const run = onMachine.length === 1 ? only : undefined;
-  const told = run && folderOf(run);
-  if (run && told !== undefined) return { runId: run.runId, folder: told, run };
+  const run = onMachine.length === 1 ? onMachine[0] : undefined;
+  const guarded = run && folderOf(run);
+  if (run && guarded !== undefined) return { runId: run.runId, folder: guarded, run };
   try {
     const folder = findNetworkFolder(out, run?.runId ?? written, world.folder);
     const runId = basename(folder);
@@ -73,18 +73,18 @@ function find(written: string, out: string, world: World): Found {
     if (run) return { runId: run.runId, folder: null, run };
     const ids = runs.map(({ runId }) => runId);
     throw new CodedError(thrown.code, thrown.message, {
-      hint: `${thrown.hint} The nearest run on this machine is ${nearest(written, ids)}.`,
+      hint: `${thrown.hint} The most similar run on this machine is ${nearest(written, ids)}.`,
     });
   }
 }
 
-/** Returns the networks still up whose folders are beside this run's. */
+/** Returns the ids of networks that are still up and whose run folders share a parent with this one. */
 function keptBeside(folder: string): string[] {
   const kept = listRuns().filter((run) => run.state === "kept" && dirname(folderOf(run) ?? "") === dirname(folder));
   return kept.map(({ runId }) => runId);
 }
 
-/** Reads the folder of a run from its guardian's command line, which has the path of a log in it. */
+/** Derives the run folder from the guardian's `--log` argument. */
 function folderOf({ guardian }: RunOnMachine): string | undefined {
   const log = / guardian --log (.+\/guardian\.log)$/.exec(guardian?.command ?? "")?.[1];
   return log === undefined ? undefined : dirname(log);

@@ -3,18 +3,17 @@ import { ENVIRONMENT, type Variable, valueInForce } from "../../plan/environment
 import { ORIGINAL_VARIABLES, type OriginalVariable, twinOf } from "../../plan/original-variables.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import type { World } from "../world.ts";
 
-/** Shows the environment variables and their effect. */
 export const envCommand: CommandDetail = {
   options: [
     { flags: "--all", summary: "Also show unset variables of the Rust framework that have no effect here" },
-    { flags: "--json", summary: "Print one JSON document" },
+    JSON_OPTION,
   ],
   examples: [
     ["env", "values in use, and variables that are set but have no effect"],
-    ["env --all", "what became of every variable of the Rust framework"],
+    ["env --all", "show what replaces each variable of the Rust framework"],
   ],
   async run(args, world) {
     const { env, output } = world;
@@ -28,17 +27,16 @@ export const envCommand: CommandDetail = {
     const rows = read.map(({ name, value, from, meaning }) => [name, value ?? "-", from, meaning]);
     output.write(tableText([["VARIABLE", "VALUE", "FROM", "MEANING (DEFAULT)"], ...rows]));
     if (shown.length === 0) return;
-    output.write(
-      `\n${tableText([["NOT READ", "SET", "WHAT BECAME OF IT"], ...shown.map(({ name, set, fate, advice }) => [name, set ? "yes" : "no", `${fate}: ${advice}`])])}`,
-    );
+    const unreadTable = shown.map(({ name, set, fate, advice }) => [name, set ? "yes" : "no", `${fate}: ${advice}`]);
+    output.write(`\n${tableText([["NOT READ", "SET", "WHAT BECAME OF IT"], ...unreadTable])}`);
   },
 };
 
 interface ReadRow {
   readonly name: string;
-  /** As written; null if it isn't set or means off. */
+  /** The raw value; null if the variable is unset or turned off. */
   readonly value: string | null;
-  /** The variable's name or its twin's, `default`, or what is wrong with it. */
+  /** Where the value comes from (the variable, its alias or `default`), or why it is refused. */
   readonly from: string;
   readonly meaning: string;
 }
@@ -71,13 +69,13 @@ export const OTHER_VARIABLES: readonly { readonly name: string; readonly meaning
   { name: "FORCE_COLOR", meaning: "turns on colours even without a terminal; 0 or false turns them off" },
   { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
   { name: "CI", meaning: "makes plain the default reporter, even on a terminal" },
-  { name: "BROWSER", meaning: "program with which report --open shows its page (the system's)" },
+  { name: "BROWSER", meaning: "browser for report --open (the system's default browser)" },
   {
     name: "OTEL_EXPORTER_OTLP_PROTOCOL",
     meaning: "`grpc` or `http/protobuf`, for this program's traces (grpc at port 4317)",
   },
   { name: "XDG_CACHE_HOME", meaning: "cache folder; compiled scenarios are in its nomos-run subfolder ($HOME/.cache)" },
   { name: "HOME", meaning: "home folder; compiled scenarios are in its .cache/nomos-run" },
-  { name: "GITHUB_STEP_SUMMARY", meaning: "file to which --reporter github appends its table" },
-  { name: "GITHUB_WORKSPACE", meaning: "folder to which the file names of --reporter github are relative" },
+  { name: "GITHUB_STEP_SUMMARY", meaning: "file that --reporter github appends its table to" },
+  { name: "GITHUB_WORKSPACE", meaning: "base folder for the file names in --reporter github" },
 ];

@@ -1,10 +1,10 @@
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { ERROR_PAGES } from "../../core/error-pages.ts";
-import { CodedError } from "../../core/errors.ts";
 import { theNearest } from "../../plan/nearest.ts";
 import { tableText, wrap } from "../../report/screen.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { valueError } from "../refusals.ts";
 
 /** Explains an error in more detail than its message. */
 export const explainCommand: CommandDetail = {
@@ -20,9 +20,10 @@ export const explainCommand: CommandDetail = {
     const wanted = written.toUpperCase();
     const code = codes.find((each) => each === wanted || each === `NR-${wanted}`);
     if (code === undefined) {
-      throw new CodedError("NR-CLI-VALUE", `there is no error code ${JSON.stringify(written)}`, {
-        hint: `${theNearest(wanted, codes)}\`nomos-run explain\` lists all codes.`,
-      });
+      throw valueError(
+        `there is no error code ${JSON.stringify(written)}`,
+        `${theNearest(wanted, codes)}\`nomos-run explain\` lists all codes.`,
+      );
     }
     const { title, class: kind } = ERROR_CODES[code];
     const text = ERROR_PAGES[code] ?? "The error's message says where it happened and what to do.";

@@ -1,30 +1,30 @@
 import { join } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
 import { evidenceOf } from "../../run/recheck.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { PLAN_OPTIONS } from "../plan-flags.ts";
 import { readRecordedRun } from "../recorded-run.ts";
+import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
-/** Gives the tables of a recorded run, or a network, to other programs. */
+/** Exports a recorded run's tables, or a network definition, for use in other tools. */
 export const exportCommand: CommandDetail = {
   options: [
     { flags: "--csv", summary: "Print the named table; without a name, write all tables into the run folder" },
-    { flags: "--json", summary: "Print one JSON document" },
+    JSON_OPTION,
     { flags: "--helm <folder>", summary: "Write the network of a run or a scenario file as a Helm chart" },
     { flags: "--k8s <folder>", summary: "Write it as Kubernetes manifests" },
     { flags: "--compose <folder>", summary: "Write it as a compose project" },
-    ...PLAN_OPTIONS.filter(({ flags }) => !/--(duration|deployer)/.test(flags)),
+    ...without(PLAN_OPTIONS, "duration", "deployer"),
     OUT_OPTION,
   ],
   examples: [
-    ["export latest --csv", "a file each for blocks, transactions, blobs, faults and samples"],
+    ["export latest --csv", "write one file each for blocks, transactions, blobs, faults and samples"],
     ["export latest transactions --csv", "print one table"],
     ["export latest --json", "print all tables"],
     ["export chaos.scenario.ts --helm chart", "write a chart that boots its network"],
@@ -33,26 +33,24 @@ export const exportCommand: CommandDetail = {
     const [run = "", wanted] = args.positionals;
     const [format, other] = (["csv", "json", "helm", "k8s", "compose"] as const).filter(args.has);
     if (format === undefined || other !== undefined) {
-      throw new CodedError("NR-CLI-OPTION", "export needs exactly one format", {
-        hint: "Use --csv or --json for tables, and --helm, --k8s or --compose for the network.",
-      });
+      throw optionError(
+        "export needs exactly one format",
+        "Use --csv or --json for tables, and --helm, --k8s or --compose for the network.",
+      );
     }
     const isTable = format === "csv" || format === "json";
-    const odd = isTable
+    const conflict = isTable
       ? ["--seed", "--profile", "--node-kind", "--node-bin", "--set"].find((flag) => args.has(flag.slice(2)))
       : wanted;
-    if (odd !== undefined)
-      throw new CodedError("NR-CLI-OPTION", `--${format} can't be used with ${odd}`, { hint: "Leave it out." });
+    if (conflict !== undefined) throw optionError(`--${format} can't be used with ${conflict}`, "Leave it out.");
     if (!isTable) return await (await import("../export-network.ts")).exportNetwork(format, args, world);
-    if (wanted !== undefined && !TABLES.has(wanted)) {
-      throw new CodedError("NR-CLI-ARGUMENT", `there is no table ${JSON.stringify(wanted)}`, {
-        hint: nearestOrAll(wanted, [...TABLES.keys()]),
-      });
+    if (wanted !== undefined && !Object.hasOwn(TABLES, wanted)) {
+      throw argumentError(`there is no table ${JSON.stringify(wanted)}`, nearestOrAll(wanted, Object.keys(TABLES)));
     }
-    const folder = findRunFolder(outFolder(args, world), run, world.folder);
+    const folder = findRunFolder(run, args, world);
     const { lock, report, events } = readRecordedRun(folder);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
-    const tables = [...TABLES]
+    const tables = Object.entries(TABLES)
       .filter(([name]) => name === (wanted ?? name))
       .map(([name, make]) => [name, make(history, events)] as const);
     if (args.has("json")) {

@@ -1,10 +1,11 @@
 import { writeFile } from "node:fs/promises";
 import { join, relative, resolve } from "node:path";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { systemCode } from "../../core/errors.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { makeFolder } from "../../host/files/paths.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../host/scenario-files/declarations.ts";
 import type { CommandDetail } from "../command.ts";
+import { valueError } from "../refusals.ts";
 
 /** Prepares a folder for writing scenarios. */
 export const initCommand: CommandDetail = {
@@ -18,7 +19,7 @@ export const initCommand: CommandDetail = {
     const target = resolve(folder, written);
     await makeFolder(target).catch((error: unknown) => {
       if (systemCode(error) !== "EEXIST" && systemCode(error) !== "ENOTDIR") throw writeError(target, error, "file");
-      throw new CodedError("NR-CLI-VALUE", `${written} is a file`, { hint: "Name a new or existing folder." });
+      throw valueError(`${written} is a file`, "Name a new or existing folder.");
     });
     const shown = (name: string) => relative(folder, join(target, name));
     for (const [name, content] of [
@@ -51,7 +52,6 @@ async function writeNew(path: string, content: string): Promise<boolean> {
   }
 }
 
-/** The scenario that `init` writes. */
 const STARTER_NAME = "first.scenario.ts";
 
 const STARTER = `import { scenario } from "nomos-run";

@@ -9,12 +9,12 @@ import type { Verdict } from "../../model/verdict.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { valueError } from "../refusals.ts";
 import { OUT_OPTION, outFolder } from "../run-places.ts";
 
-/** Lists the recorded runs in a folder. */
 export const listCommand: CommandDetail = {
-  options: [OUT_OPTION, { flags: "--json", summary: "Print one JSON document" }],
+  options: [OUT_OPTION, JSON_OPTION],
   examples: [
     ["list", "verdict, scenario and seed of each run"],
     ["list --json", "the same as JSON"],
@@ -37,19 +37,19 @@ export const listCommand: CommandDetail = {
 };
 
 interface ListedRun {
-  /** Name of its folder. */
+  /** Name of the run folder. */
   readonly run: string;
-  /** `cut off`: no report, and no process of the run. `unreadable`: this version can't read the report. */
+  /**
+   * `cut off` means that the run has neither a report nor live processes; `unreadable`, that this version can't parse
+   * its report.
+   */
   readonly verdict: Verdict | "running" | "cut off" | "unreadable";
   readonly name: string | null;
   readonly startedAt: string | null;
   readonly seed: string | null;
 }
 
-/**
- * Reads all runs, newest first. Sorts by the age of their folders, because ids of simulated runs don't contain the
- * time.
- */
+/** Reads all runs, newest first. Sorts by folder age, because the ids of simulated runs contain no timestamp. */
 function readRuns(folder: string): ListedRun[] {
   const alive = new Set(listRuns().map(({ runId }) => runId));
   return namesIn(folder)
@@ -65,9 +65,7 @@ function namesIn(folder: string): string[] {
     const code = systemCode(error);
     if (code === "ENOENT") return [];
     if (code === "ENOTDIR") {
-      throw new CodedError("NR-CLI-VALUE", `${folder} is not a folder`, {
-        hint: "--out names the folder for the runs' own folders, such as .nomos-run.",
-      });
+      throw valueError(`${folder} is not a folder`, "--out must name the folder that stores runs, such as .nomos-run.");
     }
     throw error;
   }
@@ -97,7 +95,7 @@ function readBeginning(folder: string): Pick<ListedRun, "name" | "startedAt" | "
   const started = parsed(Started, () => firstLine(join(folder, "events.ndjson")));
   return {
     name: planned?.name ?? null,
-    // Reports of simulated runs also use the start of 1970.
+    // Simulated runs have no wall time, so use the Unix epoch, as their reports do.
     startedAt: started ? (started.wallTime ?? new Date(0).toISOString()) : null,
     seed: planned?.seed ?? started?.seed ?? null,
   };

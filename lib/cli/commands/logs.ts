@@ -1,4 +1,5 @@
 import { CodedError } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts";
@@ -6,27 +7,26 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
 import { listenForInterrupts } from "../interrupts.ts";
-import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 import type { World } from "../world.ts";
 
-/** Time between reads of growing logs. */
+/** Polling interval for `--follow`. */
 const FOLLOW_MS = 200;
 
-/** Shows the logs of a run's nodes. */
 export const logsCommand: CommandDetail = {
   options: [
     { flags: "-f, --follow", summary: "Keep printing while the run has processes on this machine" },
     OUT_OPTION,
   ],
   examples: [
-    ["logs latest", "all nodes of the newest run, in the order of time"],
+    ["logs latest", "all nodes of the newest run, in chronological order"],
     ["logs latest validator-1", "one node"],
-    ["logs latest -f", "as they grow"],
+    ["logs latest -f", "follow the logs as they grow"],
   ],
   async run(args, world) {
-    const { output, folder } = world;
+    const { output } = world;
     const [written = "", node] = args.positionals;
-    const runFolder = findRunFolder(outFolder(args, world), written, folder);
+    const runFolder = findRunFolder(written, args, world);
     const names = logNames(runFolder);
     if (names.length === 0) {
       throw new CodedError("NR-CLI-NODE-UNKNOWN", `no node has a log in ${runFolder}`, {
@@ -55,14 +55,12 @@ export const logsCommand: CommandDetail = {
 /** Keeps reading until the run has no processes left, the reader of the output is gone, or the user interrupts. */
 async function follow(runFolder: string, printNew: () => void, world: World): Promise<void> {
   const runId = runFolder.split("/").at(-1);
-  const interrupts = listenForInterrupts(world, () => undefined);
-  const enough = AbortSignal.any([interrupts.first, world.output.closed]);
+  const interrupts = listenForInterrupts(world);
+  const stop = AbortSignal.any([interrupts.first, world.output.closed]);
   try {
-    while (!enough.aborted && listRuns().some((run) => run.runId === runId)) {
+    while (!stop.aborted && listRuns().some((run) => run.runId === runId)) {
       printNew();
-      await systemClock.sleep(FOLLOW_MS, enough).catch((reason: unknown) => {
-        if (!enough.aborted) throw reason;
-      });
+      await pause(systemClock, FOLLOW_MS, stop);
     }
   } finally {
     interrupts.release();

@@ -1,7 +1,7 @@
 import { CodedError } from "../../core/errors.ts";
 import type { CommandDetail } from "../command.ts";
 
-/** The help of `node`. The program's entry point starts the embedded node itself, without loading the command line. */
+/** Provides only the help for `node`. The entry point starts the embedded node directly, without loading the CLI. */
 export const nodeCommand: CommandDetail = {
   options: [{ flags: "--config <file>", summary: "The node's configuration; runs write one into nodes/<name>/" }],
   examples: [["node --config node.json", "run a node until SIGTERM"]],

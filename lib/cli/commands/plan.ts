@@ -1,6 +1,5 @@
 import { planDocument } from "../../plan/describe/document.ts";
 import { describePlan } from "../../plan/describe/text.ts";
-import { readEnvironment } from "../../plan/environment.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
@@ -8,16 +7,18 @@ import { loadPlanFor } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { builtIn } from "../registry.ts";
 
-/** Shows what a run would do. */
 export const planCommand: CommandDetail = {
-  options: [...PLAN_OPTIONS, { flags: "--json", summary: "Print one JSON document; --set takes its paths" }],
+  options: [
+    ...PLAN_OPTIONS,
+    { flags: "--json", summary: "Print one JSON document, whose paths you can use with --set" },
+  ],
   examples: [
     ["plan scenarios/chaos.scenario.ts", "expected blocks, sustainable rates, expectations"],
     ["plan chaos.scenario.ts --duration 30s", "check whether 30 seconds are enough"],
     ["plan chaos.scenario.ts --json", "every field and its path, for --set"],
   ],
   async run(args, world) {
-    const settings = planSettings(args, readEnvironment(world.env));
+    const settings = planSettings(args, world);
     const { registry } = builtIn(args.value("node-bin"));
     const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
     const resolved = resolve(plan, settings, registry);

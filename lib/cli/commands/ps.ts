@@ -4,23 +4,22 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { type PresentRun, presentRuns } from "../../host/processes/present-runs.ts";
 import { ageMs } from "../../host/processes/process-usage.ts";
 import { tableText } from "../../report/screen.ts";
-import type { CommandDetail } from "../command.ts";
-import { notes } from "../notes.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { warnOfUnreachable } from "../notes.ts";
 
-/** Most nodes to name in the row of a run. */
+/** Maximum number of nodes listed for each run. */
 const SHOWN = 6;
 
 /** Lists runs by their processes and containers, so it also finds runs whose files or runner are gone. */
 export const psCommand: CommandDetail = {
-  options: [{ flags: "--json", summary: "Print one JSON document" }],
+  options: [JSON_OPTION],
   examples: [
     ["ps", "runs in progress, networks left up, and leftovers"],
     ["ps --json", "the same as JSON"],
   ],
   async run(args, { output, env }) {
     const present = await presentRuns(env, systemClock);
-    if (present.unreachable) notes.warn(`containers are not looked for: ${present.unreachable.message}`);
-    if (present.noCluster) notes.warn(`pods are not looked for: ${present.noCluster.message}`);
+    warnOfUnreachable(present);
     const runs = present.runs.map(describe);
     if (args.has("json")) return output.write(`${JSON.stringify(runs, null, 2)}\n`);
     if (runs.length === 0) return output.write("no run has processes, containers or pods\n");
@@ -32,8 +31,7 @@ export const psCommand: CommandDetail = {
       run.guardian === null ? "gone" : `pid ${run.guardian}`,
       nodesText(run),
     ]);
-    const table = [["RUN", "STATE", "AGE", "RUNNER", "GUARDIAN", "NODES"], ...rows];
-    output.write(tableText(table));
+    output.write(tableText([["RUN", "STATE", "AGE", "RUNNER", "GUARDIAN", "NODES"], ...rows]));
     if (runs.some(({ state }) => state === "leftover")) output.write("\nRemove leftovers with: nomos-run clean\n");
   },
 };
@@ -45,9 +43,9 @@ function describe({ runId, state, runner, guardian, processes, things, from, inC
   return {
     run: runId,
     state,
-    /** The machine of its runner, if it isn't this one. */
+    /** The machine that the runner is on, if it isn't this one. */
     ...(from !== undefined && { from }),
-    /** Age of its oldest live process; null if there is none. */
+    /** Age of the run's oldest live process; null if it has none. */
     ageMs: ages.length === 0 ? null : Math.round(Math.max(0, ...ages)),
     runner: runner?.pid ?? null,
     guardian: guardian?.pid ?? null,

@@ -3,7 +3,6 @@ import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { SetField } from "../../plan/choose.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
-import type { PlanLock } from "../../plan/lock.ts";
 import { printableJson } from "../../report/printable.ts";
 import {
   type Given,
@@ -13,25 +12,24 @@ import {
   recheckText,
 } from "../../report/recheck-text.ts";
 import { recheck } from "../../run/recheck.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { readSet } from "../plan-flags.ts";
 import { readRecordedRun } from "../recorded-run.ts";
-import { type RecordedScenario, recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
-import type { World } from "../world.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
 /** Judges a recorded run again, from its folder alone. */
 export const recheckCommand: CommandDetail = {
   options: [
     {
       flags: "--set <path=value>",
-      summary: "Judge with another limit: expectations.<name>.<option>=value",
+      summary: "Judge with a different limit: expectations.<name>.<option>=value",
       repeatable: true,
     },
     SCENARIO_OPTION,
-    { flags: "--json", summary: "Print one JSON document" },
+    JSON_OPTION,
     OUT_OPTION,
   ],
   examples: [
@@ -41,12 +39,14 @@ export const recheckCommand: CommandDetail = {
   ],
   async run(args, world) {
     const sets = args.values("set").map((written) => readSet(written));
-    const folder = findRunFolder(outFolder(args, world), args.positionals[0] ?? "", world.folder);
+    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
     keepYoungGenerationSmall();
     const { lock, report, events } = readRecordedRun(folder);
     const { registry } = builtIn();
     const plan = withOtherLimits(withLaterOptions(lock.plan, registry), sets, registry);
-    const own = await ownExpectations(folder, lock, args.value("scenario"), world);
+    const subject = customExpectations(lock.plan);
+    const place = args.value("scenario");
+    const own = subject ? await recordedScenario({ folder, lock, subject, place, allowsChanges: true }, world) : null;
     const customs = own?.customs ?? { workloads: new Map(), expectations: new Map() };
     const otherCode = own?.isChanged
       ? { file: own.scenario, expectations: [...customs.expectations.keys()] }
@@ -71,20 +71,14 @@ export const recheckCommand: CommandDetail = {
   },
 };
 
-/** Loads the custom expectations of a run; null if it has none. */
-async function ownExpectations(
-  folder: string,
-  lock: PlanLock,
-  written: string | undefined,
-  world: World,
-): Promise<RecordedScenario | null> {
-  const own = lock.plan.expectations.filter(({ custom }) => custom).map(({ name }) => name);
-  if (own.length === 0) return null;
-  const of = own.length === 1 ? `the expectation ${own[0]} is` : `the expectations ${own.join(", ")} are`;
-  return await recordedScenario({ folder, lock, allowsChanges: true }, of, written, world);
+/** Names a plan's custom expectations, with a verb; null if it has none. */
+function customExpectations({ expectations }: Plan): string | null {
+  const names = expectations.filter(({ custom }) => custom).map(({ name }) => name);
+  if (names.length === 0) return null;
+  return names.length === 1 ? `the expectation ${names[0]} is` : `the expectations ${names.join(", ")} are`;
 }
 
-/** Tells which limits `--set` changed, and which it can change. */
+/** Describes which limits `--set` changed, and which ones it could change. */
 function givenBy(sets: readonly SetField[], { expectations }: Plan): Given {
   return {
     sets: sets.map(({ path, at }) => {

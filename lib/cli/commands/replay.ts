@@ -1,24 +1,21 @@
-import { resolve } from "node:path";
 import { digestOf } from "../../core/canonical-json.ts";
 import { CodedError } from "../../core/errors.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
+import type { Plan } from "../../model/plan.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
-import { readEnvironment } from "../../plan/environment.ts";
 import { forecast } from "../../plan/forecast.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
-import type { PlanLock } from "../../plan/lock.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import { Sources } from "../../plan/sources.ts";
 import type { Customs } from "../../plan/written.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
 import { readPlannedRun } from "../recorded-run.ts";
-import { type RecordedScenario, recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
 import { findRunFolder } from "../run-places.ts";
-import type { World } from "../world.ts";
 
 /** Runs a recorded plan again. Its seed gives the same schedule of faults on the same nodes. */
 export const replayCommand: CommandDetail = {
@@ -28,14 +25,17 @@ export const replayCommand: CommandDetail = {
     ["replay ./copied/run", "repeat a run that someone else recorded"],
   ],
   async run(args, world) {
-    const settings = runSettings(args, readEnvironment(world.env), world);
-    const folder = findRunFolder(resolve(settings.out), args.positionals[0] ?? "", world.folder);
+    const settings = runSettings(args, world);
+    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
     const { lock } = readPlannedRun(folder);
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
     const plan = withLaterOptions(lock.plan, registry);
-    const own = await ownPieces(folder, lock, args.value("scenario"), world);
+    const subject = customPieces(lock.plan);
+    const own = subject
+      ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, world)
+      : null;
     const customs: Customs = own?.customs ?? { workloads: new Map(), expectations: new Map(), tasks: new Map() };
     const nodeKind = withCustomNodeKind(registry, customs).nodeKinds.get(plan.nodeKind);
     if (!nodeKind || !deployers.has(plan.deployer)) {
@@ -57,33 +57,21 @@ export const replayCommand: CommandDetail = {
     };
     if (environment.build !== BUILD) {
       notes.warn(
-        `that run was made by ${environment.build}, and this is ${BUILD}: the faults are the same, but nodes may behave differently`,
+        `that run was recorded by ${environment.build}, and this is ${BUILD}: the faults are the same, but nodes may behave differently`,
       );
     }
     const { scenarioDigest } = environment;
     const scenario = own?.scenario ?? environment.scenario;
-    const run = {
-      resolved,
-      scenarioDigest,
-      sources: own?.sources,
-      again: ["replay", folder],
-      ...(scenario === undefined ? {} : { scenario }),
-    };
+    const run = { resolved, scenarioDigest, scenario, sources: own?.sources, again: ["replay", folder] };
     return runAll([run], settings, parts, world);
   },
 };
 
-/** Loads the custom workloads, expectations, tasks and node kind of a run; null if its plan has none. */
-async function ownPieces(
-  folder: string,
-  lock: PlanLock,
-  written: string | undefined,
-  world: World,
-): Promise<RecordedScenario | null> {
-  const { plan } = lock;
+/** Names a plan's custom workloads, expectations, tasks and node kind, with a verb; null if it has none. */
+function customPieces(plan: Plan): string | null {
   const pieces = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
   const tasks = (plan.setup ?? []).filter(({ custom }) => custom).map(({ task }) => `the task ${task}`);
   const own = [...pieces, ...tasks, ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : [])];
   if (own.length === 0) return null;
-  return recordedScenario({ folder, lock }, `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`, written, world);
+  return `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`;
 }

@@ -2,7 +2,6 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import { documentDifferences } from "../../report/differences.ts";
@@ -14,27 +13,30 @@ import type { RunRecord } from "../../run/start.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
 import { readRecordedRun } from "../recorded-run.ts";
+import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 import type { World } from "../world.ts";
 
-/** Makes the page of a recorded run, or of two side by side. */
+/** Writes the HTML report of a recorded run, or a comparison of two. */
 export const reportCommand: CommandDetail = {
   options: [
-    { flags: "--open", summary: "Show the page in a browser: that in BROWSER, or the system's" },
+    { flags: "--open", summary: "Open the page in the browser that BROWSER names, or in the default one" },
     { flags: "--to <file>", summary: "Write a new file instead of one in the run folder" },
     OUT_OPTION,
   ],
   examples: [
-    ["report latest --open", "make report.html again, and show it"],
-    ["report ./main/run latest", "two runs side by side, in comparison.html of the second"],
+    ["report latest --open", "regenerate report.html and open it"],
+    ["report ./main/run latest", "compare two runs; writes comparison.html into the second one's folder"],
   ],
   async run(args, world) {
     const to = args.value("to");
-    if (to !== undefined) checkNew(resolve(world.folder, to), to);
+    if (to !== undefined && existsSync(resolve(world.folder, to))) {
+      throw valueError(`--to ${to} already exists`, "Name a new file.");
+    }
     keepYoungGenerationSmall();
     const records = args.positionals.map((run): RunRecord => {
-      const folder = findRunFolder(outFolder(args, world), run, world.folder);
+      const folder = findRunFolder(run, args, world);
       const { lock, report, events } = readRecordedRun(folder);
       return { folder, plan: lock.plan, command: lock.environment.command, events, report };
     });
@@ -47,19 +49,12 @@ export const reportCommand: CommandDetail = {
     const { registry } = builtIn();
     const usual = second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE);
     const path = resolve(world.folder, to ?? usual);
-    await writeFileAtomically(
-      path,
-      pageHtml({ runs: records.map((record) => runData(record, registry)), differences }),
-    );
+    const runs = records.map((record) => runData(record, registry));
+    await writeFileAtomically(path, pageHtml({ runs, differences }));
     world.output.write(`${printable(path)}\n`);
     if (args.has("open")) await open(path, world);
   },
 };
-
-function checkNew(path: string, written: string): void {
-  if (existsSync(path))
-    throw new CodedError("NR-CLI-VALUE", `--to ${written} exists already`, { hint: "Name a new file." });
-}
 
 async function open(path: string, { env }: World): Promise<void> {
   const program = env["BROWSER"] || (process.platform === "darwin" ? "open" : "xdg-open");

@@ -1,19 +1,19 @@
-import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import type { Deployer } from "../../model/deployer.ts";
+import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { theNearest } from "../../plan/nearest.ts";
-import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
+import { resolve } from "../../plan/resolve.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
 import type { Parts } from "../../run/start.ts";
 import type { Arguments } from "../arguments.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { startInterruptible } from "../run-all.ts";
+import { interruptNotice, startInterruptible } from "../run-all.ts";
 import { OUT_OPTION, outFolder } from "../run-places.ts";
 import { SELFTEST_CASES, type SelftestCase, selftestPlan } from "../selftest/cases.ts";
 import type { World } from "../world.ts";
@@ -24,10 +24,10 @@ const DEFAULT_SEED = "selftest";
 export const selftestCommand: CommandDetail = {
   options: [
     { flags: "--deployer <name>", summary: "Backend that the nodes run on; by default sim, which uses virtual time" },
-    { flags: "--profile <name>", summary: "default or fast; default in virtual time, fast elsewhere" },
+    { flags: "--profile <name>", summary: "default or fast; if omitted, default in virtual time and fast otherwise" },
     { flags: "--seed <text>", summary: `Seed of all random choices; ${DEFAULT_SEED} by default` },
     { flags: "--list", summary: "List the cases without running them" },
-    { flags: "--json", summary: "Print one JSON document" },
+    JSON_OPTION,
     OUT_OPTION,
   ],
   examples: [
@@ -37,31 +37,32 @@ export const selftestCommand: CommandDetail = {
   async run(args, world) {
     const cases = chosen(args.positionals);
     if (args.has("list")) {
-      world.output.write(tableText(cases.map(({ name, caught, what }) => [name, caught?.expectation ?? "-", what])));
-      return EXIT.passed;
+      return world.output.write(
+        tableText(cases.map(({ name, caught, what }) => [name, caught?.expectation ?? "-", what])),
+      );
     }
-    const prepared = prepare(cases, args, world);
-    const { parts } = prepared;
+    const parts = builtIn();
+    const settings = settingsOf(args, parts, world);
+    // Resolve all plans before the first one runs.
+    const runs = cases.map((tested) => ({
+      tested,
+      resolved: resolve(
+        selftestPlan(tested),
+        { ...settings, seed: `${settings.drawnSeed}-${tested.name}` },
+        parts.registry,
+      ),
+    }));
     const out = outFolder(args, world);
+    const shared = { parts, scenarioDigest: null, out, keep: "never", onStart: () => () => undefined } as const;
     const json = args.has("json");
-    const interrupts = listenForInterrupts(world, (signal) =>
-      notes.warn(`${signal}: taking everything down; a second signal ends at once`),
-    );
+    const interrupts = listenForInterrupts(world, (signal) => notes.warn(interruptNotice(signal)));
     const outcomes: SelftestOutcome[] = [];
     const started = systemClock.now();
     try {
-      for (const { tested, resolved } of prepared.runs) {
+      for (const { tested, resolved } of runs) {
         if (interrupts.first.aborted) break;
         if (!json && world.output.isTerminal) world.output.write(`...  ${tested.name}\r`);
-        const run = {
-          parts,
-          resolved,
-          scenarioDigest: null,
-          out,
-          keep: "never",
-          onStart: () => () => undefined,
-        } as const;
-        const { report } = await startInterruptible(run, interrupts);
+        const { report } = await startInterruptible({ ...shared, resolved }, interrupts);
         const outcome = outcomeOf(tested, await report);
         if (interrupts.first.aborted) break;
         outcomes.push(outcome);
@@ -87,49 +88,33 @@ function chosen(names: readonly string[]): readonly SelftestCase[] {
   return names.map((name) => {
     const found = SELFTEST_CASES.find((each) => each.name === name);
     if (found) return found;
-    throw new CodedError("NR-CLI-VALUE", `there is no case ${JSON.stringify(name)}`, {
-      hint: `${theNearest(name, known)}selftest --list shows all cases.`,
-    });
+    throw valueError(
+      `there is no case ${JSON.stringify(name)}`,
+      `${theNearest(name, known)}selftest --list shows all cases.`,
+    );
   });
 }
 
-interface Prepared {
-  readonly parts: Parts;
-  readonly runs: readonly { readonly tested: SelftestCase; readonly resolved: ResolvedPlan }[];
-}
-
-/** Resolves all plans before the first one runs. @throws RefusedPlan, CodedError NR-CLI-VALUE */
-function prepare(cases: readonly SelftestCase[], args: Arguments, world: World): Prepared {
-  const parts = builtIn();
+/** @throws RefusedPlan, CodedError NR-CLI-VALUE */
+function settingsOf(args: Arguments, parts: Parts, world: World): Settings {
   const name = args.value("deployer") ?? "sim";
-  const deployer: Deployer | undefined = parts.deployers.get(name);
+  const deployer = parts.deployers.get(name);
   if (!deployer) {
-    throw new CodedError("NR-CLI-VALUE", `there is no backend ${JSON.stringify(name)}`, {
-      hint: `There are ${[...parts.deployers.keys()].join(", ")}.`,
-    });
+    throw valueError(
+      `there is no backend ${JSON.stringify(name)}`,
+      `The backends are ${[...parts.deployers.keys()].join(", ")}.`,
+    );
   }
   const profile = args.value("profile");
   if (profile !== undefined && profile !== "default" && profile !== "fast") {
-    throw new CodedError("NR-CLI-VALUE", `--profile can't be ${JSON.stringify(profile)}`, {
-      hint: "It must be default or fast.",
-    });
+    throw invalidFlag("--profile", profile, "It must be default or fast.");
   }
-  const environment = readEnvironment(world.env);
-  const seed = args.value("seed") ?? DEFAULT_SEED;
-  const settings = {
-    drawnSeed: seed,
+  return {
+    drawnSeed: args.value("seed") ?? DEFAULT_SEED,
     profile: profile ?? (deployer.simulate ? "default" : "fast"),
     deployer: name,
-    nodeKind: undefined,
-    durationMs: undefined,
-    sets: [],
-    environment,
+    environment: readEnvironment(world.env),
   };
-  const runs = cases.map((tested) => ({
-    tested,
-    resolved: resolve(selftestPlan(tested), { ...settings, seed: `${seed}-${tested.name}` }, parts.registry),
-  }));
-  return { parts, runs };
 }
 
 function line({ ok, name, expected, said, alsoFailed }: SelftestOutcome): string {
@@ -138,7 +123,6 @@ function line({ ok, name, expected, said, alsoFailed }: SelftestOutcome): string
   return `${ok ? "ok  " : "FAIL"} ${name.padEnd(26)} ${by.padEnd(22)} ${said}${also}\n`;
 }
 
-/** The result of a case. */
 export interface SelftestOutcome {
   readonly name: string;
   readonly what: string;
@@ -154,7 +138,7 @@ export interface SelftestOutcome {
   readonly seed: string;
 }
 
-/** Compares a run with what its case must cause. */
+/** Checks whether a run had the outcome that its case expects. */
 function outcomeOf({ name, what, caught }: SelftestCase, report: RunReport): SelftestOutcome {
   const { runId, seed, expectations } = report;
   const expected = caught?.expectation ?? null;

@@ -23,6 +23,7 @@ import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { cacheFolder } from "../load-plans.ts";
 import { notes } from "../notes.ts";
+import { argumentError } from "../refusals.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
 import { taskVariables } from "../task-variables.ts";
 import type { World } from "../world.ts";
@@ -53,28 +54,26 @@ export const taskCommand: CommandDetail = {
   async run(args, world) {
     const known = await knownTasks(args.value("file"), world);
     const [name, ...written] = args.positionals;
-    if (args.has("list") || name === undefined) {
-      const [other] = args.others;
-      if (other) throw other.unknown([]);
-    }
+    const [other] = args.others;
+    if (other && (args.has("list") || name === undefined)) throw other.unknown([]);
     if (args.has("list")) return list(known, args, world);
     if (name === undefined) {
-      throw new CodedError("NR-CLI-ARGUMENT", "the name of the task is missing", {
-        hint: "Usage: nomos-run task NAME [option=value ...]. nomos-run task --list shows all tasks.",
-      });
+      throw argumentError(
+        "the name of the task is missing",
+        "Usage: nomos-run task NAME [option=value ...]. nomos-run task --list shows all tasks.",
+      );
     }
     const tasks = new Map([...known].map(([key, { task }]) => [key, task]));
     const task = findTask(name, tasks);
-    const request = { task, options: openOptions(task, readAssignments(written, flagsOf(task, args))) };
+    const request = { task, options: withoutSecrets(task, readAssignments(written, optionsFromFlags(task, args))) };
     const place = { folder: world.folder, env: world.env, variables: taskVariables(readEnvironment(world.env)) };
     if (args.has("print-config")) {
-      world.output.write(`${printableJson(taskConfiguration({ ...request, asked: true }, place), 2)}\n`);
-      return EXIT.passed;
+      return world.output.write(`${printableJson(taskConfiguration({ ...request, asked: true }, place), 2)}\n`);
     }
     const json = args.has("json");
     const progress = progressFor(task, args, world);
     const interrupts = listenForInterrupts(world, (signal) => {
-      if (!json) notes.warn(`${signal}: stopping the task; a second signal ends at once`);
+      if (!json) notes.warn(`${signal}: stopping the task; a second signal exits immediately`);
     });
     const runner: TaskRunner = {
       ...place,
@@ -88,10 +87,8 @@ export const taskCommand: CommandDetail = {
     try {
       if (args.has("dry-run")) {
         const outlooks = await taskOutlooks([request], runner);
-        world.output.write(
-          json ? `${printableJson(outlooks.map(outlookJson), 2)}\n` : outlooks.map(outlookText).join(""),
-        );
-        return EXIT.passed;
+        const text = json ? `${printableJson(outlooks.map(outlookJson), 2)}\n` : outlooks.map(outlookText).join("");
+        return world.output.write(text);
       }
       await Promise.race([runTasks([request], runner), cutShort(runner.runId, interrupts.second)]);
       return EXIT.passed;
@@ -116,7 +113,7 @@ function progressFor({ prints }: Task, args: Arguments, { output, errors }: Worl
     : taskProgressInLines(output, systemClock, verbose);
 }
 
-/** Waits for a second signal, then kills the task's commands and throws. */
+/** On a second signal, kills the task's commands and throws. */
 async function cutShort(runId: string, second: AbortSignal): Promise<never> {
   await new Promise((resolve) => second.addEventListener("abort", resolve, { once: true }));
   await cleanRun({ runId, clock: systemClock, graceMs: 0 });
@@ -124,7 +121,7 @@ async function cutShort(runId: string, second: AbortSignal): Promise<never> {
 }
 
 /** Returns the task's options that were written as flags. */
-function flagsOf({ options }: Task, { others }: Arguments): readonly string[] {
+function optionsFromFlags({ options }: Task, { others }: Arguments): readonly string[] {
   return others.map(({ name, value, unknown }) => {
     if (!Object.hasOwn(options, name)) throw unknown(Object.keys(options));
     return `${name}=${value}`;
@@ -136,34 +133,29 @@ function readAssignments(written: readonly string[], flags: readonly string[]): 
   for (const each of [...written, ...flags]) {
     const equals = each.indexOf("=");
     if (equals < 1) {
-      throw new CodedError("NR-CLI-ARGUMENT", `${JSON.stringify(each)} is not an option of a task`, {
-        hint:
-          flags.length === 0 ? "Write name=value, such as version=v0.3.1." : "Write a flag's value as --name=value.",
-      });
+      throw argumentError(
+        `${JSON.stringify(each)} is not an option of a task`,
+        flags.length === 0 ? "Write name=value, such as version=v0.3.1." : "Write a flag's value as --name=value.",
+      );
     }
     const name = each.slice(0, equals);
-    if (Object.hasOwn(options, name))
-      throw new CodedError("NR-CLI-ARGUMENT", `${name} is given twice`, { hint: "Give it once." });
+    if (Object.hasOwn(options, name)) throw argumentError(`${name} is given twice`, "Give it once.");
     options[name] = each.slice(equals + 1);
   }
   return options;
 }
 
 /** @throws CodedError NR-TASK-OPTION for a secret: every user of the machine can read command lines */
-function openOptions(task: Task, options: Record<string, string>): Record<string, string> {
+function withoutSecrets(task: Task, options: Record<string, string>): Record<string, string> {
   const secret = Object.keys(options).find((name) => task.options[name]?.secret === true);
   if (secret === undefined) return options;
   const { variable } = task.options[secret] ?? {};
-  throw new CodedError(
-    "NR-TASK-OPTION",
-    `the option ${secret} of task ${task.name} is secret, but other users can read command lines`,
-    {
-      hint: variable === undefined ? "Declare a variable for the option and set it." : `Set ${variable} instead.`,
-    },
-  );
+  const message = `the option ${secret} of task ${task.name} is secret, but other users can read command lines`;
+  const hint = variable === undefined ? "Declare a variable for the option and set it." : `Set ${variable} instead.`;
+  throw new CodedError("NR-TASK-OPTION", message, { hint });
 }
 
-function list(known: ReadonlyMap<string, KnownTask>, args: Arguments, { output, folder }: World): number {
+function list(known: ReadonlyMap<string, KnownTask>, args: Arguments, { output, folder }: World): void {
   if (args.has("json")) {
     const document = [...known.values()].map(({ task: { name, description, options, needs }, file }) => ({
       name,
@@ -177,8 +169,7 @@ function list(known: ReadonlyMap<string, KnownTask>, args: Arguments, { output, 
         variable: variable ?? null,
       })),
     }));
-    output.write(`${printableJson(document, 2)}\n`);
-    return EXIT.passed;
+    return output.write(`${printableJson(document, 2)}\n`);
   }
   for (const { task, file } of known.values()) {
     const where = file === null ? "" : `  (${file.startsWith(`${folder}/`) ? file.slice(folder.length + 1) : file})`;
@@ -191,7 +182,6 @@ function list(known: ReadonlyMap<string, KnownTask>, args: Arguments, { output, 
     if (rows.length > 0) output.write(tableText(rows));
     output.write("\n");
   }
-  return EXIT.passed;
 }
 
 function outlookJson({ prepared: { task, given, inputs, outputs, tools, hide }, runs, why }: TaskOutlook) {
@@ -217,7 +207,6 @@ function outlookText({ prepared: { task, given, inputs, outputs, hide }, runs, w
   return `${printable(hide(lines)).join("\n")}\n`;
 }
 
-/** A task and where it is defined. */
 interface KnownTask {
   readonly task: Task;
   /** Absolute path of the file; null for a built-in task. */
@@ -237,9 +226,7 @@ async function knownTasks(written: string | undefined, world: World): Promise<Re
       const other = known.get(name);
       if (other) {
         const where = other.file === null ? "a built-in task has that name" : `${other.file} defines it too`;
-        throw new CodedError("NR-PLAN-DUPLICATE", `task ${name} of ${path}: ${where}`, {
-          hint: "Rename it.",
-        });
+        throw new CodedError("NR-PLAN-DUPLICATE", `task ${name} of ${path}: ${where}`, { hint: "Rename it." });
       }
       known.set(name, { task, file: path });
     }

@@ -1,8 +1,8 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../host/scenario-files/declarations.ts";
 import type { CommandDetail } from "../command.ts";
+import { valueError } from "../refusals.ts";
 
 /** Updates the type declarations that `init` wrote, after an upgrade of the program. */
 export const typesCommand: CommandDetail = {
@@ -15,7 +15,7 @@ export const typesCommand: CommandDetail = {
     const written = args.positionals[0] ?? ".";
     const target = resolve(folder, written);
     if (!statSync(target, { throwIfNoEntry: false })?.isDirectory()) {
-      throw new CodedError("NR-CLI-VALUE", `there is no folder ${written}`, { hint: "nomos-run init creates one." });
+      throw valueError(`there is no folder ${written}`, "nomos-run init creates one.");
     }
     const count = await writeDeclarations(target);
     output.write(`wrote ${relative(folder, join(target, DECLARATIONS_FOLDER))}: ${count} files of type declarations\n`);

@@ -1,28 +1,29 @@
 import { relative } from "node:path";
-import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Node } from "../../model/cluster.ts";
-import { readEnvironment } from "../../plan/environment.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { createReporter } from "../../report/create.ts";
 import type { Reporter } from "../../report/reporter.ts";
 import { tableText } from "../../report/screen.ts";
 import { bootToStay, networkOnly } from "../../run/network-only.ts";
-import type { CommandDetail } from "../command.ts";
+import type { Run } from "../../run/run.ts";
+import type { StartOptions } from "../../run/start.ts";
+import { type CommandDetail, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { loadPlan } from "../load-plans.ts";
 import { notes } from "../notes.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { startInterruptible } from "../run-all.ts";
-import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
+import { interruptNotice, startInterruptible } from "../run-all.ts";
+import { OUT_OPTION, outFolder } from "../run-places.ts";
 
 /** Deploys a network that stays up after this program ends. */
 export const upCommand: CommandDetail = {
   options: [
-    ...PLAN_OPTIONS.filter(({ flags }) => !/--duration/.test(flags)),
-    ...RUN_OPTIONS.filter(({ flags }) => /--out/.test(flags)),
+    ...without(PLAN_OPTIONS, "duration"),
+    OUT_OPTION,
     { flags: "--json", summary: "Print one JSON document with the run, its folder and each node's addresses" },
   ],
   examples: [
@@ -31,51 +32,41 @@ export const upCommand: CommandDetail = {
     ["down latest", "take it down again"],
   ],
   async run(args, world) {
-    const environment = readEnvironment(world.env);
-    const settings = planSettings(args, environment);
-    const { out } = runSettings(args, environment, world);
+    const settings = planSettings(args, world);
+    const out = outFolder(args, world);
     const parts = builtIn(args.value("node-bin"));
     const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", world);
     // The whole plan must be valid, although only its network is deployed: users attach the same scenario to it next.
     const resolved = networkOnly(resolve(written, settings, parts.registry));
     const { plan } = resolved;
     if (parts.deployers.get(plan.deployer)?.simulate) {
-      throw new CodedError("NR-CLI-OPTION", `the simulated nodes of ${plan.name} can't stay up`, {
-        hint: "They exist only within a run. Use --deployer local.",
-      });
+      throw optionError(
+        `the simulated nodes of ${plan.name} can't stay up`,
+        "They exist only within a run. Use --deployer local.",
+      );
     }
 
     let reporter: Reporter | undefined;
     let nodes: readonly Node[] = [];
-    const interrupts = listenForInterrupts(world, (signal) => {
-      notes.warn(`${signal}: taking everything down; a second signal ends at once`);
-    });
+    const { errors } = world;
+    const onStart: StartOptions["onStart"] = (place) => {
+      reporter = createReporter(errors.isTerminal ? "tty" : "plain", { ...place, plan }, errors, systemClock);
+      return reporter.event;
+    };
+    const act = (run: Run) => bootToStay(run, (up) => (nodes = up));
+    const options = {
+      parts,
+      resolved,
+      scenarioDigest: digest,
+      scenario,
+      out,
+      keep: "on-success",
+      onStart,
+      act,
+    } as const;
+    const interrupts = listenForInterrupts(world, (signal) => notes.warn(interruptNotice(signal)));
     try {
-      const run = await startInterruptible(
-        {
-          parts,
-          resolved,
-          scenarioDigest: digest,
-          scenario,
-          out,
-          keep: "on-success",
-          onStart({ runId, folder }) {
-            const { errors } = world;
-            reporter = createReporter(
-              errors.isTerminal ? "tty" : "plain",
-              { runId, plan, folder },
-              errors,
-              systemClock,
-            );
-            return reporter.event;
-          },
-          act: (run) =>
-            bootToStay(run, (up) => {
-              nodes = up;
-            }),
-        },
-        interrupts,
-      );
+      const run = await startInterruptible(options, interrupts);
       const report = await run.report;
       if (!report.kept) {
         reporter?.end(report);
@@ -107,9 +98,11 @@ function addresses(node: Node, hasTestingApi = true) {
     name: planned.name,
     role: planned.role,
     api: `http://${host}:${place.apiPort}`,
-    /** Null for kinds of nodes that have no API for tests. */
+    /** Null if the node kind has no testing API. */
     testing: hasTestingApi ? `http://${host}:${place.testingPort}` : null,
-    /** The backend's name for it, such as `pid 4711` or `container 3f2a9c...`; null if it doesn't run. */
+    /**
+     * The backend's handle for the node, such as `pid 4711` or `container 3f2a9c...`; null if the node isn't running.
+     */
     handle: node.state === "running" ? node.handle : null,
     pid: node.state === "running" ? pidOf(node.handle) : null,
   };

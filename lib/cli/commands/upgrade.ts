@@ -8,18 +8,17 @@ import { spelledPath } from "../../host/files/paths.ts";
 import { readText } from "../../host/files/text-file.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
+import { invalidFlag, optionError, valueError } from "../refusals.ts";
 import { type About, AboutSchema, aboutThis, changesBetween } from "./about.ts";
 
-/** Time limit for the other build to describe itself. */
+/** Timeout for the other build's `about --json`. */
 const ANSWER_TIMEOUT_MS = 30_000;
 
-/**
- * Verifies another build of this program before you replace this one with it. Downloads and replaces nothing itself.
- */
+/** Verifies another build of this program before you switch to it. Doesn't download or replace anything. */
 export const upgradeCommand: CommandDetail = {
   options: [
     { flags: "--check <file>", summary: "The downloaded executable" },
-    { flags: "--sha256 <hex>", summary: "Its checksum; from FILE.sha256 or SHA256SUMS beside it by default" },
+    { flags: "--sha256 <hex>", summary: "Its checksum; by default read from FILE.sha256 or SHA256SUMS next to it" },
   ],
   examples: [
     ["upgrade --check ~/Downloads/nomos-run-0.2.0-linux-x64", "check that it is intact, and show what it changes"],
@@ -28,14 +27,14 @@ export const upgradeCommand: CommandDetail = {
   async run(args, { output, folder }, commands) {
     const written = args.value("check");
     if (written === undefined) {
-      throw new CodedError("NR-CLI-OPTION", "upgrade needs --check <file>", {
-        hint: "Download the executable and its SHA256SUMS first, then name the executable.",
-      });
+      throw optionError(
+        "upgrade needs --check <file>",
+        "Download the executable and its SHA256SUMS first, then name the executable.",
+      );
     }
     const path = spelledPath(resolve(folder, written));
     const found = await checkedDigest(path).catch((cause: unknown) => {
-      const hint = "Name the downloaded executable.";
-      throw new CodedError("NR-CLI-VALUE", `${written} can't be read: ${errorText(cause)}`, { hint, cause });
+      throw valueError(`${written} can't be read: ${errorText(cause)}`, "Name the downloaded executable.", cause);
     });
     const expected = expectedChecksum(args, path, written);
     if (found !== expected.checksum) {
@@ -43,33 +42,29 @@ export const upgradeCommand: CommandDetail = {
         "NR-CLI-CHECKSUM",
         `${written} has SHA-256 ${found}; ${expected.from} has ${expected.checksum}`,
         {
-          hint: "The file is damaged, or a different one. Don't run it; download it again.",
+          hint: "The file is damaged or isn't the expected one. Don't run it; download it again.",
         },
       );
     }
-    output.write(`${written}: SHA-256 ${found}, as ${expected.from} has it\n`);
-    // Never run it before its checksum has matched.
+    output.write(`${written}: SHA-256 ${found}, which matches ${expected.from}\n`);
+    // The file must not be executed until its checksum has matched.
     const next = aboutOther(path, written);
     const changes = changesBetween(await aboutThis(commands), next);
-    output.write(changes.length === 0 ? "it is this build\n" : `${changes.join("\n")}\n`);
+    output.write(changes.length === 0 ? "it is the same build as this one\n" : `${changes.join("\n")}\n`);
   },
 };
 
 function expectedChecksum(args: Arguments, path: string, written: string): { checksum: string; from: string } {
   const given = args.value("sha256");
   if (given !== undefined) {
-    if (!/^[0-9a-f]{64}$/i.test(given)) {
-      throw new CodedError("NR-CLI-VALUE", `--sha256 can't be ${JSON.stringify(given)}`, {
-        hint: "It must be 64 hexadecimal digits.",
-      });
-    }
+    if (!/^[0-9a-f]{64}$/i.test(given)) throw invalidFlag("--sha256", given, "It must be 64 hexadecimal digits.");
     return { checksum: given.toLowerCase(), from: "--sha256" };
   }
   for (const file of checksumFilesBeside(path)) {
     const found = checksumOf(path, readChecksums(readText(file)));
     if (found) return { checksum: found.sha256, from: basename(file) };
   }
-  throw new CodedError("NR-CLI-CHECKSUM", `there is no checksum of ${written}`, {
+  throw new CodedError("NR-CLI-CHECKSUM", `no checksum was found for ${written}`, {
     hint: `Put the release's SHA256SUMS beside it, or give --sha256. The file must have the same name as in SHA256SUMS.`,
   });
 }
@@ -84,7 +79,7 @@ function aboutOther(path: string, written: string): About {
   const refused = (why: string, cause?: unknown) =>
     new CodedError("NR-CLI-CHECKSUM", `${written} has the right checksum, but doesn't report its version: ${why}`, {
       hint: "It may be for another system, need chmod +x, or be older than this command.",
-      ...(cause === undefined ? {} : { cause }),
+      cause,
     });
   if (error) throw refused(error.message, error);
   if (status !== 0) throw refused(`it exited with ${status}`);

@@ -8,24 +8,25 @@ import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
-import type { CommandDetail } from "../command.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { readRecordedRun } from "../recorded-run.ts";
+import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION, outFolder } from "../run-places.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
-/** Explains the verdict of a recorded run, or tells the life of one thing in it. */
+/** Explains the verdict of a recorded run, or shows the history of one transaction, blob, block, node or fault. */
 export const whyCommand: CommandDetail = {
-  options: [{ flags: "--json", summary: "Print one JSON document" }, OUT_OPTION],
+  options: [JSON_OPTION, OUT_OPTION],
   examples: [
-    ["why latest", "the culprits of the newest verdict, and limits that were nearly missed"],
-    ["why latest 27479a0614", "a transaction, blob or block, by the beginning of its id"],
+    ["why latest", "what caused the newest verdict, and which limits were nearly exceeded"],
+    ["why latest 27479a0614", "a transaction, blob or block, by a prefix of its id"],
     ["why latest validator-1", "a node"],
     ["why latest chaos 2", "a fault; also transactions 78, slot 31 or height 20"],
   ],
   async run(args, world) {
     const { output } = world;
     const [run = "", ...words] = args.positionals;
-    const { lock, report, events } = readRecordedRun(findRunFolder(outFolder(args, world), run, world.folder));
+    const { lock, report, events } = readRecordedRun(findRunFolder(run, args, world));
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const { runId, name, verdict, why } = report;
     const print = (document: object, text: string) =>
@@ -33,7 +34,7 @@ export const whyCommand: CommandDetail = {
     if (words.length === 0) {
       const reasons = reasonsFor(report, foldMachineTrouble(events), history);
       const title = printable(`${verdict.toUpperCase()}  ${name}, run ${runId}`);
-      // The reasons repeat what expectations found, but not what workloads did.
+      // The reasons already cover failed expectations, so `why` is printed only when it says something else.
       const isRepeated = report.expectations.some(({ expectation }) => why.startsWith(`${expectation}: `));
       const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
       return print({ verdict, why, reasons }, head + reasonsText(reasons, output.columns()));
@@ -45,11 +46,9 @@ export const whyCommand: CommandDetail = {
 };
 
 function unknown(wanted: string, { nodes, faults }: History): CodedError {
-  const nearest = theNearest(
-    wanted,
-    [...nodes, ...faults].map(({ name }) => name),
+  const names = [...nodes, ...faults].map(({ name }) => name);
+  return argumentError(
+    `nothing in the run has the name or id ${JSON.stringify(wanted)}`,
+    `${theNearest(wanted, names)}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
   );
-  return new CodedError("NR-CLI-ARGUMENT", `nothing in the run has the name or id ${JSON.stringify(wanted)}`, {
-    hint: `${nearest}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
-  });
 }

@@ -6,14 +6,12 @@ import type { WrittenPlan } from "../../plan/written.ts";
 import type { ScenarioBuilder } from "../../scenario/scenario.ts";
 import { scenario } from "../../scenario/scenario.ts";
 
-/** Validators in every case, followed by one executor. */
+/** Every case has this many validators, followed by one executor. */
 const VALIDATORS = 4;
-/** Default duration. Fair shares need a longer one: judging them takes about 80 slots. */
+/** Default duration. Cases that judge fair share need the longer one, because that takes about 80 slots. */
 const DRIVE: Duration = "60s";
 const LONG_DRIVE: Duration = "200s";
-/**
- * First slot of misbehaviour that would keep a network from starting. By then it has started, even on real processes.
- */
+/** Misbehaviour that would prevent a network from starting begins at this slot, when even real processes are up. */
 const BEGINS = 20;
 
 /** The failure that a case must cause. */
@@ -33,9 +31,12 @@ type Dose = Misbehaviour extends infer M
 /** A network with or without misbehaving nodes. */
 export interface SelftestCase {
   readonly name: string;
-  /** The misbehaviour and its extent, for the table. */
+  /** Describes the misbehaviour for `selftest --list` and the documentation. */
   readonly what: string;
-  /** Null if everything must pass: the network is healthy, or the misbehaviour is too slight to be certain of. */
+  /**
+   * Null if every expectation must pass, because the network is healthy or the misbehaviour is too slight to detect
+   * reliably.
+   */
   readonly caught: Catch | null;
   /** The misbehaviour, and the indexes of the nodes that have it; validators come first. */
   readonly dose?: Dose;
@@ -75,7 +76,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
   {
     name: "stall",
-    what: "one node stops at half time and still answers",
+    what: "one node stalls halfway through but still answers",
     caught: { expectation: "convergence", names: [/validator-2 fell behind/] },
     dose: { kind: "stall", fromSlot: 20 },
     nodes: [2],
@@ -83,7 +84,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
   {
     name: "stall-most",
-    what: "three of five nodes stop at half time",
+    what: "three of five nodes stall halfway through",
     caught: { expectation: "liveness", names: [/at least \d+ needed/] },
     dose: { kind: "stall", fromSlot: 30 },
     nodes: [1, 2, 3],
@@ -221,7 +222,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
   {
     name: "withhold-shares",
-    what: "one holder keeps its shares back",
+    what: "one holder withholds its shares",
     caught: { expectation: "data-availability", names: [/lost or spoilt by validator-2/] },
     dose: { kind: "withhold-shares" },
     nodes: [2],
@@ -251,7 +252,6 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
 ];
 
-/** Creates the plan of a case. */
 export function selftestPlan({ name, dose, nodes = [], drive = DRIVE, asks = (it) => it }: SelftestCase): WrittenPlan {
   const written = asks(
     scenario(`selftest-${name}`).topologyWith((t) => {

@@ -6,11 +6,11 @@ export interface Chart {
   readonly title: string;
   readonly data: uPlot.AlignedData;
   readonly series: readonly uPlot.Series[];
-  /** Set if x is a duration in ms instead. */
+  /** Set for histograms, whose x values are durations in ms. */
   readonly isHistogram?: true;
 }
 
-/** Colours that are readable on light and dark paper. */
+/** These colours are readable on both light and dark backgrounds. */
 const COLOURS = [
   "#2f81f7",
   "#e16f24",
@@ -44,17 +44,17 @@ export function chartsOf({ history, series }: RunData): readonly Chart[] {
     chartOf(`Transactions: ${totals(transactions)}`, transactions, STEPS),
     chartOf(`Time until inclusion in ms: ${overall}`, latency, { width: 1.5 }),
     chartOf(`Blobs: ${totals(blobs)}`, blobs, STEPS),
-    chartOf("Time that nodes waited for a processor, in percent, from 25 on", waits, DOTS),
+    chartOf("Share of time that nodes waited for a processor, in percent (25 and above)", waits, DOTS),
     ...Object.entries(histograms).map(([title, bins]) => histogram(title, bins)),
   ];
   return charts.filter(({ data: [, ...lines] }) => lines.some((line) => line.some(Boolean)));
 }
 
-function chartOf(title: string, { times, values }: Lines, look: uPlot.Series): Chart {
+function chartOf(title: string, { times, values }: Lines, style: uPlot.Series): Chart {
   return {
     title,
     data: [times.map((t) => t / 1_000), ...Object.values(values).map((line) => [...line])],
-    series: Object.keys(values).map((label, i) => ({ label, stroke: colour(i), ...look })),
+    series: Object.keys(values).map((label, i) => ({ label, stroke: colour(i), ...style })),
   };
 }
 

@@ -1,15 +1,15 @@
 import type { RunData } from "../page/data.ts";
 
-/** Content of an element. Texts are never read as markup. */
+/** Content of an element. Strings are never parsed as HTML. */
 export type Child = Node | string;
 
-/** A part of the page that keeps what the reader typed when newer data arrives. */
+/** A section of the page. It keeps the reader's input when newer data arrives. */
 export interface View {
   readonly element: HTMLElement;
   show(run: RunData): void;
 }
 
-/** The actions by which one part of the page leads to another. */
+/** Actions that navigate from one section of the page to another. */
 export interface Links {
   lookUp(id: string): void;
   /** Selects a moment on the time axis, and shows the logs of that moment. */
@@ -34,7 +34,7 @@ export function table(
   head: readonly string[],
   rows: readonly (readonly (Child | number | null | undefined)[])[],
 ): HTMLElement {
-  if (rows.length === 0) return note("There are none.");
+  if (rows.length === 0) return note("None.");
   const body = h("tbody", {});
   for (const row of rows)
     body.append(h("tr", {}, ...row.map((cell) => h("td", {}, cell instanceof Node ? cell : String(cell ?? "-")))));
@@ -67,7 +67,7 @@ export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
   return link(seconds(t), () => jumpTo(t));
 }
 
-/** Turns the ids, nodes and faults in a sentence into links to their lives. */
+/** Turns the ids, nodes and faults in a sentence into links to their histories. */
 export function linked(text: string, { lookUp }: Links): readonly Child[] {
   const parts = text.split(/\b([\da-f]{64}|[\da-f]{10}|(?:validator|executor)-\d+|chaos \d+)\b/);
   return parts.map((part, i) => (i % 2 === 0 ? part : link(part, () => lookUp(part))));

@@ -2,7 +2,7 @@ import { few } from "../../diagnosis/words.ts";
 import type { RunData } from "../page/data.ts";
 import { h, note, seconds, section, type View } from "./dom.ts";
 
-/** Lines in the document at a time. */
+/** Number of log lines that are rendered at a time. */
 const PAGE = 200;
 const LEVELS: Readonly<Record<string, RegExp>> = {
   all: /^/,
@@ -10,7 +10,6 @@ const LEVELS: Readonly<Record<string, RegExp>> = {
   errors: /\b(error|fatal|panic(ked)?)\b/i,
 };
 
-/** Creates the part with the logs of all nodes. */
 export function logsView(): View & { select(t: number): void; focus(): void } {
   let run: RunData;
   let moment: number | null = null;
@@ -34,7 +33,7 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
   );
   element.className = "interactive";
 
-  /** Returns the position of the first line from the selected moment on, or else of the last line. */
+  /** Returns the index of the first line at or after the selected time, or else of the last line. */
   function current(): number {
     const found = lines.findIndex(([t]) => moment !== null && t >= Math.floor(moment));
     return found < 0 ? lines.length - 1 : found;
@@ -63,9 +62,8 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
         ? ""
         : ` This page has only the newest lines of ${few(run.shortenedLogs)}; nomos-run logs has all.`;
     status.textContent =
-      (rows.length === 0
-        ? "There are no such lines."
-        : `Lines ${first + 1} to ${first + rows.length} of ${lines.length}.`) + shortened;
+      (rows.length === 0 ? "No lines match." : `Lines ${first + 1} to ${first + rows.length} of ${lines.length}.`) +
+      shortened;
   }
 
   return {

@@ -3,7 +3,7 @@ import type { RunData } from "../page/data.ts";
 import { txOf } from "../page/tx-rows.ts";
 import { h, type Links, linked, note, section, table, timeLink, type View } from "./dom.ts";
 
-/** Creates the part that tells lives, as `nomos-run why` does. */
+/** Creates the search section, which shows the same histories as `nomos-run why`. */
 export function lookUpView(links: Links): View & Pick<Links, "lookUp"> {
   let run: RunData;
   const input = h("input", {

@@ -10,7 +10,7 @@ import { timelineView } from "./timeline.ts";
 /** The style sheet of uPlot. The build defines it. */
 declare const CHART_STYLE: string;
 
-/** Creates the parts that show one run, from top to bottom. */
+/** Creates the sections for one run, from top to bottom. */
 function viewsOfRun(): readonly View[] {
   const select = (t: number) => {
     timeline.select(t);
@@ -31,7 +31,7 @@ function viewsOfRun(): readonly View[] {
       element: title === null ? body : section(title, body),
       show(run) {
         const next = h("div", {}, ...render(run, links));
-        // A part that hasn't changed keeps its focus and what the reader has opened.
+        // Leave unchanged sections alone, so that they keep their focus and expanded details.
         if (next.textContent !== drawn) body.replaceChildren(next);
         drawn = next.textContent;
       },
@@ -61,7 +61,7 @@ function show({ runs }: PageData): void {
   for (const [i, run] of runs.entries()) for (const view of columns[i] ?? []) view.show(run);
 }
 
-/** Shows the news that the server sends, until all runs are over. */
+/** Applies updates from the server until all runs have ended. */
 function follow(): void {
   const news = new EventSource("news");
   const lost = note("The connection to nomos-run is lost. This is the last known state.");

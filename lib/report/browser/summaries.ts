@@ -3,7 +3,7 @@ import type { Figure, Margin } from "../../model/verdict.ts";
 import type { RunData } from "../page/data.ts";
 import { type Child, h, type Links, link, linked, note, pairs, seconds, state, table, timeLink } from "./dom.ts";
 
-/** Renders a part of the page that has no state of its own. */
+/** Renders a stateless section of the page. */
 export type Summary = (run: RunData, links: Links) => readonly Child[];
 
 function list(texts: readonly string[], links: Links): HTMLElement {
@@ -57,7 +57,7 @@ export const faults: Summary = ({ history }, links) => [
   ),
 ];
 
-/** Most gaps in the table. The time axis shows all. */
+/** Maximum number of gaps in the table. The timeline shows all of them. */
 const MOST_GAPS = 10;
 
 export const gaps: Summary = ({ history }, links) => {

@@ -4,7 +4,7 @@ import { type Chart, chartsOf } from "./charts.ts";
 import { h, note, seconds, section, type View } from "./dom.ts";
 
 const HEIGHT = 170;
-/** Greys that are readable on light and dark paper. */
+/** These greys are readable on both light and dark backgrounds. */
 const AXIS: uPlot.Axis = { stroke: "#7d8590", grid: { stroke: "#8882", width: 1 }, ticks: { show: false } };
 const KEY =
   "Orange bands are faults in force, and orange lines are faults that didn't start. Grey bands are slots without a block. Click to select a moment, drag to zoom, and double-click to zoom out.";

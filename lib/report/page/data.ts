@@ -8,7 +8,7 @@ export interface PageData {
   readonly runs: readonly RunData[];
   /** The fields in which two plans differ, with both values. */
   readonly differences: readonly (readonly string[])[];
-  /** Set while the page should ask its server for news. */
+  /** Set while the page should listen to its server for updates. */
   readonly isLive?: boolean;
 }
 
@@ -22,7 +22,7 @@ export interface RunData {
   readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
   readonly plan: string;
   readonly history: Omit<History, "transactions">;
-  /** Only the worst ones of a very large run. */
+  /** For a very large run, this holds only the slowest transactions. */
   readonly transactions: readonly TxRow[];
   readonly omittedTransactions: number;
   readonly series: Series;
@@ -31,21 +31,21 @@ export interface RunData {
   readonly shortenedLogs: readonly string[];
 }
 
-/** Lines of a chart by their names. Each has a value, or none, for every time. */
+/** The named lines of a chart. Each has a value, or null, for every entry of `times`. */
 export interface Lines {
   readonly times: readonly number[];
   readonly values: Readonly<Record<string, readonly (number | null)[]>>;
 }
 
 export interface Series {
-  /** Counts up to each time. */
+  /** Cumulative counts over time. */
   readonly transactions: Lines;
   readonly blobs: Lines;
-  /** Percentiles of the time until inclusion, among the transactions that were due since the time before. */
+  /** Percentiles of inclusion latency, over the transactions that were scheduled in each interval. */
   readonly latency: Lines;
-  /** The same percentiles of all transactions. */
+  /** The same percentiles over the entire run. */
   readonly percentiles: Readonly<Record<string, number | null>>;
-  /** Numbers of samples by their duration, under a title each. The times are the middles of equal bins. */
+  /** Duration histograms by title. Their `times` are the midpoints of equally wide bins. */
   readonly histograms: Readonly<Record<string, Lines>>;
   /** Percent of the time in which nodes waited for a processor. */
   readonly waits: Lines;

@@ -10,8 +10,8 @@ export function escapeHtml(text: string): string {
 }
 
 /**
- * Returns a whole HTML document. Its policy forbids all requests and scripts.
- * @param allowed exceptions from that policy
+ * Returns a complete HTML document. Its content security policy forbids all requests and scripts.
+ * @param allowed exceptions to that policy
  */
 export function htmlDocument(title: string, body: string, allowed = ""): string {
   return `<!doctype html>
@@ -27,11 +27,11 @@ ${body}
 `;
 }
 
-/** Returns the report's page, with all that it needs inside. @throws CodedError NR-HOST-PAGE */
+/** Returns the report as a self-contained HTML page. @throws CodedError NR-HOST-PAGE */
 export function pageHtml(data: PageData): string {
   const script = pageScript();
   const digest = createHash("sha256").update(script).digest("base64");
-  // Build servers often forbid scripts in the files that they show.
+  // CI servers often block scripts in the artifacts that they show, so the verdicts are also in plain HTML.
   const verdicts = data.runs.map(
     ({ verdict, name, why }) => `<h1>${verdict} ${escapeHtml(name)}</h1><p>${escapeHtml(why)}</p>`,
   );

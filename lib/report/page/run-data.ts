@@ -13,7 +13,7 @@ import type { RunData } from "./data.ts";
 import { seriesOf } from "./series.ts";
 import { rowOf } from "./tx-rows.ts";
 
-/** These two keep the page of a large run small enough to open within a second. */
+/** These limits keep the page of a large run small enough to open within a second. */
 const MOST_TRANSACTIONS = 30_000;
 const MOST_LOG_BYTES = 4_000_000;
 
@@ -29,7 +29,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       name: plan.name,
       why: report?.why ?? `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`,
       facts: factsOf(record),
-      // Transactions that are still on their way would count as lost.
+      // No reasons are given until the run ends, because transactions in flight would count as lost.
       reasons: report ? reasonsFor(report, foldMachineTrouble(events), history) : [],
       expectations: judged.expectations.map((one) => ({ ...one, margins: marginsIn(one) })),
     }),

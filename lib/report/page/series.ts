@@ -4,9 +4,9 @@ import { foldBench } from "../../evidence/folds/bench.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Lines, Series } from "./data.ts";
 
-/** Points of a line: about one for every third pixel. */
+/** Number of points in a chart line: about one for every three pixels. */
 const POINTS = 400;
-/** Points of a percentile, which needs many samples for each. */
+/** Percentile lines have fewer points, because each point needs many samples. */
 const COARSE_POINTS = 40;
 const BINS = 30;
 const PERCENTILES = { p50: 50, p95: 95, p99: 99, max: 100 };

@@ -13,28 +13,28 @@ import type { PageData } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
 import { runData } from "./run-data.ts";
 
-const NEWS_EVERY_MS = 2_000;
-/** Most share of this thread's time for news. The run needs the thread to keep its pace. */
-const MOST_BUSY = 0.02;
+const UPDATE_EVERY_MS = 2_000;
+/** Maximum share of this thread's time to spend on updates. The run needs the rest to stay on schedule. */
+const MAX_BUSY_SHARE = 0.02;
 
 /** A server for the page of the current run. */
 export interface PageServer extends Outlet {
   /** Contains a token, because other users of this machine can reach the port too. */
   readonly url: string;
-  /** Tells viewers that no more news will come. */
+  /** Sends viewers the final update. */
   finish(): void;
 }
 
-/** Starts to serve on a free port of the loopback interface. */
+/** Serves the live report on a free loopback port. */
 export async function servePage(registry: Registry, clock: Clock): Promise<PageServer> {
   const path = `/${randomUUID()}/`;
   const viewers = new Set<ServerResponse>();
   let record: RunRecord | undefined;
   let isLive = true;
-  let restsUntil = 0;
+  let nextUpdateAt = 0;
   const dataOf = (run: RunRecord): PageData => ({ runs: [runData(run, registry)], differences: [], isLive });
 
-  const tell = () => {
+  const sendUpdate = () => {
     const ready = [...viewers].filter((viewer) => !isLive || !viewer.writableNeedDrain);
     if (!record || ready.length === 0) return;
     const began = clock.now();
@@ -45,7 +45,7 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
       // The run must go on. Viewers see that the connection is lost, and a reload shows them the error.
       for (const viewer of ready) viewer.destroy();
     }
-    restsUntil = began + (clock.now() - began) / MOST_BUSY;
+    nextUpdateAt = began + (clock.now() - began) / MAX_BUSY_SHARE;
   };
 
   const server = createServer(({ url }, response) => {
@@ -54,8 +54,8 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
     if (url === `${path}news`) {
       begin(200, "event-stream").flushHeaders();
       viewers.add(response.once("close", () => viewers.delete(response)));
-      if (!isLive) tell();
-    } else if (url !== path) begin(404, "plain").end("Use the whole address that nomos-run has printed.\n");
+      if (!isLive) sendUpdate();
+    } else if (url !== path) begin(404, "plain").end("Use the full URL that nomos-run printed.\n");
     else if (!record)
       begin(200, "html").end(htmlDocument("starting", '<meta http-equiv="refresh" content="1">The run is starting.'));
     else {
@@ -68,8 +68,8 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
     }
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
-  const stop = every(clock, NEWS_EVERY_MS, () => {
-    if (clock.now() >= restsUntil) tell();
+  const stop = every(clock, UPDATE_EVERY_MS, () => {
+    if (clock.now() >= nextUpdateAt) sendUpdate();
   });
 
   return {
@@ -88,7 +88,7 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
     finish() {
       stop();
       isLive = false;
-      tell();
+      sendUpdate();
     },
     close() {
       stop();

@@ -1,6 +1,6 @@
 import type { TxHistory } from "../../diagnosis/history.ts";
 
-/** A transaction without the names of its fields, which would be a third of a large page. */
+/** A transaction as a tuple, because field names would make up a third of a large page. */
 export type TxRow = ReturnType<typeof rowOf>;
 
 export function rowOf(tx: TxHistory) {

@@ -8,8 +8,6 @@ import { runData } from "./run-data.ts";
 
 /** Writes a run's page into its folder. @throws CodedError NR-HOST-PAGE, NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export async function writePage(record: RunRecord, registry: Registry): Promise<void> {
-  await writeFileAtomically(
-    join(record.folder, PAGE_FILE),
-    pageHtml({ runs: [runData(record, registry)], differences: [] }),
-  );
+  const html = pageHtml({ runs: [runData(record, registry)], differences: [] });
+  await writeFileAtomically(join(record.folder, PAGE_FILE), html);
 }

@@ -1,13 +1,11 @@
 import type { HeaderId, MessageId, TxHash } from "../../chain/types.ts";
-import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { Cluster, RunningNode } from "../../model/cluster.ts";
-import type { EventSink } from "../../model/events.ts";
+import type { RunningNode } from "../../model/cluster.ts";
 import type { BlockFeed, BlockOutline, HeadChange, SeenBlock } from "../../model/feed.ts";
-import type { NodeClient } from "../../model/node-client.ts";
-import { Answers } from "./answers.ts";
+import { hasCode } from "../coded.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
+import { NodePoller, type PollerOptions } from "./poller.ts";
 
 interface View {
   readonly node: string;
@@ -17,38 +15,28 @@ interface View {
   readonly lib: HeaderId;
 }
 
-export interface FeedOptions {
-  readonly cluster: Cluster;
+export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"> {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
   readonly root: SeenBlock;
-  readonly clock: Clock;
-  readonly events: EventSink;
   /** Names of nodes by the leader key in their headers; empty if headers don't show the leader. */
   readonly leaders: ReadonlyMap<string, string>;
-  /** Pause between two requests to one node, in ms. */
-  readonly intervalMs: number;
 }
 
-/** Time limit of a request. A paused process accepts connections but never answers. */
-const LOOK_TIMEOUT_MS = 2_000;
-/** Number of tip requests per node for each request for branches: about a slot's worth. */
-const BRANCH_LOOKS = 5;
-/** Nodes that are asked for their branches when the window closes. */
-const LAST_BRANCH_LOOKS = 5;
+/** Requests need a timeout, because a paused process accepts connections but never answers. */
+const REQUEST_TIMEOUT_MS = 2_000;
+/** Branches are requested once for this many tip polls, which is about once per slot. */
+const POLLS_PER_BRANCH_REQUEST = 5;
+/** Number of nodes that are asked for their branches when the window closes. */
+const FINAL_BRANCH_NODES = 5;
 
-/**
- * Follows every node of the cluster by polling. Each node has its own loop, so that a silent node delays no other.
- * Blocks enter the tree once, from whichever node shows them first.
- */
+/** Follows the chain by polling every node. Each block enters the tree once, from whichever node reports it first. */
 export class ClusterFeed implements BlockFeed {
   readonly #options: FeedOptions;
   readonly #tree: BlockTree;
   readonly #views = new Map<string, View>();
-  /**
-   * The tips in the views, with the number of nodes that show each. There are few tips even if there are many nodes.
-   */
+  /** The distinct tips that nodes report, and how many nodes report each. Even a large network has only a few. */
   readonly #tips = new Map<HeaderId, { readonly height: number; nodes: number }>();
-  readonly #answers: Answers;
+  readonly #poller: NodePoller;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;
@@ -56,19 +44,16 @@ export class ClusterFeed implements BlockFeed {
   constructor(options: FeedOptions) {
     this.#options = options;
     this.#tree = new BlockTree(options.root);
-    this.#answers = new Answers(options.events);
+    this.#poller = new NodePoller({
+      ...options,
+      request: (node, signal) => this.#read(node, signal),
+      onStopped: (name) => this.#dropView(name),
+    });
   }
 
   /** Follows all nodes until the signal aborts. Never rejects: a node that doesn't answer causes an event. */
   async follow(signal: AbortSignal): Promise<void> {
-    const { clock, cluster, intervalMs } = this.#options;
-    const each = cluster.nodes().map(async ({ planned }) => {
-      while (!signal.aborted) {
-        await this.#look(planned.name, signal);
-        await pause(clock, intervalMs, signal);
-      }
-    });
-    await Promise.all([...each, this.#followBranches(signal)]);
+    await Promise.all([...this.#poller.startLoops(signal), this.#followBranches(signal)]);
   }
 
   /**
@@ -81,18 +66,18 @@ export class ClusterFeed implements BlockFeed {
       const running = this.#options.cluster.running();
       const node = running[turn % Math.max(1, running.length)];
       if (node) await this.#learnBranches(node, signal);
-      await pause(this.#options.clock, BRANCH_LOOKS * this.#options.intervalMs, signal);
+      await pause(this.#options.clock, POLLS_PER_BRANCH_REQUEST * this.#options.intervalMs, signal);
     }
   }
 
   async #learnBranches(node: RunningNode, signal: AbortSignal): Promise<void> {
     try {
-      const tips = await node.client.branches?.({ signal, timeoutMs: LOOK_TIMEOUT_MS });
-      for (const tip of tips ?? []) await this.#learn(node.planned.name, node, tip, signal);
+      const tips = await node.client.branches?.({ signal, timeoutMs: REQUEST_TIMEOUT_MS });
+      for (const tip of tips ?? []) await this.#learn(node, tip, signal);
     } catch (thrown) {
-      // Polling its tip already reports a silent node, and the next node knows the same branches.
+      // Tip polling already reports an unreachable node, and the next node knows the same branches.
       if (thrown instanceof CodedError || signal.aborted) return;
-      const text = `the branches of ${node.planned.name} were not followed: ${errorText(thrown)}`;
+      const text = `the branches of ${node.planned.name} couldn't be fetched: ${errorText(thrown)}`;
       this.#options.events.emit("warning", { text });
     }
   }
@@ -100,8 +85,8 @@ export class ClusterFeed implements BlockFeed {
   /** Asks every running node once more, so that the tree has all blocks that the nodes have. */
   async catchUp(signal: AbortSignal): Promise<void> {
     const running = this.#options.cluster.running();
-    await Promise.all(running.map(({ planned }) => this.#look(planned.name, signal)));
-    for (const node of running.slice(0, LAST_BRANCH_LOOKS)) await this.#learnBranches(node, signal);
+    await Promise.all(running.map(({ planned }) => this.#poller.poll(planned.name, signal)));
+    for (const node of running.slice(0, FINAL_BRANCH_NODES)) await this.#learnBranches(node, signal);
   }
 
   /** @throws CodedError NR-RUN-GENESIS if a node has shown a chain with another genesis */
@@ -138,33 +123,20 @@ export class ClusterFeed implements BlockFeed {
     return () => this.#listeners.delete(listener);
   }
 
-  async #look(name: string, signal: AbortSignal): Promise<void> {
-    const node = this.#options.cluster.node(name);
-    if (node.state === "stopped") {
-      if (this.#views.has(name)) {
-        this.#setView(name, undefined);
-        this.#chooseHead();
-      }
-      this.#answers.forget(name);
-      return;
-    }
-    try {
-      await this.#read(node, signal);
-      this.#answers.set(name, true, "answers");
-    } catch (thrown) {
-      const gone = this.#options.cluster.node(name).state === "stopped";
-      if (!signal.aborted && !gone) this.#answers.set(name, false, errorText(thrown));
-    }
+  #dropView(name: string): void {
+    if (!this.#views.has(name)) return;
+    this.#setView(name, undefined);
+    this.#chooseHead();
   }
 
   async #read(node: RunningNode, signal: AbortSignal): Promise<void> {
     const name = node.planned.name;
-    const info = await node.client.info({ signal, timeoutMs: LOOK_TIMEOUT_MS });
-    this.#answers.heard(node);
+    const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS });
+    this.#poller.answered(node);
     const before = this.#views.get(name);
     if (before?.tip === info.tip && before.lib === info.lib && before.start === node.start) return;
     try {
-      await this.#learn(name, node, info.tip, signal, info.height);
+      await this.#learn(node, info.tip, signal, info.height);
     } catch (thrown) {
       if (thrown instanceof CodedError && thrown.code === "NR-RUN-GENESIS") this.#foreignChain ??= thrown;
       this.#noteGap(node, info.tip, thrown);
@@ -182,32 +154,22 @@ export class ClusterFeed implements BlockFeed {
   }
 
   /**
-   * Records that a node lacks a block of its own chain. Only the first such answer counts, although each request gets
-   * one.
+   * Records that a node is missing a block of its own chain. Later polls fail the same way, so only the first is
+   * recorded.
    */
   #noteGap(node: RunningNode, tip: HeaderId, thrown: unknown): void {
     const name = node.planned.name;
     const now = this.#options.cluster.node(name);
     const same = now.state === "running" && now.start === node.start;
-    if (!(thrown instanceof CodedError) || thrown.code !== "NR-RUN-FEED" || !same) return;
-    if (this.#answers.isSilent(name)) return;
+    if (!hasCode(thrown, "NR-RUN-FEED") || !same || this.#poller.isUnreachable(name)) return;
     const { events } = this.#options;
-    events.emit("node.contradiction", { node: name, about: "block", tip, said: tip, seen: thrown.message });
+    events.emit("node.contradiction", { node: name, about: "block", tip, said: tip, seen: errorText(thrown) });
   }
 
-  /** @param tipHeight the tip's height as the node says it, if it does */
-  async #learn(
-    name: string,
-    node: RunningNode,
-    tip: HeaderId,
-    signal: AbortSignal,
-    tipHeight = Number.POSITIVE_INFINITY,
-  ): Promise<void> {
-    const missing = (id: HeaderId, walked: number) =>
-      walked < tipHeight
-        ? new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`)
-        : foreignChain(name);
-    for (const block of await walkBack(node.client, tip, (id) => this.#tree.has(id), missing, signal)) {
+  /** @param tipHeight the tip's height according to the node, if known */
+  async #learn(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight?: number): Promise<void> {
+    const { name } = node.planned;
+    for (const block of await this.#walkBack(node, tip, signal, tipHeight)) {
       const parent = this.#tree.get(block.parent);
       if (!parent) throw new CodedError("NR-RUN-FEED", `block ${block.id} has no known parent`);
       if (this.#tree.has(block.id)) continue;
@@ -228,6 +190,19 @@ export class ClusterFeed implements BlockFeed {
         ...(leader === undefined ? {} : { leader }),
       });
     }
+  }
+
+  /** Fetches the blocks between a known one and `tip`. Returns them oldest first, without heights. */
+  async #walkBack(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight = Number.POSITIVE_INFINITY) {
+    const blocks: BlockOutline[] = [];
+    for (let id = tip; !this.#tree.has(id); ) {
+      const block = await node.client.outline(id, { signal });
+      if (!block && blocks.length >= tipHeight) throw foreignChain(node.planned.name);
+      if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
+      blocks.push(block);
+      id = block.parent;
+    }
+    return blocks.reverse();
   }
 
   #warnOfUnreadable(block: HeaderId): void {
@@ -270,29 +245,8 @@ export function feedIntervalMs(slotMs: number, nodes: number): number {
 }
 
 function foreignChain(node: string): CodedError {
-  const message = `${node} continues the chain of another network, which has another genesis`;
+  const message = `${node} continues the chain of another network, which has a different genesis`;
   return new CodedError("NR-RUN-GENESIS", message, {
-    hint: "It found that network's state. Delete the state, or let the run choose the node's state folder.",
+    hint: "The node found stored state from that network. Delete that state, or let the run choose the node's state folder.",
   });
-}
-
-/**
- * Asks a node for the blocks between a known one and `tip`. Returns them oldest first, without heights.
- * @param missing makes the error for a block that the node doesn't have, after a number of blocks that it has
- */
-async function walkBack(
-  client: NodeClient,
-  tip: HeaderId,
-  known: (id: HeaderId) => boolean,
-  missing: (id: HeaderId, walked: number) => CodedError,
-  signal: AbortSignal,
-): Promise<BlockOutline[]> {
-  const blocks: BlockOutline[] = [];
-  for (let id = tip; !known(id); ) {
-    const block = await client.outline(id, { signal });
-    if (!block) throw missing(id, blocks.length);
-    blocks.push(block);
-    id = block.parent;
-  }
-  return blocks.reverse();
 }

@@ -7,7 +7,7 @@ import type { HeadChange, SeenBlock } from "../../model/feed.ts";
 export class BlockTree {
   readonly #blocks = new Map<HeaderId, SeenBlock>();
   readonly #root: SeenBlock;
-  /** Canonical block ids by height above the root's. */
+  /** Ids of the canonical blocks, indexed by their height above the root. */
   readonly #canonical: HeaderId[];
   readonly #txs = new Map<TxHash, SeenBlock[]>();
   readonly #messages = new Map<MessageId, SeenBlock[]>();
@@ -91,7 +91,7 @@ function push<K>(index: Map<K, SeenBlock[]>, key: K, block: SeenBlock): void {
 
 type Contradiction = Pick<EventData<"node.contradiction">, "about" | "said" | "seen">;
 
-/** Finds contradictions between what a node says about its tip and what the tip's blocks in the tree say. */
+/** Finds contradictions between what a node reports about its tip and the blocks in the tree. */
 export function contradictions({ tip: tipId, height, slot, lib }: ChainInfo, tree: BlockTree): Contradiction[] {
   const tip = tree.get(tipId);
   if (!tip) return [];

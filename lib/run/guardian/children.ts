@@ -3,7 +3,7 @@ import { once } from "node:events";
 import { closeSync, existsSync, openSync } from "node:fs";
 import { systemCode } from "../../core/errors.ts";
 import { identify } from "../../host/processes/processes.ts";
-import { markVariables, type ProcessIdentity } from "../../host/processes/run-marks.ts";
+import { markVariables, type ProcessIdentity, type RunMarks } from "../../host/processes/run-marks.ts";
 import type { ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
 
 /** A process that this guardian started and has not reaped. */
@@ -13,79 +13,76 @@ export interface Child {
   readonly process: ChildProcess;
 }
 
+type OnExit = (child: Child, code: number | null, signal: string | null) => void;
+
 /** The processes that a guardian started. The list is exact, because only the guardian starts and reaps them. */
-export interface Children {
+export class Children {
+  readonly #marks: RunMarks;
+  readonly #onExit: OnExit;
+  readonly #living = new Map<number, Child>();
+
+  constructor(marks: RunMarks, onExit: OnExit) {
+    this.#marks = marks;
+    this.#onExit = onExit;
+  }
+
   /**
    * Calls `onStart` before anything else can happen, so that no process exists unrecorded.
    * @throws a system error when the program, its folder or its log can't be opened.
    */
-  spawn(spec: SpawnSpec, onStart: (identity: ProcessIdentity) => void): Promise<void>;
+  async spawn(spec: SpawnSpec, onStart: (identity: ProcessIdentity) => void): Promise<void> {
+    const { runId, runner } = this.#marks;
+    const log = openSync(spec.logFile, "a");
+    try {
+      const started = spawn(spec.command, spec.args, {
+        cwd: spec.cwd,
+        env: {
+          ...spec.env,
+          ...markVariables({ runId, role: spec.role ?? "node", node: spec.name, ...(runner ? { runner } : {}) }),
+        },
+        // A separate session keeps the terminal's Ctrl-C, which goes to the foreground process group, from reaching
+        // it.
+        detached: true,
+        stdio: ["ignore", log, log],
+      });
+      const { pid } = started;
+      if (pid === undefined) throw await spawnFailure(started, spec);
+      const child = { name: spec.name, pid, process: started };
+      this.#living.set(pid, child);
+      started.once("exit", (code, signal) => {
+        this.#living.delete(pid);
+        // End the whole group, as for a container: remaining workers would hold the ports that the next start needs.
+        signalGroup(pid, "SIGKILL");
+        this.#onExit(child, code, signal);
+      });
+      // If it has already ended, its start time is unknown.
+      onStart(identify(pid) ?? { pid, startTicks: 0 });
+    } finally {
+      closeSync(log);
+    }
+  }
+
   /** Returns whether the process still existed. */
-  signal(pid: number, signal: ProcessSignal): boolean;
+  signal(pid: number, signal: ProcessSignal): boolean {
+    return this.#living.get(pid)?.process.kill(signal) ?? false;
+  }
+
   /** Signals the process group of each child, which includes the processes that the child started in its session. */
-  signalGroups(signal: ProcessSignal): void;
-  living(): readonly Child[];
+  signalGroups(signal: ProcessSignal): void {
+    for (const { pid } of this.living()) signalGroup(pid, signal);
+  }
+
+  living(): readonly Child[] {
+    return [...this.#living.values()];
+  }
+
   /** Resolves when every child has ended and `onExit` was called for it. */
-  reaped(): Promise<void>;
+  async reaped(): Promise<void> {
+    await Promise.all(this.living().map((child) => once(child.process, "exit")));
+  }
 }
 
-/** Creates the list for a run. Calls `onExit` when a child ends. */
-export function openChildren(options: {
-  runId: string;
-  runner: ProcessIdentity | undefined;
-  onExit: (child: Child, code: number | null, signal: string | null) => void;
-}): Children {
-  const { runId, runner, onExit } = options;
-  const living = new Map<number, Child>();
-
-  return {
-    async spawn(spec, onStart) {
-      const log = openSync(spec.logFile, "a");
-      try {
-        const started = spawn(spec.command, spec.args, {
-          cwd: spec.cwd,
-          env: {
-            ...spec.env,
-            ...markVariables({ runId, role: spec.role ?? "node", node: spec.name, ...(runner ? { runner } : {}) }),
-          },
-          // In its own session: a terminal's Ctrl-C, which goes to the foreground group, must not reach it.
-          detached: true,
-          stdio: ["ignore", log, log],
-        });
-        const { pid } = started;
-        if (pid === undefined) throw await spawnFailure(started, spec);
-        const child = { name: spec.name, pid, process: started };
-        living.set(pid, child);
-        started.once("exit", (code, signal) => {
-          living.delete(pid);
-          // End the whole group, as for a container: remaining workers would hold the ports that the next start needs.
-          signalGroup(pid, "SIGKILL");
-          onExit(child, code, signal);
-        });
-        // If it has already ended, its start time is unknown.
-        onStart(identify(pid) ?? { pid, startTicks: 0 });
-      } finally {
-        closeSync(log);
-      }
-    },
-
-    signal(pid, signal) {
-      return living.get(pid)?.process.kill(signal) ?? false;
-    },
-
-    signalGroups(signal) {
-      for (const { pid } of living.values()) signalGroup(pid, signal);
-    },
-
-    living: () => [...living.values()],
-
-    async reaped() {
-      await Promise.all([...living.values()].map((child) => once(child.process, "exit")));
-    },
-  };
-}
-
-/** Signals the group that a child leads or led. Its number isn't reused while the group has members. */
+/** Signals the process group of a current or former child. The id isn't reused while the group has members. */
 function signalGroup(pid: number, signal: ProcessSignal): void {
   try {
     process.kill(-pid, signal);

@@ -11,9 +11,8 @@ import type { GuardianLog } from "./log-watch.ts";
 const SHELL = "/bin/sh";
 
 /**
- * Returns a shell script that collects requests until its input closes, then becomes a guardian that gets the same
- * requests. The guardian's command is not among its arguments: otherwise `pkill -f nomos-run` would kill the deputy
- * too.
+ * Returns a shell script that buffers requests until its input closes, then execs a new guardian and replays them to
+ * it. The guardian's command is passed in a variable, because otherwise `pkill -f nomos-run` would kill the deputy too.
  */
 function script(guardian: RunMarks): string {
   const marks = Object.entries(markVariables(guardian)).map(([name, value]) => `${name}=${quoteWord(value)}`);
@@ -29,7 +28,7 @@ END`;
 /** A small process that starts another guardian when the first one is killed. */
 export interface Deputy {
   /** Stores a request for a later guardian. */
-  tell(request: GuardianRequest): void;
+  forward(request: GuardianRequest): void;
   /** Ends the deputy when there is nothing left to guard. */
   dismiss(): Promise<void>;
 }
@@ -38,7 +37,8 @@ export interface Deputy {
  * Starts the deputy. Without a shell there is no deputy, and a killed guardian's nodes stay until `clean` removes them.
  */
 export function startDeputy(guardian: RunMarks, successor: string | undefined, log: GuardianLog): Deputy {
-  if (successor === undefined || !existsSync(SHELL)) return { tell: () => undefined, dismiss: async () => undefined };
+  if (successor === undefined || !existsSync(SHELL))
+    return { forward: () => undefined, dismiss: async () => undefined };
   const child = spawn(SHELL, ["-c", script(guardian)], {
     env: { ...markVariables({ runId: guardian.runId, role: "deputy" }), [SUCCESSOR]: successor },
     detached: true,
@@ -48,7 +48,7 @@ export function startDeputy(guardian: RunMarks, successor: string | undefined, l
   // The deputy may have been killed.
   child.stdin.on("error", () => undefined);
   return {
-    tell: (request) => void child.stdin.write(`${JSON.stringify(request)}\n`),
+    forward: (request) => void child.stdin.write(`${JSON.stringify(request)}\n`),
     async dismiss() {
       child.kill("SIGKILL");
       await ended;

@@ -3,11 +3,12 @@ import { appendFileSync, ftruncateSync, readSync, statSync, writeSync } from "no
 import { type FileHandle, open } from "node:fs/promises";
 import { promisify } from "node:util";
 import { errorText } from "../../core/errors.ts";
-import { systemClock } from "../../host/machine/system-clock.ts";
+import { pause } from "../../core/wait.ts";
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { cutNote, MOST_LOG_BYTES } from "../../model/log-limit.ts";
 
-/** Pause between two checks, in which a node writes some tens of MiB at most. */
-const LOOK_MS = 250;
+/** Polling interval. A node writes at most a few tens of MiB in this time. */
+const POLL_MS = 250;
 
 /** Keeps the logs of nodes within their limit. Nodes write to them directly and never wait for the guardian. */
 export class LogWatch {
@@ -28,13 +29,13 @@ export class LogWatch {
   /** Checks the logs regularly until the signal aborts. */
   async run(over: AbortSignal): Promise<void> {
     while (!over.aborted) {
-      await this.look();
-      await systemClock.sleep(LOOK_MS, over).catch(() => undefined); // It is over.
+      await this.check();
+      await pause(systemClock, POLL_MS, over);
     }
   }
 
   /** Cuts every log that has become too long. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     for (const [path, name] of this.#names) {
       try {
         if (!(await cutLog(path, MOST_LOG_BYTES)) || this.#cut.has(path)) continue;
@@ -55,22 +56,22 @@ export type GuardianLog = (line: string) => void;
  * Opens the log. Lines that can't be written are dropped: the guardian must clean up even if the disk is full or the
  * folder gone.
  */
-export function openGuardianLog(path: string, wallNow: () => number): GuardianLog {
+export function openGuardianLog(path: string): GuardianLog {
   return (line) => {
     try {
       appendFileSync(path, `${new Date(wallNow()).toISOString()} ${line}\n`);
     } catch {
-      // Nobody is left to tell, and removing processes matters more than the log.
+      // There is nowhere to report this, and removing processes matters more than the log.
     }
   };
 }
 
 const MIB = 2 ** 20;
-/** Cutting begins at this share of the limit. */
+/** A log is truncated once it reaches this share of the limit. */
 const BEGIN_AT = 3 / 8;
-/** Most bytes copied if the file system can't remove part of a file. */
+/** Maximum number of bytes to copy if the file system can't remove part of a file. */
 const MOST_COPIED_BYTES = 32 * MIB;
-/** Maximum length of the cut first line whose end is searched for. */
+/** How far to search for the end of the partial first line after a cut. */
 const LONGEST_LINE_BYTES = MIB;
 
 /**
@@ -108,7 +109,7 @@ async function takeOut(path: string, bytes: number): Promise<"done" | "unable" |
     await promisify(execFile)("fallocate", args, { env: { PATH: "/usr/bin:/bin" } });
     return "done";
   } catch (error) {
-    // When the run's processes are killed, this one is too, perhaps after it has done its work.
+    // `fallocate` is killed along with the run's other processes, possibly after it has done its work.
     return (error as { signal?: unknown }).signal ? "interrupted" : "unable";
   }
 }

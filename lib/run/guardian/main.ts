@@ -4,6 +4,7 @@ import { rmSync } from "node:fs";
 import { finished, type Readable, type Writable } from "node:stream";
 import { parseArgs } from "node:util";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
 import { SUCCESSOR } from "../../host/guardian/launch.ts";
 import {
   type GuardianMessage,
@@ -15,18 +16,18 @@ import {
 import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { identify, lookAt, sweepProcesses } from "../../host/processes/processes.ts";
 import { markVariables, type ProcessIdentity, readMarks } from "../../host/processes/run-marks.ts";
-import { type Children, openChildren } from "./children.ts";
+import { Children } from "./children.ts";
 import { startDeputy } from "./deputy.ts";
 import { type GuardianLog, LogWatch, openGuardianLog } from "./log-watch.ts";
 
-/** Time from SIGTERM to SIGKILL for nodes that end in order; the chain's own stop deadline. */
+/** Grace period between SIGTERM and SIGKILL. It matches the time that a node allows itself to shut down. */
 const GRACE_MS = 5_000;
 
-/** Time limit for the exit notices of processes that are already gone. */
+/** How long to wait for the exit events of processes that are already gone. */
 const REAP_MS = 1_000;
 
-/** Pause between two checks whether the runner still runs. */
-const LOOK_MS = 100;
+/** How often a successor checks whether the runner is still alive. */
+const POLL_MS = 100;
 
 /** Length of one sleep while the guardian holds a kept run. The value doesn't matter. */
 const STAY_MS = 3_600_000;
@@ -35,12 +36,12 @@ const STAY_MS = 3_600_000;
 export interface GuardianProcess {
   /** `--log FILE`, and `--successor` when the run had a guardian that was killed. */
   readonly args: readonly string[];
-  /** Its own environment, which holds the marks of the run. */
+  /** The guardian's environment, whose variables identify the run. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The pipe that the runner holds. It ends when the runner is gone. */
   readonly input: Readable;
   readonly output: Writable;
-  /** Aborts on SIGTERM, which ends the guardian itself. */
+  /** Aborts when the guardian receives SIGTERM. */
   readonly terminate: AbortSignal;
 }
 
@@ -49,9 +50,8 @@ type AtEnd = Extract<GuardianRequest, { type: "at-end" }>;
 type End = "runner gone" | "told to stop" | "terminated";
 
 /**
- * Runs the guardian of one run, which starts and signals the run's nodes. It removes everything of the run when the
- * runner is gone or asks for it, or when the guardian is terminated. Resolves when nothing is left, or when the log
- * names what is left.
+ * Runs the guardian, which starts and signals the nodes of one run. It removes all of the run's resources when the
+ * runner exits or asks it to, or when the guardian is terminated. Anything that it can't remove is listed in its log.
  */
 export async function runGuardian(self: GuardianProcess): Promise<void> {
   const { values } = parseArgs({
@@ -61,23 +61,19 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   const marks = readMarks(Object.entries(self.env).map(([name, value]) => `${name}=${value}`));
   if (!marks || !values.log) throw new CodedError("NR-CORE-INTERNAL", "the guardian is started by a run, not by hand");
   const { runId, runner } = marks;
-  const log = openGuardianLog(values.log, wallNow);
-  const say = (message: GuardianMessage) => {
+  const log = openGuardianLog(values.log);
+  const send = (message: GuardianMessage) => {
     if (self.output.writable) self.output.write(`${JSON.stringify(message)}\n`);
   };
-  // The runner can die while the guardian writes; the end of its pipe shows that.
+  // The runner may die during a write. The guardian notices that when its input closes.
   self.output.on("error", () => undefined);
 
-  const children = openChildren({
-    runId,
-    runner,
-    onExit(child, code, signal) {
-      log(`${child.name} (pid ${child.pid}) ended: ${signal ?? `code ${code}`}`);
-      say({ type: "exited", pid: child.pid, code, signal, wallMs: wallNow() });
-    },
+  const children = new Children(marks, (child, code, signal) => {
+    log(`${child.name} (pid ${child.pid}) ended: ${signal ?? `code ${code}`}`);
+    send({ type: "exited", pid: child.pid, code, signal, wallMs: wallNow() });
   });
   const deputy = startDeputy(marks, self.env[SUCCESSOR], log);
-  const logs = new LogWatch(log, (name) => say({ type: "log-cut", name }));
+  const logs = new LogWatch(log, (name) => send({ type: "log-cut", name }));
   const removals = new Set<string>();
   const atEnd: AtEnd[] = [];
   let kept = false;
@@ -89,33 +85,33 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   const end = await new Promise<End>((resolve) => {
     const handle = async (request: GuardianRequest): Promise<void> => {
       const { id } = request;
-      if (ending) return say({ type: "refused", id, errno: "ECANCELED", message: "the run is being removed" });
+      if (ending) return send({ type: "refused", id, errno: "ECANCELED", message: "the run is being removed" });
       switch (request.type) {
         case "spawn":
           try {
             logs.add(request.logFile, request.name);
             return await children.spawn(request, (identity) => {
               log(`${request.name} started (pid ${identity.pid})`);
-              say({ type: "spawned", id, ...identity });
+              send({ type: "spawned", id, ...identity });
             });
           } catch (error) {
-            return say({ type: "refused", id, errno: systemCode(error) ?? "", message: errorText(error) });
+            return send({ type: "refused", id, errno: systemCode(error) ?? "", message: errorText(error) });
           }
         case "signal":
-          return say({ type: "done", id, delivered: children.signal(request.pid, request.signal) });
+          return send({ type: "done", id, delivered: children.signal(request.pid, request.signal) });
         case "remove-at-end":
           removals.add(request.path);
-          deputy.tell(request);
-          return say({ type: "done", id });
+          deputy.forward(request);
+          return send({ type: "done", id });
         case "at-end":
           atEnd.push(request);
-          deputy.tell(request);
-          return say({ type: "done", id });
+          deputy.forward(request);
+          return send({ type: "done", id });
         case "keep":
           kept = true;
-          // A network that is kept should stay even without its guardian.
+          // A kept network must survive even if its guardian is killed.
           await deputy.dismiss();
-          return say({ type: "done", id });
+          return send({ type: "done", id });
         case "stop":
           stopRequest = id;
           return resolve("told to stop");
@@ -125,14 +121,14 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
       if (line !== "") void handle(JSON.parse(line) as GuardianRequest);
     });
     const runnerGone = async () => {
-      // The runner doesn't hold a successor's input. While it lives, it removes the run itself.
-      if (values.successor && runner) await gone(runner, over.signal);
+      // A successor's input comes from the deputy, so its end says nothing about the runner: wait for that to exit.
+      if (values.successor && runner) await waitForExit(runner, over.signal);
       if (!kept) return resolve("runner gone");
       log("the runner has ended and the run is kept: holding its nodes until SIGTERM");
       void stayAlive(over.signal);
     };
     self.input.setEncoding("utf8").on("data", split);
-    // Not the event "close", which some runtimes don't emit for a pipe that has ended.
+    // Use `finished`, because some runtimes don't emit "close" for a pipe that has ended.
     finished(self.input, (error) => {
       if (ending) return;
       if (error) log(errorText(error));
@@ -141,7 +137,7 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
     if (self.terminate.aborted) resolve("terminated");
     self.terminate.addEventListener("abort", () => resolve("terminated"), { once: true });
     const own = identify(process.pid);
-    say({ type: "ready", pid: process.pid, startTicks: own?.startTicks ?? 0 });
+    send({ type: "ready", pid: process.pid, startTicks: own?.startTicks ?? 0 });
   });
 
   ending = true;
@@ -149,7 +145,7 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   log(`${end}: removing ${children.living().length} nodes of run ${runId}`);
   const report = await removeRun(runId, children, end === "terminated" ? GRACE_MS : 0, log);
   await watching;
-  await logs.look();
+  await logs.check();
   for (const path of removals) removePath(path, log);
   // A runner that asks for the removal has already removed everything except processes.
   if (end !== "told to stop") {
@@ -157,23 +153,22 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
     await Promise.all(atEnd.map((command) => runAtEnd({ ...command, env: { ...command.env, ...env } }, log)));
   }
   await deputy.dismiss();
-  if (stopRequest !== undefined) say({ type: "done", id: stopRequest, report });
+  if (stopRequest !== undefined) send({ type: "done", id: stopRequest, report });
   const outcome = report.left.length === 0 ? "nothing is left" : `${report.left.length} processes are left`;
   log(`run ${runId} removed: ${outcome}`);
   self.input.destroy();
 }
 
 /**
- * Keeps this process alive. It would otherwise end, because its pipe has ended and it may have no children: nodes can
- * be containers, or dead.
+ * Keeps the event loop alive. The input has closed, and there may be no children if the nodes are containers or have
+ * died.
  */
 async function stayAlive(over: AbortSignal): Promise<void> {
-  while (!over.aborted) await systemClock.sleep(STAY_MS, over).catch(() => undefined); // It is over.
+  while (!over.aborted) await pause(systemClock, STAY_MS, over);
 }
 
-/** Waits until a process has ended. */
-async function gone(identity: ProcessIdentity, over: AbortSignal): Promise<void> {
-  while (!over.aborted && lookAt(identity)) await systemClock.sleep(LOOK_MS, over).catch(() => undefined); // It is over.
+async function waitForExit(identity: ProcessIdentity, over: AbortSignal): Promise<void> {
+  while (!over.aborted && lookAt(identity)) await pause(systemClock, POLL_MS, over);
 }
 
 /** Removes the nodes that the guardian started, then every other process that has the run's mark. */
@@ -185,12 +180,7 @@ async function removeRun(
 ): Promise<GuardianReport> {
   const nodes = children.living().map(({ pid, name }) => ({ pid, name }));
   if (graceMs === 0) children.signalGroups("SIGKILL");
-  const sweep = await sweepProcesses({
-    runId,
-    clock: systemClock,
-    graceMs,
-    except: ({ role }) => role === "deputy",
-  });
+  const sweep = await sweepProcesses({ runId, clock: systemClock, graceMs, except: ({ role }) => role === "deputy" });
   for (const { pid, node, command } of sweep.left) log(`could not remove ${node ?? command}: kill -9 ${pid}`);
   const enough = new AbortController();
   await Promise.race([children.reaped(), systemClock.sleep(REAP_MS, enough.signal)]);
@@ -209,7 +199,7 @@ function removePath(path: string, log: GuardianLog): void {
   }
 }
 
-/** Time limit for removing a run's containers, in ms. It allows for an engine that is restarting. */
+/** Timeout for removing a run's containers, in ms. It is long enough for the Docker Engine to restart. */
 const TIMEOUT_MS = 90_000;
 
 /** Runs a command that removes things other than processes. Its output goes into the guardian's log. */
@@ -225,7 +215,7 @@ async function runAtEnd({ command, args, env }: AtEnd, log: GuardianLog): Promis
   );
   const late = systemClock.sleep(TIMEOUT_MS, over.signal).then(
     () => child.kill("SIGKILL"),
-    () => undefined, // It ended before.
+    () => undefined, // The command ended in time.
   );
   const how = await ended;
   over.abort();

@@ -8,11 +8,9 @@ import type { Health, Recovery } from "../../model/health.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { ClusterFeed } from "../feed/block-feed.ts";
 
-/** Time limit of a request to a node. */
 const CALL_TIMEOUT_MS = 2_000;
-/** Pause between two checks of the feed, in ms. */
-const FEED_LOOK_MS = 25;
-/** Pause between two checks whether nodes with different tips can still converge, in ms. */
+const FEED_POLL_MS = 25;
+/** How often to check whether nodes with different tips can still converge, in ms. */
 const DIVERGENCE_MS = 1_000;
 
 export interface ChainHealthOptions {
@@ -22,12 +20,12 @@ export interface ChainHealthOptions {
   readonly clock: Clock;
   /** Events recorded so far. */
   readonly events: readonly RunEvent[];
-  /** True if the network was up before the run. Then its neighbours and holders of shares are not checked. */
+  /** True if the network was up before the run, in which case peers and data-availability membership aren't checked. */
   readonly isFound: boolean;
   readonly lookMs: number;
 }
 
-/** The health of nodes with a blockchain: they work when their common chain grows. */
+/** Health checks for blockchain nodes, which are healthy while their common chain grows. */
 export class ChainHealth implements Health {
   readonly lookMs: number;
   readonly #options: ChainHealthOptions;
@@ -75,12 +73,12 @@ export class ChainHealth implements Health {
    */
   async baseline(timeoutMs: number, signal: AbortSignal): Promise<void> {
     const { cluster, feed, clock, events } = this.#options;
-    let asked = clock.now();
+    let checkedAt = clock.now();
     await waitFor({
       clock,
       what: "all nodes to share one tip above genesis",
       timeoutMs,
-      intervalMs: FEED_LOOK_MS,
+      intervalMs: FEED_POLL_MS,
       signal,
       code: "NR-RUN-BASELINE",
       look: () => {
@@ -90,9 +88,9 @@ export class ChainHealth implements Health {
         const tips = new Set(views.map(({ tip }) => tip));
         const complete = cluster.nodes().every((node) => node.planned.joinsLate || shown.has(node.planned.name));
         if (complete && tips.size === 1 && feed.head().height > 0) return { done: true, value: undefined };
-        if (tips.size > 1 && clock.now() - asked >= DIVERGENCE_MS) {
+        if (tips.size > 1 && clock.now() - checkedAt >= DIVERGENCE_MS) {
           throwIfDiverged(events);
-          asked = clock.now();
+          checkedAt = clock.now();
         }
         const seen = views.map(({ node, height, tip }) => `${node} at height ${height} (${tip.slice(0, 8)})`);
         return { done: false, seen: seen.join(", ") || "no node has answered" };
@@ -109,7 +107,7 @@ export class ChainHealth implements Health {
       clock,
       what: `every node to move past ${this.#diverges ? "its own height" : `height ${from}`}`,
       timeoutMs,
-      intervalMs: FEED_LOOK_MS,
+      intervalMs: FEED_POLL_MS,
       signal,
       look: () => {
         const heights = this.#heights();

@@ -1,51 +1,49 @@
 import type { Clock } from "../../core/clock.ts";
 import { errorText } from "../../core/errors.ts";
-import { type Look, pause, waitFor } from "../../core/wait.ts";
+import { type Look, waitFor } from "../../core/wait.ts";
 import type { Cluster, RunningNode } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { Health, Recovery } from "../../model/health.ts";
 import type { Service } from "../../model/node-kind.ts";
-import { Answers } from "../feed/answers.ts";
+import { NodePoller } from "../feed/poller.ts";
 
-/** Pause between two health checks of one node, in ms. */
+/** Interval between health checks of one node, in ms. */
 const FOLLOW_MS = 400;
 /** Time limit for nodes to recover from a fault, in ms. */
 const RECOVERY_MS = 60_000;
 
-/** The health of nodes without a blockchain, by the health checks of their kind. */
+/** Health checks for nodes without a blockchain, as their node kind defines them. */
 export class ServiceHealth implements Health {
   readonly lookMs = 100;
   readonly #service: Service;
   readonly #cluster: Cluster;
   readonly #clock: Clock;
-  readonly #answers: Answers;
+  readonly #poller: NodePoller;
 
   constructor(service: Service, { cluster, clock, events }: { cluster: Cluster; clock: Clock; events: EventSink }) {
     this.#service = service;
     this.#cluster = cluster;
     this.#clock = clock;
-    this.#answers = new Answers(events);
+    const request = async (node: RunningNode, signal: AbortSignal) => {
+      await service.lacks(node, signal);
+      this.#poller.answered(node);
+    };
+    this.#poller = new NodePoller({ cluster, clock, events, intervalMs: FOLLOW_MS, request });
   }
 
   async follow(signal: AbortSignal): Promise<void> {
-    const each = this.#cluster.nodes().map(async ({ planned }) => {
-      while (!signal.aborted) {
-        await this.#check(planned.name, signal);
-        await pause(this.#clock, FOLLOW_MS, signal);
-      }
-    });
-    await Promise.all(each);
+    await Promise.all(this.#poller.startLoops(signal));
   }
 
-  /** There is no chain to complete. */
+  /** These nodes have no chain, so there is nothing to catch up with. */
   async catchUp(): Promise<void> {}
 
   async ready({ planned }: RunningNode, signal: AbortSignal): Promise<Look<number>> {
-    const look = await this.#look([planned.name], signal);
+    const look = await this.#check([planned.name], signal);
     return look.done ? { done: true, value: 0 } : look;
   }
 
-  /** Nodes that are ready already work together. */
+  /** Once these nodes are ready, there is nothing more to wait for. */
   async baseline(): Promise<void> {}
 
   async healed(dead: ReadonlySet<string>, timeoutMs: number, signal: AbortSignal): Promise<void> {
@@ -56,7 +54,7 @@ export class ServiceHealth implements Health {
       timeoutMs,
       intervalMs: this.lookMs,
       signal,
-      look: () => this.#look(names, signal),
+      look: () => this.#check(names, signal),
     });
   }
 
@@ -65,7 +63,7 @@ export class ServiceHealth implements Health {
       what: `${nodes.join(", ")} to be ready again`,
       timeoutMs: RECOVERY_MS + backlogMs,
       intervalMs: this.lookMs,
-      look: () => this.#look(nodes, signal),
+      look: () => this.#check(nodes, signal),
     });
   }
 
@@ -74,21 +72,8 @@ export class ServiceHealth implements Health {
     return lacking === null ? "it answers" : `it answers: ${lacking}`;
   }
 
-  async #check(name: string, signal: AbortSignal): Promise<void> {
-    const node = this.#cluster.node(name);
-    if (node.state === "stopped") return this.#answers.forget(name);
-    try {
-      await this.#service.lacks(node, signal);
-      this.#answers.heard(node);
-      this.#answers.set(name, true, "answers");
-    } catch (thrown) {
-      const gone = this.#cluster.node(name).state === "stopped";
-      if (!signal.aborted && !gone) this.#answers.set(name, false, errorText(thrown));
-    }
-  }
-
-  /** Checks whether these nodes are ready, and says what each of the others lacks. */
-  async #look(names: readonly string[], signal: AbortSignal): Promise<Look<string>> {
+  /** Checks whether these nodes are ready. If some aren't, the result says what each of them lacks. */
+  async #check(names: readonly string[], signal: AbortSignal): Promise<Look<string>> {
     const looks = await Promise.all(
       names.map(async (name) => {
         const node = this.#cluster.node(name);

@@ -14,7 +14,7 @@ import { openWindow } from "../window.ts";
 import { type DeployedCluster, deployedCluster } from "./deployed-cluster.ts";
 import { type LibraryOptions, readOptions } from "./options.ts";
 
-/** Time limit for driving a network by hand: the longest time that a timer can wait, 2^31 - 1 ms (24 days). */
+/** Timeout for a network that the caller drives: the longest that a timer can wait, 2^31 - 1 ms (24 days). */
 const DRIVE_MS = 2 ** 31 - 1;
 
 /**
@@ -30,13 +30,8 @@ export async function deployPlan(
 ): Promise<DeployedCluster> {
   const { release, ...start } = readOptions(parts, written, options);
   if (parts.deployers.get(start.resolved.plan.deployer)?.simulate) {
-    throw new CodedError(
-      "NR-LIB-OPTION",
-      "a simulated network can't be driven from outside: its time passes only during a run",
-      {
-        hint: "Use run() with a custom workload, or the backend local.",
-      },
-    );
+    const message = "a simulated network can't be driven from outside: its time passes only during a run";
+    throw new CodedError("NR-LIB-OPTION", message, { hint: "Use run() with a custom workload, or the local backend." });
   }
   const opened = Promise.withResolvers<DeployedCluster>();
   const closing = Promise.withResolvers<void>();
@@ -83,11 +78,7 @@ function undriven(resolved: ResolvedPlan, registry: Registry): ResolvedPlan {
       ...[...customs.workloads.values()].flatMap((workload) => workload.expectations?.() ?? []),
     ].map(({ name }) => name),
   );
-  const left = {
-    ...plan,
-    workloads: [],
-    expectations: plan.expectations.filter(({ name }) => !brought.has(name)),
-  };
+  const left = { ...plan, workloads: [], expectations: plan.expectations.filter(({ name }) => !brought.has(name)) };
   return { ...resolved, plan: left, digest: digestOf(left) };
 }
 

@@ -13,7 +13,7 @@ import type { Network, Run } from "../run.ts";
 import type { RunReport } from "../run-report.ts";
 import { Purse } from "./purse.ts";
 
-/** Time limit of a wait. The profile doesn't scale it. */
+/** The timeout of a wait. The profile doesn't scale it. */
 export interface Within {
   readonly within: Duration;
 }
@@ -42,8 +42,8 @@ export interface DeployedCluster extends AsyncDisposable {
   /** The wallets of the genesis. */
   readonly wallets: readonly Wallet[];
   /**
-   * Returns a wallet's balance by the genesis and the transfers made here, including those that are not in the chain
-   * yet.
+   * Returns a wallet's balance, based on the genesis and the transfers made here, including those that are not in the
+   * chain yet.
    */
   balance(wallet: Pick<Wallet, "pk">): bigint;
   /**
@@ -75,11 +75,11 @@ export interface DeployedCluster extends AsyncDisposable {
   close(): Promise<RunReport>;
 }
 
-const LOOK_MS = 25;
+const POLL_MS = 25;
 
 /**
- * Slots to wait until a transfer's notes are in the chain. If every other slot has a block, one in 10^9 transfers takes
- * longer.
+ * Number of slots to wait for a transfer's notes to reach the chain. If half of all slots have a block, only one
+ * transfer in 10^9 takes longer.
  */
 const NOTE_SLOTS = 30;
 
@@ -110,7 +110,7 @@ export function deployedCluster(
       clock,
       what,
       timeoutMs,
-      intervalMs: LOOK_MS,
+      intervalMs: POLL_MS,
       signal,
       async look() {
         checkOpen();
@@ -181,18 +181,16 @@ export function deployedCluster(
         throw new CodedError("NR-LIB-OPTION", `the height is ${shown(height)}`, { hint: "It must be a whole number." });
       }
       for (const name of nodes ?? []) cluster.node(name);
-      const heights = () => new Map(feed.views().map((view) => [view.node, view.height]));
-      await wait(
-        `${nodes?.join(", ") ?? "every running node"} to be at height ${height}`,
-        () => {
-          const seen = heights();
-          const names = nodes ?? cluster.running().map(({ planned }) => planned.name);
-          const behind = names.filter((name) => (seen.get(name) ?? -1) < height);
-          if (names.length > 0 && behind.length === 0) return true;
-          return behind.map((name) => `${name} at ${seen.get(name) ?? "no height"}`).join(", ") || "no node is running";
-        },
-        durationMs(within),
-      );
+      const check = () => {
+        const heights = new Map(feed.views().map((view) => [view.node, view.height]));
+        const names = nodes ?? cluster.running().map(({ planned }) => planned.name);
+        const behind = names.filter((name) => (heights.get(name) ?? -1) < height);
+        if (names.length > 0 && behind.length === 0) return true;
+        return (
+          behind.map((name) => `${name} at ${heights.get(name) ?? "no height"}`).join(", ") || "no node is running"
+        );
+      };
+      await wait(`${nodes?.join(", ") ?? "every running node"} to be at height ${height}`, check, durationMs(within));
     },
 
     waitFor: (what, look, { within }) => wait(what, look, durationMs(within)),

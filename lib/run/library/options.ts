@@ -14,9 +14,9 @@ import type { Parts, StartOptions } from "../start.ts";
  * effect.
  */
 export interface LibraryOptions {
-  /** Folder for the runs' own folders; by default `.nomos-run` in the working directory. */
+  /** Folder that stores runs; by default `.nomos-run` in the working directory. */
   readonly out?: string;
-  /** Seed of all random choices. If omitted, one is drawn, and `plan.seed` has it. */
+  /** Seed of all random choices. If omitted, a random one is used, which you can read from `plan.seed`. */
   readonly seed?: string;
   /** `default`, or `fast`: 250 ms slots, with all durations of the plan scaled to match. */
   readonly profile?: "default" | "fast";
@@ -34,7 +34,6 @@ export interface LibraryOptions {
   readonly onEvent?: (event: RunEvent) => void;
 }
 
-/** A run as the options describe it. */
 export interface ReadOptions extends StartOptions {
   /** Stops listening to the caller's signal. */
   release(): void;
@@ -44,7 +43,7 @@ const DEFAULT_OUT = ".nomos-run";
 
 /** Valid values of each option, worded to follow "must be". */
 const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (value: unknown) => boolean]>> = {
-  out: ["text: a folder", isText],
+  out: ["the path of a folder", isText],
   seed: ["text", isText],
   profile: ["text: default or fast", isText],
   deployer: ["text: the name of a backend", isText],
@@ -63,26 +62,23 @@ export function readOptions(parts: Parts, written: WrittenPlan, options: Library
   checkPlan(written);
   checkOptions(options);
   const { out = DEFAULT_OUT, seed, profile, deployer, nodeKind, duration, set = {}, signal } = options;
-  const resolved = resolve(
-    written,
-    {
-      seed,
-      drawnSeed: randomBytes(8).toString("hex"),
-      profile,
-      deployer,
-      nodeKind,
-      durationMs: duration === undefined ? undefined : durationMs(duration),
-      sets: Object.entries(set).map(([path, value]) => ({ path, value: String(value), at: `set ${path}` })),
-    },
-    parts.registry,
-  );
-  const interrupt = new AbortController();
-  const callOff = () => {
-    const cause: unknown = signal?.reason;
-    interrupt.abort(new CodedError("NR-CORE-INTERRUPTED", `called off: ${errorText(cause)}`, { cause }));
+  const settings = {
+    seed,
+    drawnSeed: randomBytes(8).toString("hex"),
+    profile,
+    deployer,
+    nodeKind,
+    durationMs: duration === undefined ? undefined : durationMs(duration),
+    sets: Object.entries(set).map(([path, value]) => ({ path, value: String(value), at: `set ${path}` })),
   };
-  if (signal?.aborted) callOff();
-  signal?.addEventListener("abort", callOff, { once: true });
+  const resolved = resolve(written, settings, parts.registry);
+  const interrupt = new AbortController();
+  const cancel = () => {
+    const cause: unknown = signal?.reason;
+    interrupt.abort(new CodedError("NR-CORE-INTERRUPTED", `cancelled: ${errorText(cause)}`, { cause }));
+  };
+  if (signal?.aborted) cancel();
+  signal?.addEventListener("abort", cancel, { once: true });
   const onEvent = (event: RunEvent) => {
     try {
       options.onEvent?.(event);
@@ -99,7 +95,7 @@ export function readOptions(parts: Parts, written: WrittenPlan, options: Library
     // Aborts with NR-CORE-INTERRUPTED when the caller's signal does, and with NR-LIB-EVENT when `onEvent` throws.
     interrupt: interrupt.signal,
     onStart: () => onEvent,
-    release: () => signal?.removeEventListener("abort", callOff),
+    release: () => signal?.removeEventListener("abort", cancel),
   };
 }
 
@@ -115,7 +111,7 @@ function checkPlan(written: unknown): void {
 function checkOptions(options: unknown): void {
   if (typeof options !== "object" || options === null) {
     throw new CodedError("NR-LIB-OPTION", `the options are ${shown(options)}, not an object`, {
-      hint: "Write them by name: { seed: ... }.",
+      hint: "Pass an object, such as { seed: ... }.",
     });
   }
   const names = Object.keys(FORMS);

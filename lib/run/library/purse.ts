@@ -21,7 +21,7 @@ export interface Payment {
   takeBack(): void;
 }
 
-/** Tracks who owns which notes, by the genesis and the transfers made here. */
+/** Tracks who owns which notes, based on the genesis and the transfers made through it. */
 export class Purse {
   readonly #notes = new Map<NotePublicKey, readonly OwnNote[]>();
 
@@ -54,26 +54,16 @@ export class Purse {
     const inputs = spent.map(({ id }) => id);
     const signed = signTransfer(walletWithKeys(from), inputs, [{ value, pk: to.pk }, ...change]);
     const tx = txHash(signed.tx);
-    const made = outputNotes(signed.tx.ledger).map(({ id, note }) => ({
-      id,
-      value: note.value,
-      madeBy: tx,
-      pk: note.pk,
-    }));
-    this.#replace(from.pk, spent, []);
-    for (const { pk, ...note } of made) this.#replace(pk, [], [note]);
+    const made = outputNotes(signed.tx.ledger);
+    this.#remove(from.pk, inputs);
+    for (const { id, note } of made) this.#add(note.pk, [{ id, value: note.value, madeBy: tx }]);
     return {
       signed,
       tx,
       after: [...new Set(spent.flatMap(({ madeBy }) => madeBy ?? []))],
       takeBack: () => {
-        for (const { pk, id } of made)
-          this.#replace(
-            pk,
-            this.#of(pk).filter((note) => note.id === id),
-            [],
-          );
-        this.#replace(from.pk, [], spent);
+        for (const { id, note } of made) this.#remove(note.pk, [id]);
+        this.#add(from.pk, spent);
       },
     };
   }
@@ -82,8 +72,13 @@ export class Purse {
     return this.#notes.get(pk) ?? [];
   }
 
-  #replace(pk: NotePublicKey, gone: readonly OwnNote[], made: readonly OwnNote[]): void {
-    this.#notes.set(pk, [...this.#of(pk).filter((note) => !gone.includes(note)), ...made]);
+  #add(pk: NotePublicKey, notes: readonly OwnNote[]): void {
+    this.#notes.set(pk, [...this.#of(pk), ...notes]);
+  }
+
+  #remove(pk: NotePublicKey, ids: readonly NoteId[]): void {
+    const kept = this.#of(pk).filter(({ id }) => !ids.includes(id));
+    this.#notes.set(pk, kept);
   }
 }
 

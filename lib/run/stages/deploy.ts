@@ -31,9 +31,8 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
 }
 
 /**
- * Longest pause between two requests to one node in a simulation, in ms. On other backends the pause grows with the
- * number of nodes, to spare the machine. In a simulation requests take no time, but in every slot that passes meanwhile
- * each node draws in the lottery.
+ * Maximum polling interval in a simulation, in ms. On other backends the interval grows with the number of nodes to
+ * limit load. Simulated requests are free, whereas every slot spent waiting costs a lottery draw on each node.
  */
 const MOST_SIMULATED_PAUSE_MS = 2_000;
 
@@ -55,16 +54,8 @@ function follow(
   });
   const { service } = nodeKind;
   if (service) return { feed, health: new ServiceHealth(service, { cluster, clock, events: recorder }) };
-  const health = new ChainHealth({
-    plan,
-    cluster,
-    feed,
-    clock,
-    events: recorder.events,
-    isFound,
-    lookMs: Math.min(most, Math.max(20, nodes * 3)),
-  });
-  return { feed, health };
+  const lookMs = Math.min(most, Math.max(20, nodes * 3));
+  return { feed, health: new ChainHealth({ plan, cluster, feed, clock, events: recorder.events, isFound, lookMs }) };
 }
 
 function firstBlock({ nodeKind, plan }: Run, { binding, genesis }: Reserved): SeenBlock {
@@ -104,12 +95,12 @@ export async function reserve(run: Run): Promise<Reserved> {
 async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {
   // Nodes that outlive this process would log an error at each push.
   if (keep === "on-success") return null;
-  // Only real nodes need it, and its decoder takes time to load.
+  // Imported on demand: only real nodes push metrics, and the decoder is slow to load.
   const { receiveMetrics } = await import("../telemetry/metrics-receiver.ts");
   return await receiveMetrics(gateway, recorder, teardown);
 }
 
-/** For runs without processes: simulated nodes run in this process, and attached runs start no nodes. */
+/** A stub for runs without processes: simulated nodes run in this process, and attached runs start no nodes. */
 const NO_PROCESSES: Spawner = {
   spawn: async ({ name }) => {
     throw new CodedError("NR-CORE-INTERNAL", `a run without a guardian tried to start a process for ${name}`);

@@ -9,20 +9,16 @@ import type { Window } from "../window.ts";
 /** Time limit for workloads to stop after the drive has ended. */
 const WORKLOAD_STOP_MS = 30_000;
 
-/** Workloads that did not end well, one line for each. */
+/** Workloads that failed or were abandoned, with one line for each. */
 export interface Driven {
   readonly failures: readonly string[];
   /** Workloads that did not stop in time. What they did afterwards is unknown. */
   readonly abandoned: readonly string[];
 }
 
-/**
- * The reason with which the drive's signal aborts when its time is over. A workload that ends with it has not failed.
- */
-export class DriveEnded extends CodedError {
-  constructor() {
-    super("NR-CORE-INTERRUPTED", "the driven part of the run is over");
-  }
+/** Creates the abort reason for the end of the drive. A workload that rejects with it has not failed. */
+function driveEnded(): CodedError {
+  return new CodedError("NR-CORE-INTERRUPTED", "the drive has ended");
 }
 
 /**
@@ -48,10 +44,10 @@ async function driveWorkloads(
   const failures: string[] = [];
   let broken: CodedError | undefined;
 
-  const atIt = new Set(workloads.map(({ name }) => name));
+  const running = new Set(workloads.map(({ name }) => name));
   const end = (workload: string, outcome: EventData<"workload.ended">["outcome"], why: string) => {
     // An abandoned workload has already ended for the run, whatever it does later.
-    if (atIt.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {} });
+    if (running.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {} });
   };
 
   const work = workloads.map(async (workload) => {
@@ -61,12 +57,12 @@ async function driveWorkloads(
       end(name, "done", "");
     } catch (thrown) {
       if (driving.aborted && thrown === driving.reason) return end(name, "done", "the drive ended");
-      if (!atIt.has(name)) return;
+      if (!running.has(name)) return;
       const why = ownErrorText(thrown);
       if (thrown instanceof CodedError) broken ??= thrown;
       failures.push(`workload ${name} failed: ${why}`);
       end(name, "failed", why);
-      over.abort(new DriveEnded());
+      over.abort(driveEnded());
     }
   });
 
@@ -75,10 +71,10 @@ async function driveWorkloads(
   } catch (thrown) {
     if (signal.aborted) throw thrown;
   }
-  over.abort(new DriveEnded());
+  over.abort(driveEnded());
   await settleWithin(clock, WORKLOAD_STOP_MS, Promise.all(work), signal);
-  const abandoned = [...atIt].map((name) => abandonedText(name, ABANDONED));
-  for (const name of atIt) end(name, "cancelled", ABANDONED);
+  const abandoned = [...running].map((name) => abandonedText(name, ABANDONED));
+  for (const name of running) end(name, "cancelled", ABANDONED);
   if (broken) throw broken;
   return { failures, abandoned };
 }

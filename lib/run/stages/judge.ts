@@ -31,8 +31,8 @@ export interface Conducted {
 }
 
 /**
- * Judges by a copy of what is recorded so far, so that no judgement sees the events of earlier ones. A recheck sees the
- * same.
+ * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees
+ * the same snapshot.
  */
 export async function judge(run: Run, { expectations }: Window, driven: Driven): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
@@ -88,23 +88,13 @@ function withCulprits(judgement: Judgement, margins: readonly Margin[], history:
 /** Turns a failure that the machine may have caused into an inconclusive judgement. A pass still counts. */
 function excused(judgement: Judgement, trouble: readonly string[]): Judgement {
   if (judgement.outcome !== "failed" || trouble.length === 0) return judgement;
-  const { summary, findings } = judgement;
-  return {
-    ...judgement,
-    outcome: "inconclusive",
-    summary: `the machine may have caused this: ${summary}`,
-    findings: [...trouble, ...findings],
-  };
+  const summary = `the machine may have caused this: ${judgement.summary}`;
+  return { ...judgement, outcome: "inconclusive", summary, findings: [...trouble, ...judgement.findings] };
 }
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */
 function copyOfEvidence({ plan, events, occupancy, judgementOf }: Evidence): Evidence {
-  return {
-    plan: copyOf(plan),
-    events: copyOf(events),
-    occupancy,
-    judgementOf: (name) => copyOf(judgementOf(name)),
-  };
+  return { plan: copyOf(plan), events: copyOf(events), occupancy, judgementOf: (name) => copyOf(judgementOf(name)) };
 }
 
 function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
@@ -115,19 +105,14 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
     const [issue] = issues;
     throw new TypeError(`it did not return a judgement: ${v.getDotPath(issue) ?? "it"}: ${issue.message}`);
   } catch (thrown) {
-    return {
-      outcome: "inconclusive",
-      summary: `the judgement itself failed: ${ownErrorText(thrown)}`,
-      figures: {},
-      limits: {},
-      findings: [],
-    };
+    const summary = `the judgement itself failed: ${ownErrorText(thrown)}`;
+    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [] };
   }
 }
 
 /**
  * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
- * inconclusive. If trouble of the machine may be the reason why a run can't be judged, it comes first.
+ * inconclusive. For an inconclusive run, any problems on the host are listed first.
  */
 export function verdictOf(
   judged: readonly JudgedExpectation[],
@@ -135,11 +120,9 @@ export function verdictOf(
   events: readonly RunEvent[],
 ): Pick<Conducted, "verdict" | "why"> {
   const trouble = foldMachineTrouble(events);
+  const ofFailure: Verdict = trouble.length > 0 ? "inconclusive" : "failed";
   const reasons = [
-    ...failures.map((text) => ({
-      outcome: trouble.length > 0 ? ("inconclusive" as const) : ("failed" as const),
-      text,
-    })),
+    ...failures.map((text) => ({ outcome: ofFailure, text })),
     ...[...abandoned, ...unsettledIn(events)].map((text) => ({ outcome: "inconclusive" as const, text })),
     ...judged.map(({ outcome, expectation, summary }) => ({ outcome, text: `${expectation}: ${summary}` })),
   ];
@@ -148,10 +131,8 @@ export function verdictOf(
     const untested = judged.filter(
       ({ kind, figures }) => kind === "coverage" && (figures["skipped"] || figures["outages"]),
     );
-    return {
-      verdict,
-      why: [`${judged.length} expectations passed`, ...untested.map(({ summary }) => summary)].join("; "),
-    };
+    const why = [`${judged.length} expectations passed`, ...untested.map(({ summary }) => summary)].join("; ");
+    return { verdict, why };
   }
   const decisive = reasons.filter(({ outcome }) => outcome === verdict).map(({ text }) => text);
   return { verdict, why: [...(verdict === "inconclusive" ? trouble : []), ...decisive].join("; ") };

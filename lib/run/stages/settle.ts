@@ -5,8 +5,8 @@ import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 
 /**
- * Waits at least `leastMs`, and until every workload has settled what it sent. Then lets expectations collect what only
- * running nodes can show, and closes the window.
+ * Waits at least `leastMs`, and until every workload has settled what it sent. Then lets expectations collect evidence
+ * that needs running nodes, and closes the window.
  */
 export async function settle(run: Run, network: Network, window: Window, leastMs: number): Promise<void> {
   const { recorder, signal, stages } = run;

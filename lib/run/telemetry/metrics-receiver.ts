@@ -8,7 +8,7 @@ import type { MetricsUrlOf } from "../../model/node-kind.ts";
 import { readOtlpMetrics } from "../../telemetry/otlp-metrics.ts";
 import type { TeardownStack } from "../teardown.ts";
 
-/** A node pushes a few kilobytes at a time. */
+/** Maximum request size. A node pushes only a few kilobytes at a time. */
 const MOST_BYTES = 4 * 2 ** 20;
 
 /**
@@ -32,7 +32,7 @@ export async function receiveMetrics(
       })
       .catch((thrown: unknown) => response.writeHead(400).end(errorText(thrown)));
   });
-  teardown.pushWork("the receiver of metrics", async () => server.close().closeAllConnections());
+  teardown.pushWork("the metrics receiver", async () => server.close().closeAllConnections());
   try {
     await once(server.listen(0, host), "listening");
   } catch (error) {

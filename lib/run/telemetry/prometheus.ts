@@ -38,7 +38,7 @@ export function prometheusAt(
     url.searchParams.set("query", query);
     const response = await by.fetch(url, { signal });
     const answer = v.safeParse(v.pipe(v.string(), v.parseJson(), answerSchema), await response.text());
-    if (!answer.success) throw new Error(`its answer has the status ${response.status} and no result`);
+    if (!answer.success) throw new Error(`its response has the status ${response.status} and no result`);
     if ("error" in answer.output) throw new Error(answer.output.error);
     return answer.output.data.result.flatMap(({ metric, value, values }) =>
       (value ? [value] : values).map(([seconds, text]) => ({

@@ -53,9 +53,9 @@ test("refuses invalid key files without showing a secret", (t) => {
       `[${entry("18446744073709551616")}]`,
       /value of entry 1 is 18446744073709551616; the maximum is 18446744073709551615/,
     ],
-    [`[${entry("1234567890123456789.5")}]`, /value of entry 1 is not a whole number from 1/],
-    [`[${entry("1.2345678901234567891e18")}]`, /value of entry 1 is not a whole number from 1/],
-    [`[${entry("-5")}]`, /value of entry 1 is not a whole number from 1/],
+    [`[${entry("1234567890123456789.5")}]`, /value of entry 1 is not a positive whole number/],
+    [`[${entry("1.2345678901234567891e18")}]`, /value of entry 1 is not a positive whole number/],
+    [`[${entry("-5")}]`, /value of entry 1 is not a positive whole number/],
     [asWindows1252(`[${entry('"ü"')}]`), /the file is not UTF-8 but probably Windows-1252: it has the byte FC/],
     ["", /it is not JSON/],
   ] as const) {

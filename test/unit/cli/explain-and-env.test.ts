@@ -3,7 +3,7 @@ import test from "node:test";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";
 
-test("explain answers for every code, or lists all codes", async (t) => {
+test("explain describes any error code, and lists them all when given none", async (t) => {
   const cwd = scratch(t);
   const { code, stdout } = await ask(["explain", "plan-tx-rate"], { cwd });
   assert.equal(code, 0);

@@ -28,19 +28,19 @@ export default scenario("good").topologyWith((t) => t.validators(1)).withRunDura
 };
 
 interface Refusal {
-  /** The faulty file, flag or variable, and its fault. */
+  /** Describes the mistake; also the title of the test. */
   readonly what: string;
-  /** Command line, words separated by spaces. */
+  /** The command line, with spaces between its words. */
   readonly line: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** The whole of standard error; `DIR` stands for the working directory. */
+  /** The complete standard error; `DIR` is a placeholder for the working directory. */
   readonly says: string;
   /** Exit code; 64 unless a named file exists but is incomplete. */
   readonly code?: number;
 }
 
 const REFUSALS: readonly Refusal[] = [
-  // files
+  // Scenario files that can't be loaded.
   {
     what: "a missing file",
     line: "ok.scenari.ts",
@@ -72,7 +72,7 @@ const REFUSALS: readonly Refusal[] = [
   End it with .build().`,
   },
   {
-    what: "a plan that is refused beside one that can run",
+    what: "an invalid plan in a file that also has a valid one",
     line: "mixed.scenario.ts#bad",
     says: `error NR-PLAN-REFUSED: the plan "bad" was refused: 1 problem
   DIR/mixed.scenario.ts:2  NR-CORE-DURATION
@@ -92,7 +92,7 @@ const REFUSALS: readonly Refusal[] = [
   Choose one of its plans: named.scenario.ts#other.`,
   },
   {
-    what: "a file that is cut off",
+    what: "a truncated scenario file",
     line: "syntax.scenario.ts",
     says: `error NR-HOST-SCENARIO-SYNTAX: Expected ',', got '<eof>'
   at DIR/syntax.scenario.ts:3:1
@@ -129,12 +129,12 @@ const REFUSALS: readonly Refusal[] = [
   There are empty.scenario.ts, five.scenario.ts, import.scenario.ts, mixed.scenario.ts, named.scenario.ts, ok.scenario.ts, syntax.scenario.ts, throws.scenario.ts, type.scenario.ts, unbuilt.scenario.ts in DIR.`,
   },
   {
-    what: "the second of two files",
+    what: "two scenario files, of which the second is invalid",
     line: "run ok.scenario.ts five.scenario.ts",
     says: `error NR-HOST-SCENARIO-EXPORT: the default export of five.scenario.ts is a number, not a plan
   A plan is what scenario(...)...build() returns.`,
   },
-  // flags
+  // Invalid flags and arguments.
   {
     what: "an unknown command",
     line: "plna ok.scenario.ts",
@@ -142,7 +142,7 @@ const REFUSALS: readonly Refusal[] = [
   The nearest is plan. To run a scenario, give its whole file name: plna.scenario.ts.`,
   },
   {
-    what: "no file",
+    what: "run without a scenario file",
     line: "run",
     says: `error NR-CLI-ARGUMENT: <...files> is missing
   Usage: nomos-run run <...files>`,
@@ -196,10 +196,10 @@ const REFUSALS: readonly Refusal[] = [
   Remove the value.`,
   },
   {
-    what: "flags that exclude each other",
+    what: "mutually exclusive flags",
     line: "ok.scenario.ts --keep --keep-on-failure",
     says: `error NR-CLI-OPTION: --keep and --keep-on-failure can't be used together
-  --keep leaves the nodes up whatever the verdict is.`,
+  --keep leaves the nodes up regardless of the verdict.`,
   },
   {
     what: "an unknown reporter",
@@ -214,34 +214,34 @@ const REFUSALS: readonly Refusal[] = [
   Write one to a file: --reporter junit=FILE.`,
   },
   {
-    what: "annotations in a document",
+    what: "GitHub annotations on the same output as JSON",
     line: "ok.scenario.ts --reporter github --reporter json",
     says: `error NR-CLI-OPTION: --reporter github and --reporter json both write to standard output
   Write the document to a file: --reporter json=FILE.`,
   },
   {
-    what: "two reporters and one file",
+    what: "two reporters that write to the same file",
     line: "ok.scenario.ts --reporter junit=out --reporter json=out",
     says: `error NR-CLI-OPTION: two reporters write to DIR/out
-  Give each its own file.`,
+  Give each reporter its own file.`,
   },
   {
-    what: "a reporter's file without a name",
+    what: "a reporter with an empty file name",
     line: "ok.scenario.ts --reporter junit=",
     says: `error NR-CLI-VALUE: --reporter can't be "junit="
   Write --reporter junit=FILE.`,
   },
   {
-    what: "a terminal in a file",
+    what: "the tty reporter redirected to a file",
     line: "ok.scenario.ts --reporter tty=out",
     says: `error NR-CLI-VALUE: --reporter can't be "tty=out"
-  It can only draw on a terminal; use plain=FILE.`,
+  The tty reporter needs a terminal; use plain=FILE.`,
   },
   {
-    what: "a report over a file that exists",
+    what: "a report that would overwrite an existing file",
     line: "ok.scenario.ts --reporter json=new.ndjson --reporter junit=five.scenario.ts",
     says: `error NR-CLI-VALUE: --reporter junit=five.scenario.ts: the file already exists
-  Reports don't overwrite files: delete it, or name another.`,
+  Reports don't overwrite files: delete it, or choose a different name.`,
   },
   {
     what: "--repeat 0",
@@ -262,19 +262,19 @@ const REFUSALS: readonly Refusal[] = [
   Write --matrix path=value,value.`,
   },
   {
-    what: "a matrix with a value twice",
+    what: "a matrix with a duplicate value",
     line: "ok.scenario.ts --matrix wallets.count=1,1",
     says: `error NR-CLI-VALUE: --matrix wallets.count=1,1 has the value 1 twice
   To run a plan several times, use --repeat.`,
   },
   {
-    what: "a matrix with a field twice",
+    what: "a matrix with a duplicate field",
     line: "ok.scenario.ts --matrix wallets.count=1 --matrix wallets.count=2",
     says: `error NR-CLI-OPTION: --matrix wallets.count is given twice
   Give it once with all its values, separated by commas.`,
   },
   {
-    what: "a matrix of which one combination can't run",
+    what: "a matrix with one invalid combination",
     line: "ok.scenario.ts --matrix wallets.count=0,many",
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --matrix wallets.count=many  NR-PLAN-SET-VALUE
@@ -297,7 +297,7 @@ const REFUSALS: readonly Refusal[] = [
     Real nodes get fixed durations; change one with nodeConfigPatch(i, { ... }). Unset the variable.`,
   },
   {
-    what: "diff of one run",
+    what: "diff with only one run",
     line: "diff latest",
     says: `error NR-CLI-ARGUMENT: <run> is missing
   Usage: nomos-run diff <run> <run>`,
@@ -306,16 +306,16 @@ const REFUSALS: readonly Refusal[] = [
     what: "a recheck without a run",
     line: "recheck latest",
     says: `error NR-CLI-RUN-UNKNOWN: there is no latest run
-  Nothing has run in DIR/.nomos-run yet; --out names another folder.`,
+  Nothing has run in DIR/.nomos-run yet; use --out to look in a different folder.`,
   },
   {
-    what: "a recheck of a folder that is not a run's",
+    what: "a recheck of a folder that is not a run folder",
     line: "recheck ./folder",
     says: `error NR-CLI-RUN-UNKNOWN: ./folder is not the folder of a run
   It has no plan.lock.json and no events.ndjson.`,
   },
   {
-    what: "a recheck with a limit without a value",
+    what: "a recheck whose --set has no value",
     line: "recheck latest --set liveness",
     says: `error NR-CLI-VALUE: --set liveness has no equals sign
   Write --set path=value; plan --json shows the paths.`,
@@ -362,13 +362,13 @@ const REFUSALS: readonly Refusal[] = [
     what: "a demo of 0 seconds",
     line: "demo -t 0 local",
     says: `error NR-CLI-VALUE: -t can't be "0"
-  It must be a whole number of seconds from 1.`,
+  It must be a whole number of seconds, at least 1.`,
   },
   {
-    what: "a demo with the Rust framework's name of a backend",
+    what: "a demo that uses a backend name from the Rust framework",
     line: "demo -t 60 -v 3 -e 2 host",
     says: `error NR-CLI-VALUE: there is no backend "host"
-  Here it is called local.`,
+  In nomos-run, that backend is called local.`,
   },
   {
     what: "an unknown case of the selftest",
@@ -380,7 +380,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a selftest on an unknown backend",
     line: "selftest --deployer simulation",
     says: `error NR-CLI-VALUE: there is no backend "simulation"
-  There are local, compose, k8s, sim.`,
+  The backends are local, compose, k8s, sim.`,
   },
   {
     what: "a selftest with an unknown profile",
@@ -392,14 +392,14 @@ const REFUSALS: readonly Refusal[] = [
     what: "the logs of a run that doesn't exist",
     line: "logs latest",
     says: `error NR-CLI-RUN-UNKNOWN: there is no latest run
-  Nothing has run in DIR/.nomos-run yet; --out names another folder.`,
+  Nothing has run in DIR/.nomos-run yet; use --out to look in a different folder.`,
   },
   {
-    what: "a run without processes",
+    what: "cleaning up a run that has no processes",
     line: "clean no-such-run-at-all",
     says: "error NR-CLI-RUN-UNKNOWN: no process, container or pod belongs to run no-such-run-at-all",
   },
-  // the environment
+  // Invalid environment variables.
   {
     what: "a slot time that is not a number",
     line: "ok.scenario.ts",
@@ -419,7 +419,7 @@ const REFUSALS: readonly Refusal[] = [
     It must be a number above 0 and at most 1; unset it for the default.`,
   },
   {
-    what: "variables that contradict each other, and another problem",
+    what: "conflicting variables together with a second problem",
     line: "ok.scenario.ts",
     env: { NOMOS_RUN_SEED: "1", LOGOS_BLOCKCHAIN_RUN_SEED: "2", CONSENSUS_SECURITY_PARAM: "ten" },
     says: `error NR-PLAN-REFUSED: the environment was refused: 2 problems
@@ -440,7 +440,7 @@ const REFUSALS: readonly Refusal[] = [
     There are local, compose, k8s, sim.`,
   },
   {
-    what: "half a node in the demo",
+    what: "a fractional number of nodes in the demo",
     line: "demo",
     env: { NOMOS_DEMO_VALIDATORS: "1.5" },
     says: `error NR-PLAN-REFUSED: the environment was refused: 1 problem
@@ -448,23 +448,23 @@ const REFUSALS: readonly Refusal[] = [
     NOMOS_DEMO_VALIDATORS is "1.5"
     It must be a whole number from 0; unset it for the default.`,
   },
-  // up, down, attach
+  // Invalid uses of up, attach, task and doctor.
   {
-    what: "up of a simulated network",
+    what: "up with the simulated backend",
     line: "up ok.scenario.ts --deployer sim",
     says: `error NR-CLI-OPTION: the simulated nodes of ok can't stay up
   They exist only within a run. Use --deployer local.`,
   },
   {
-    what: "up with a duration, although it drives nothing",
+    what: "up with --duration, which it doesn't accept",
     line: "up ok.scenario.ts --duration 60s",
     says: `error NR-CLI-OPTION: \`nomos-run up\` has no option --duration
   \`nomos-run up --help\` lists all options.`,
   },
   {
-    what: "attaching to nothing",
+    what: "attach without --run or --node",
     line: "attach ok.scenario.ts",
-    says: `error NR-CLI-OPTION: nothing to attach to was named
+    says: `error NR-CLI-OPTION: attach needs either --run or --node
   Give --run RUN for a network left up on this machine, or --node NAME=http://HOST:PORT for each node.`,
   },
   {
@@ -480,13 +480,13 @@ const REFUSALS: readonly Refusal[] = [
   The nearest is validator-0. It has validator-0.`,
   },
   {
-    what: "a run's network with another seed",
+    what: "attach with both --run and --seed",
     line: "attach ok.scenario.ts --run latest --seed x",
     says: `error NR-CLI-OPTION: --seed and --run can't be used together
-  The recorded run determines it.`,
+  The run that deployed the network has already set it. Leave it out.`,
   },
   {
-    what: "no task",
+    what: "the task command without a task name",
     line: "task",
     says: `error NR-CLI-ARGUMENT: the name of the task is missing
   Usage: nomos-run task NAME [option=value ...]. nomos-run task --list shows all tasks.`,
@@ -516,7 +516,7 @@ const REFUSALS: readonly Refusal[] = [
   The nearest is --backend. \`nomos-run task --help\` lists all options.`,
   },
   {
-    what: "a task's option in both forms",
+    what: "a task option given both as name=value and as a flag",
     line: "task doctor backend=local --backend=local",
     says: `error NR-CLI-ARGUMENT: backend is given twice
   Give it once.`,
@@ -528,7 +528,7 @@ const REFUSALS: readonly Refusal[] = [
   Write a flag's value as --name=value.`,
   },
   {
-    what: "an unknown flag of the command task",
+    what: "an unknown flag of the task command",
     line: "task --lst",
     says: `error NR-CLI-OPTION: \`nomos-run task\` has no option --lst
   The nearest is --list. \`nomos-run task --help\` lists all options.`,
@@ -549,7 +549,7 @@ const REFUSALS: readonly Refusal[] = [
   platform is: system and processor they are for.`,
   },
   {
-    what: "a missing file of tasks",
+    what: "a missing tasks file",
     line: "task doctor --file none.ts",
     says: `error NR-HOST-SCENARIO-FILE: there is no file none.ts
   --file names a scenario file, or a file that exports tasks.`,
@@ -558,10 +558,10 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown backend for doctor",
     line: "doctor aws",
     says: `error NR-CLI-ARGUMENT: there is no backend "aws"
-  There are local, compose, kubernetes.`,
+  The backends are local, compose, kubernetes.`,
   },
   {
-    what: "a missing file of keys",
+    what: "a missing keys file",
     line: "attach ok.scenario.ts --node validator-0=http://127.0.0.1:1 --keys nothing.json",
     says: `error NR-ATTACH-KEYS: the keys in DIR/nothing.json can't be used: the file can't be read (ENOENT)
   Write [{ "secret": "64 hex digits", "note": "64 hex digits", "value": "100" }].`,
@@ -586,7 +586,7 @@ describe("refuses invalid input before it starts anything", () => {
       });
       // Other runs on this machine and its Docker Engine don't matter here.
       const said = stderr
-        .replace(/^\[warn\] containers are not looked for: .*\n/, "")
+        .replace(/^\[warn\] can't list containers: .*\n/, "")
         .replaceAll(folder, "DIR")
         .trimEnd();
       const known = line.startsWith("clean ") ? said.split("\n")[0] : said;

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import test from "node:test";
 import { VERSION } from "../../../lib/host/runtime/build-stamp.ts";
 
-test("the program has the package's version", () => {
+test("the program's version matches package.json", () => {
   const manifest = readFileSync(new URL("../../../package.json", import.meta.url), "utf8");
   assert.equal((JSON.parse(manifest) as { version: string }).version, VERSION);
 });

@@ -58,7 +58,7 @@ export const story: readonly RunEvent[] = [
   event(6_000, "error", { code: "NR-RUN-STAGE", message: "stage heal failed", hint: "Look.", stage: "heal" }),
 ];
 
-/** The report of that run. */
+/** The report that belongs to those events. */
 export const report: RunReport = {
   v: 1,
   runId: "run-1",

@@ -19,7 +19,7 @@ function told(run: RunReport, site?: string): { readonly commands: string; reado
   return said;
 }
 
-test("annotates each error, and each expectation that didn't pass at its line", () => {
+test("annotates every error, and points to the source line of each expectation that didn't pass", () => {
   const { commands } = told(report, "scenarios/chaos.scenario.ts:12");
   assert.equal(
     commands,

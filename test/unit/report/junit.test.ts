@@ -79,7 +79,7 @@ test("escapes any text, and keeps every character that XML can hold", () => {
   assert.equal(failure["#text"], kept);
 });
 
-test("passes on a document of all runs so far after each run", () => {
+test("rewrites the document after each run, with all runs so far", () => {
   const documents: string[] = [];
   const collector = createJunitCollector((document) => documents.push(document));
   for (const name of ["one", "two"]) collector.reporter().end({ ...report, name });
@@ -129,7 +129,7 @@ function faultsOf(node: Node): readonly string[] {
   ];
 }
 
-test("runs of every outcome match the schema that build servers use", () => {
+test("the XML for every outcome matches Jenkins's JUnit schema", () => {
   const ordered = new XMLParser({ preserveOrder: true, ignoreAttributes: false, attributeNamePrefix: "" });
   const [passed] = report.expectations;
   assert.ok(passed);

@@ -94,7 +94,7 @@ test("texts from scenarios and nodes never become separate lines or commands in 
   }
 });
 
-test("an annotation for GitHub has the whole text, but no command in it takes effect", () => {
+test("a GitHub annotation keeps the full text but neutralises any workflow commands in it", () => {
   for (const text of NASTY) {
     let commands = "";
     createGithubReporter(
@@ -129,10 +129,10 @@ test("shows a text in one line with visible control characters, but keeps it unc
   assert.equal(parser.parse(junitDocument([saying(text)])).testsuites.testsuite.name, text);
 });
 
-test("shortens a very long text for people, only once, and never inside a character", () => {
+test("truncates very long text only once, and never in the middle of a character", () => {
   const long = printable("👩".repeat(100_000));
   assert.ok(long.length <= 8_000);
-  assert.match(long, /👩… \(\d+ characters more\)$/u);
+  assert.match(long, /👩… \(\d+ more characters\)$/u);
   assert.equal(printable(long), long);
   assert.equal(fit("👩👩👩👩", 6), "👩👩…");
   assert.equal(fit("節点 is up", 20), "節点 is up");

@@ -33,7 +33,7 @@ test("names a limit that an earlier version did not have, and the setting that r
   ]);
 });
 
-test("explains a changed rule by what both versions found", () => {
+test("quotes both versions' summaries when a rule has changed", () => {
   const same = judgement("agreement", "passed", "all agree");
   const then = judged("0.1.0 (a)", "failed", same, judgement("liveness", "failed", "90 blocks", { least: 99 }));
   const now = judged(
@@ -54,7 +54,7 @@ test("explains a changed rule by what both versions found", () => {
   );
 });
 
-test("explains a change by the limit that --set gave", () => {
+test("attributes a changed outcome to the limit given with --set", () => {
   const then = judged("0.1.0 (a)", "passed", judgement("one", "passed", "5", { most: 9 }));
   const now = judged("0.1.0 (a)", "failed", judgement("one", "failed", "5 is too much", { most: 4 }));
   const sets = [{ expectation: "one", written: "--set expectations.one.most=4" }];
@@ -65,7 +65,7 @@ test("explains a change by the limit that --set gave", () => {
   );
 });
 
-test("explains a change of the verdict alone, and expectations that were added or removed", () => {
+test("explains added and removed expectations, and a verdict that changed although no outcome did", () => {
   const one = judgement("one", "passed", "well");
   const run = recheckReasons(judged("a", "passed", one), judged("b", "inconclusive", one), GIVEN);
   assert.deepEqual(run, [

@@ -9,7 +9,7 @@ import { event, header, paper, report, story } from "./fixture.ts";
 
 const ESCAPE = "\u001b";
 
-/** Plays the events to a reporter with their pauses, then some silence and the report. */
+/** Replays the events to a reporter with their original timing, waits, and then ends with the report. */
 async function tell(name: "tty" | "plain" | "json", screen: ReturnType<typeof paper>, silenceMs = 0): Promise<string> {
   const clock = new VirtualClock();
   const reporter = createReporter(name, header, screen, clock);
@@ -22,7 +22,7 @@ async function tell(name: "tty" | "plain" | "json", screen: ReturnType<typeof pa
   return screen.text();
 }
 
-test("plain: prints a line for each event that matters, then the verdict", async () => {
+test("plain: prints a line for each notable event, then the verdict", async () => {
   assert.equal(
     await tell("plain", paper()),
     `[   0.000s] run run-1, seed s33d
@@ -62,7 +62,7 @@ FAILED  conformance, 90s
   );
 });
 
-test("plain: prints the progress of a silent run every ten seconds", async () => {
+test("plain: prints a status line every ten seconds, even without events", async () => {
   const text = await tell("plain", paper(), 25_000);
   const standing = text.split("\n").filter((line) => line.includes("s] drive: "));
   assert.deepEqual(standing, [
@@ -104,14 +104,14 @@ test("tty: redraws at least every two seconds within the terminal's width", asyn
   assert.match(end, /FAILED {2}conformance/);
 });
 
-test("uses colours only if the screen wants them", async () => {
+test("uses colours only when they are enabled", async () => {
   const isStyled = (text: string) => /\[\d+m/.test(text.replaceAll(ESCAPE, ""));
   assert.ok(!isStyled(await tell("tty", paper({ color: false }))));
   assert.ok(!isStyled(await tell("plain", paper({ color: false }))));
   assert.ok(isStyled(await tell("tty", paper({ color: true }))));
 });
 
-test("renders an error with its code, place and hint, and its stack only for debugging", () => {
+test("renders an error with its code, place and hint, and its stack only with --debug", () => {
   const cause = new Error("the cause");
   const error = new CodedError("NR-CORE-DURATION", "it is no duration", { at: "x.ts:3", hint: "Write 5s.", cause });
   assert.equal(

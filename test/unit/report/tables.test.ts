@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { csvOf } from "../../../lib/report/tables.ts";
 
-test("keeps texts from becoming formulas, cells or rows of a spreadsheet", () => {
+test("escapes CSV text so that it can't inject formulas, cells or rows", () => {
   const rows = [
     ["=1+1", " @A1", "-2", -2],
     ['a,"b"', "c;=d", "e\r\n\x1bf", null],

@@ -13,7 +13,7 @@ const LINES = [
 ];
 const cluster = { log: () => LINES };
 
-test("quotes the last lines of a node's log, or only some of them", () => {
+test("quotes the last lines of a node's log, optionally filtered by a pattern", () => {
   const end = ["; its log ends with:", "2 ERROR Failed to bind to address", ...LINES.slice(3)].join("\n    ");
   assert.equal(quoteLog(cluster, "validator-0", "; its log ends with"), end);
   assert.equal(
@@ -22,7 +22,7 @@ test("quotes the last lines of a node's log, or only some of them", () => {
   );
 });
 
-test("quotes nothing if a node has no log, and only the beginning of a long line", () => {
+test("quotes nothing if a node has no log, and truncates long lines", () => {
   assert.equal(quoteLog({}, "validator-0", "; its log ends with"), "");
   assert.equal(quoteLog({ log: () => [] }, "validator-0", "; its log ends with"), "");
   const long = { log: () => ["x".repeat(5_000)] };

@@ -44,7 +44,7 @@ test("records the counters, gauges and histograms that the OpenTelemetry SDK pus
   ]);
 });
 
-test("refuses what isn't OTLP and what a node of another run pushes, and ends with the teardown", async (t) => {
+test("rejects invalid OTLP and pushes from other runs, and closes on teardown", async (t) => {
   const { events, url, teardown } = await receiver(t);
   const post = async (to: string | URL, body: string) => (await fetch(to, { method: "POST", body })).status;
   assert.equal(await post(url, "not protobuf"), 400);

@@ -5,16 +5,16 @@ import { listenForInterrupts } from "../../../../lib/cli/interrupts.ts";
 import { processWorld } from "../../../../lib/cli/world.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 
-/** Longer than signals count as one. */
+/** This is longer than the window in which signals count as duplicates. */
 const LONG_MS = 700;
 
-/** Does nothing else meanwhile, like a program whose machine stands still. */
+/** Blocks the event loop, as a stalled machine would. */
 function standStill(ms: number): void {
   const until = systemClock.now() + ms;
   while (systemClock.now() < until);
 }
 
-test("signals of one moment count as one, even if the program stands still and hears the second late", async () => {
+test("two signals in quick succession count as one, even if a stall delays the second", async () => {
   const heard: string[] = [];
   const interrupts = listenForInterrupts(processWorld(), (signal) => {
     heard.push(signal);

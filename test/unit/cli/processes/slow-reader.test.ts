@@ -10,7 +10,7 @@ import { EXECUTABLE, scratch } from "../../../support/program.ts";
 const LONG = `import { scenario } from "nomos-run";
 export default scenario("long").topologyWith((t) => t.networkStar().validators(1500)).withRunDuration("90s").build();
 `;
-/** More than a pipe holds. */
+/** This makes the output larger than a pipe's buffer. */
 const MUCH = 128 * 1024;
 
 /** Starts a command in a folder with the scenario `long`. */
@@ -39,7 +39,7 @@ function assertWhole(text: string): void {
 
 const PLAN = ["plan", "long.scenario.ts", "--json"];
 
-test("a slow reader gets the whole output", async (t) => {
+test("a slow reader gets all output", async (t) => {
   const child = startIn(t, LONG, [EXECUTABLE, ...PLAN]);
   const ended = once(child, "close");
   assertWhole(await readSlowly(child));
@@ -51,7 +51,7 @@ const UNBLOCK = `process.stdout.write("\\n");
 const parent = process.ppid;
 setInterval(() => process.ppid === parent || process.exit(), 20);`;
 
-test("a slow reader gets the whole output of a pipe that another program has made non-blocking", async (t) => {
+test("a slow reader gets all output even if another program has made the pipe non-blocking", async (t) => {
   const line = `"$0" -e '${UNBLOCK}' & read go; exec "$@"`;
   const child = startIn(t, LONG, ["/bin/sh", "-c", line, process.execPath, EXECUTABLE, ...PLAN]);
   const ended = once(child, "close");

@@ -47,7 +47,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     Use at least 4s.`,
   },
   {
-    what: "a duration above the largest number",
+    what: "a duration that overflows a number",
     line: "ok.scenario.ts --duration 1e9999s",
     says: `error NR-CLI-VALUE: --duration can't be "1e9999s"
   Write a number with its unit: 90s, 1500ms, 2m, 1h.`,
@@ -97,7 +97,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     It must be a duration such as "90s", or a number of milliseconds.`,
   },
   {
-    what: "--set above the largest number",
+    what: "a --set value that overflows a number",
     line: "ok.scenario.ts --set topology.nodes.0.stake=1e400",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --set topology.nodes.0.stake=1e400  NR-PLAN-SET-VALUE
@@ -124,7 +124,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     code: 3,
   },
   {
-    what: "the node kind __proto__",
+    what: "a node kind named __proto__",
     line: "ok.scenario.ts --node-kind __proto__",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --node-kind  NR-PLAN-UNKNOWN
@@ -132,7 +132,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     There are reference, logos, nomos.`,
   },
   {
-    what: "the backend constructor",
+    what: "a backend named constructor",
     line: "ok.scenario.ts --deployer constructor",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --deployer  NR-PLAN-UNKNOWN
@@ -140,7 +140,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     There are local, compose, k8s, sim.`,
   },
   {
-    what: "the plan __proto__",
+    what: "a plan named __proto__",
     line: "ok.scenario.ts#__proto__",
     says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts exports no __proto__
   It exports only its default plan.`,
@@ -176,7 +176,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Usage: nomos-run list`,
   },
   {
-    what: "the error code __proto__",
+    what: "an error code named __proto__",
     line: "explain __proto__",
     says: `error NR-CLI-VALUE: there is no error code "__proto__"
   \`nomos-run explain\` lists all codes.`,
@@ -200,13 +200,13 @@ export const LINE_ROWS: readonly OddInput[] = [
   Usage: nomos-run recheck <run>`,
   },
   {
-    what: "recheck of a folder that is not a run's",
+    what: "recheck of a folder that is not a run folder",
     line: "recheck ../..",
     says: `error NR-CLI-RUN-UNKNOWN: ../.. is not the folder of a run
   It has no plan.lock.json and no events.ndjson.`,
   },
   {
-    what: "recheck with a limit without a value",
+    what: "recheck whose --set has no value",
     line: "recheck latest --set expectations.liveness.power",
     says: `error NR-CLI-VALUE: --set expectations.liveness.power has no equals sign
   Write --set path=value; plan --json shows the paths.`,
@@ -218,7 +218,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Usage: nomos-run logs <run> [node]`,
   },
   {
-    what: "a device as scenario",
+    what: "a device instead of a scenario file",
     line: "/dev/null",
     says: `error NR-HOST-SCENARIO-FILE: /dev/null is a pipe or a device, but a scenario must be a file
   Write it to a file first: imports and stack traces need its path.`,
@@ -230,25 +230,25 @@ export const LINE_ROWS: readonly OddInput[] = [
   Name a scenario NAME.scenario.ts.`,
   },
   {
-    what: "a file as --out",
+    what: "--out that names a file",
     line: "list --out ok.scenario.ts",
     says: `error NR-CLI-VALUE: DIR/ok.scenario.ts/runs is not a folder
-  --out names the folder for the runs' own folders, such as .nomos-run.`,
+  --out must name the folder that stores runs, such as .nomos-run.`,
   },
   {
-    what: "replay of a folder that is not a run's",
+    what: "replay of a folder that is not a run folder",
     line: "replay ./home",
     says: `error NR-CLI-RUN-UNKNOWN: ./home is not the folder of a run
   It has no plan.lock.json and no events.ndjson.`,
   },
   {
-    what: "the command constructor",
+    what: "a command named constructor",
     line: "constructor",
     says: `error NR-CLI-COMMAND: there is no command "constructor"
   To run a scenario, give its whole file name: constructor.scenario.ts.`,
   },
   {
-    what: "the command __proto__",
+    what: "a command named __proto__",
     line: "__proto__",
     says: `error NR-CLI-COMMAND: there is no command "__proto__"
   To run a scenario, give its whole file name: __proto__.scenario.ts.`,

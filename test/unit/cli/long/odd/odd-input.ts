@@ -1,11 +1,11 @@
 /** Input that a user might type by mistake, with the expected message. */
 export interface OddInput {
-  /** What is wrong. */
+  /** Describes the mistake; also the title of the test. */
   readonly what: string;
-  /** Command line, words separated by spaces. */
+  /** The command line, with spaces between its words. */
   readonly line: string;
   readonly env?: Readonly<Record<string, string>>;
-  /** The whole of standard error; `DIR` stands for the working directory. */
+  /** The complete standard error; `DIR` is a placeholder for the working directory. */
   readonly says: string;
   /** Exit code; 64 unless the input is valid and the machine is at fault. */
   readonly code?: number;

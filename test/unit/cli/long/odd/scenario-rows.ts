@@ -51,7 +51,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     line: "circular-options.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/circular-options.scenario.ts:6  NR-PLAN-JSON
-    withWorkload("mine") options: self contains itself, which JSON can't hold
+    withWorkload("mine") options: self contains itself, which JSON can't represent
     Use strings, finite numbers, true, false, null, arrays and plain objects.`,
   },
   {
@@ -155,7 +155,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     Use a shorter run, a smaller security parameter, or longer slots.`,
   },
   {
-    what: "JSON",
+    what: "JSON instead of a scenario",
     line: "json.scenario.ts",
     says: `error NR-HOST-SCENARIO-SYNTAX: Expected ';', '}' or <eof>
   at DIR/json.scenario.ts:1:9
@@ -288,7 +288,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   A plan is what scenario(...)...build() returns.`,
   },
   {
-    what: "expectations and options named like properties of every object",
+    what: "expectations and options named like members of Object.prototype",
     line: "proto.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 5 problems
   DIR/proto.scenario.ts:4  NR-PLAN-EXPECTATION
@@ -308,7 +308,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     Options: falseAlarm, power.`,
   },
   {
-    what: "workloads named like properties of every object",
+    what: "workloads named like members of Object.prototype",
     line: "protoname.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 2 problems
   DIR/protoname.scenario.ts:4  NR-PLAN-NAME
@@ -361,7 +361,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   The error comes from the file's own code, which runs when it is loaded.`,
   },
   {
-    what: "a file that throws text",
+    what: "a file that throws a string",
     line: "throws-string.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw just text
   at DIR/throws-string.scenario.ts
@@ -377,7 +377,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   Correct the file; an editor with TypeScript marks the place.`,
   },
   {
-    what: "a name with a character that reverses text",
+    what: "a name with a right-to-left override",
     line: "unicode.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "\\u202egnp.exe" was refused: 1 problem
   DIR/unicode.scenario.ts:2  NR-PLAN-NAME

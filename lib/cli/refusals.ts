@@ -1,0 +1,18 @@
+import type { ErrorCode } from "../core/error-codes.ts";
+import { CodedError } from "../core/errors.ts";
+
+function withCode(code: ErrorCode) {
+  return (message: string, hint: string, cause?: unknown) => new CodedError(code, message, { hint, cause });
+}
+
+/** A flag is unknown, missing, or in conflict with another. */
+export const optionError = withCode("NR-CLI-OPTION");
+/** A positional argument is missing, unexpected or unknown. */
+export const argumentError = withCode("NR-CLI-ARGUMENT");
+/** The value of a flag or argument can't be used. */
+export const valueError = withCode("NR-CLI-VALUE");
+export const unknownRunError = withCode("NR-CLI-RUN-UNKNOWN");
+
+export function invalidFlag(flag: string, written: string | undefined, hint: string, cause?: unknown): CodedError {
+  return valueError(`${flag} can't be ${JSON.stringify(written)}`, hint, cause);
+}

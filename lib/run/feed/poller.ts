@@ -1,0 +1,69 @@
+import type { Clock } from "../../core/clock.ts";
+import { errorText } from "../../core/errors.ts";
+import { pause } from "../../core/wait.ts";
+import type { Cluster, RunningNode } from "../../model/cluster.ts";
+import type { EventSink } from "../../model/events.ts";
+
+export interface PollerOptions {
+  readonly cluster: Cluster;
+  readonly clock: Clock;
+  readonly events: EventSink;
+  /** Pause between two requests to one node, in ms. */
+  readonly intervalMs: number;
+  /** Polls a running node. The node counts as unreachable if this rejects. */
+  readonly request: (node: RunningNode, signal: AbortSignal) => Promise<void>;
+  readonly onStopped?: (name: string) => void;
+}
+
+/** Polls the nodes, and records when each one answers, becomes unreachable and recovers. */
+export class NodePoller {
+  readonly #options: PollerOptions;
+  /** For each node, the number of the last start after which it answered. */
+  readonly #starts = new Map<string, number>();
+  readonly #unreachable = new Set<string>();
+
+  constructor(options: PollerOptions) {
+    this.#options = options;
+  }
+
+  /** Polls until the signal aborts. Each node gets a separate loop, so that an unresponsive one delays no other. */
+  startLoops(signal: AbortSignal): Promise<void>[] {
+    const { clock, cluster, intervalMs } = this.#options;
+    return cluster.nodes().map(async ({ planned }) => {
+      while (!signal.aborted) {
+        await this.poll(planned.name, signal);
+        await pause(clock, intervalMs, signal);
+      }
+    });
+  }
+
+  async poll(name: string, signal: AbortSignal): Promise<void> {
+    const { cluster, events, request, onStopped } = this.#options;
+    const node = cluster.node(name);
+    if (node.state === "stopped") {
+      onStopped?.(name);
+      this.#unreachable.delete(name);
+      return;
+    }
+    try {
+      await request(node, signal);
+      if (this.#unreachable.delete(name))
+        events.emit("node.reachable", { node: name, reachable: true, why: "answers" });
+    } catch (thrown) {
+      if (cluster.node(name).state === "stopped" || signal.aborted || this.#unreachable.has(name)) return;
+      this.#unreachable.add(name);
+      events.emit("node.reachable", { node: name, reachable: false, why: errorText(thrown) });
+    }
+  }
+
+  /** Records the first answer after each start. */
+  answered({ planned: { name }, start }: RunningNode): void {
+    if (this.#starts.get(name) === start) return;
+    this.#starts.set(name, start);
+    this.#options.events.emit("node.answered", { node: name, start });
+  }
+
+  isUnreachable(name: string): boolean {
+    return this.#unreachable.has(name);
+  }
+}
