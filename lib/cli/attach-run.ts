@@ -8,6 +8,7 @@ import { readRegular } from "../host/run-folder/regular-file.ts";
 import { type Binding, BindingSchema } from "../model/binding.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PlanLock } from "../plan/lock.ts";
+import { alteredError } from "../run/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
 import type { World } from "./world.ts";
 
@@ -69,5 +70,5 @@ function readBinding(path: string): Binding {
   }
   const binding = v.safeParse(BindingSchema, value);
   if (binding.success) return binding.output;
-  throw new CodedError("NR-EVIDENCE-ALTERED", "the file is not a run's binding", { at: path, hint: RESTORE });
+  throw alteredError("the file is not a run's binding", path);
 }

@@ -9,6 +9,7 @@ export class LiveRun {
   readonly #clock: Clock;
   readonly #progress = new ProgressFold();
   readonly #narrator = new Narrator();
+  readonly now = this.#progress.now;
   /** The start of the run on this process's clock. Each event corrects it. */
   #startedAt: number;
 
@@ -23,10 +24,6 @@ export class LiveRun {
     this.#startedAt = this.#clock.now() - event.t;
     this.#progress.event(event);
     return this.#narrator.line(event);
-  }
-
-  get now(): ProgressFold["now"] {
-    return this.#progress.now;
   }
 
   /** Returns the time on the run's clock. */

@@ -1,6 +1,6 @@
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
-import type { JudgedExpectation as Expectation } from "../run/stages/judge.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
 import { type Screen, wrap } from "./screen.ts";
 import { judgementLines } from "./verdict-block.ts";
@@ -85,7 +85,7 @@ export interface Given {
   /** The custom expectations, if their file differs from the one that ran. */
   readonly otherCode?: { readonly file: string; readonly expectations: readonly string[] } | undefined;
   /** Returns true if `--set` can replace this limit of an expectation. */
-  isSettable(expectation: Expectation, limit: string): boolean;
+  isSettable(expectation: JudgedExpectation, limit: string): boolean;
 }
 
 /** Returns the reasons for outcomes that differ from the recorded ones; empty if none does. */
@@ -107,7 +107,12 @@ export function recheckReasons(then: Judged, now: Judged, given: Given): Reason[
   return [...reasons, { expectation: null, was: then.verdict, is: now.verdict, by: "rule", text }];
 }
 
-function causeOf(before: Expectation, after: Expectation, given: Given, by: string): Pick<Reason, "by" | "text"> {
+function causeOf(
+  before: JudgedExpectation,
+  after: JudgedExpectation,
+  given: Given,
+  by: string,
+): Pick<Reason, "by" | "text"> {
   const { expectation, summary } = after;
   const found = `${expectation} changed from ${before.outcome} to ${after.outcome}`;
   const sets = given.sets.filter((set) => set.expectation === expectation).map(({ written }) => written);

@@ -26,10 +26,10 @@ export async function conduct(run: Run): Promise<Conducted> {
   const { forecast, plan } = run;
   const network = await boot(run);
   const window = openWindow(run, network, plan.durationMs);
-  const driven = await drive(run, window);
+  await drive(run, window);
   await heal(run, network);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs);
-  return await judge(run, window, driven);
+  return await judge(run, window);
 }
 
 /** Waits until the nodes work together: those with a blockchain must share a first block. */

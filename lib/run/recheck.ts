@@ -5,7 +5,6 @@ import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { worstVerdict } from "../model/verdict.ts";
 import { type CustomPieces, makeExpectations } from "./pieces.ts";
-import { abandonedText, type Driven } from "./stages/drive.ts";
 import { type Conducted, judgeAll, verdictOf } from "./stages/judge.ts";
 
 /**
@@ -33,7 +32,7 @@ export function recheck(options: {
     evidenceOf(plan, events.slice(0, judging + 1), options.registry),
     { emit: () => undefined },
   );
-  const found = verdictOf(expectations, drivenIn(events), events);
+  const found = verdictOf(expectations, events);
   const errors = events.filter((event) => event.type === "error");
   const verdict = worstVerdict([
     found.verdict,
@@ -56,16 +55,4 @@ export function evidenceOf(plan: Plan, events: readonly RunEvent[], registry: Re
     });
   }
   return { plan, events, occupancy: (alive, total) => nodeKind.occupancy(plan.consensus, alive, total) };
-}
-
-function drivenIn(events: readonly RunEvent[]): Driven {
-  const ended = events.filter((event) => event.type === "workload.ended");
-  return {
-    failures: ended
-      .filter(({ outcome }) => outcome === "failed")
-      .map(({ workload, why }) => `workload ${workload} failed: ${why}`),
-    abandoned: ended
-      .filter(({ outcome }) => outcome === "cancelled")
-      .map(({ workload, why }) => abandonedText(workload, why)),
-  };
 }

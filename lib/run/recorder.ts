@@ -24,18 +24,12 @@ export class Recorder implements EventSink {
   /** Digest and number of the lines so far. */
   readonly #digest = createHash("sha256");
   #lines = 0;
+  /** Aborts, with a coded error as reason, when the stream can no longer be written. */
+  readonly failed = this.#failure.signal;
+  readonly events: readonly RunEvent[] = this.#events;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
-  }
-
-  /** Aborts, with a coded error as reason, when the stream can no longer be written. */
-  get failed(): AbortSignal {
-    return this.#failure.signal;
-  }
-
-  get events(): readonly RunEvent[] {
-    return this.#events;
   }
 
   emit<T extends EventType>(type: T, data: EventData<T>): void {
@@ -62,7 +56,7 @@ export class Recorder implements EventSink {
   }
 
   #write(event: RunEvent): void {
-    if (this.#failure.signal.aborted) return;
+    if (this.failed.aborted) return;
     const line = `${JSON.stringify(event)}\n`;
     this.#digest.update(line);
     this.#lines++;

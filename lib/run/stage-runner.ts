@@ -53,20 +53,12 @@ interface StageRunnerOptions {
 /** Runs stages one after the other, each with a deadline and its events. */
 export class StageRunner {
   readonly #options: StageRunnerOptions;
-  readonly #timings: StageTiming[] = [];
-  #current: Stage = "preflight";
+  readonly timings: StageTiming[] = [];
+  /** The stage that is running, or that ran last. */
+  current: Stage = "preflight";
 
   constructor(options: StageRunnerOptions) {
     this.#options = options;
-  }
-
-  get timings(): readonly StageTiming[] {
-    return this.#timings;
-  }
-
-  /** The stage that runs now, or ran last. */
-  get current(): Stage {
-    return this.#current;
   }
 
   /**
@@ -79,7 +71,7 @@ export class StageRunner {
     { deadlineMs = this.#options.deadlines[stage], signal = this.#options.signal } = {},
   ): Promise<T> {
     const { clock, events } = this.#options;
-    this.#current = stage;
+    this.current = stage;
     const startedAt = clock.now();
     events.emit("stage.started", { stage, deadlineMs });
     let outcome: StageTiming["outcome"] = "done";
@@ -94,7 +86,7 @@ export class StageRunner {
       throw asCoded(thrown, "NR-RUN-STAGE", `stage ${stage} failed`);
     } finally {
       const ms = clock.now() - startedAt;
-      this.#timings.push({ stage, outcome, startedAt, ms });
+      this.timings.push({ stage, outcome, startedAt, ms });
       events.emit("stage.ended", { stage, outcome, ms });
     }
   }

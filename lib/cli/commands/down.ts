@@ -61,8 +61,8 @@ function find(written: string, out: string, world: World): Found {
   const runs = listRuns();
   const onMachine = runs.filter(({ runId }) => written.length >= SHORTEST_ID && runId.startsWith(written));
   const run = onMachine.length === 1 ? onMachine[0] : undefined;
-  const guarded = run && folderOf(run);
-  if (run && guarded !== undefined) return { runId: run.runId, folder: guarded, run };
+  const guardianFolder = run && folderOf(run);
+  if (run && guardianFolder !== undefined) return { runId: run.runId, folder: guardianFolder, run };
   try {
     const folder = findNetworkFolder(out, run?.runId ?? written, world.folder);
     const runId = basename(folder);

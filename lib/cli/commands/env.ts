@@ -13,7 +13,7 @@ export const envCommand: CommandDetail = {
   ],
   examples: [
     ["env", "values in use, and variables that are set but have no effect"],
-    ["env --all", "show what replaces each variable of the Rust framework"],
+    ["env --all", "show what happened to each variable of the Rust framework"],
   ],
   async run(args, world) {
     const { env, output } = world;
@@ -69,7 +69,7 @@ export const OTHER_VARIABLES: readonly { readonly name: string; readonly meaning
   { name: "FORCE_COLOR", meaning: "turns on colours even without a terminal; 0 or false turns them off" },
   { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
   { name: "CI", meaning: "makes plain the default reporter, even on a terminal" },
-  { name: "BROWSER", meaning: "browser for report --open (the system's default browser)" },
+  { name: "BROWSER", meaning: "browser that report --open uses (the system's default)" },
   {
     name: "OTEL_EXPORTER_OTLP_PROTOCOL",
     meaning: "`grpc` or `http/protobuf`, for this program's traces (grpc at port 4317)",

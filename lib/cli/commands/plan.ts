@@ -8,10 +8,7 @@ import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { builtIn } from "../registry.ts";
 
 export const planCommand: CommandDetail = {
-  options: [
-    ...PLAN_OPTIONS,
-    { flags: "--json", summary: "Print one JSON document, whose paths you can use with --set" },
-  ],
+  options: [...PLAN_OPTIONS, { flags: "--json", summary: "Print one JSON document with the paths for --set" }],
   examples: [
     ["plan scenarios/chaos.scenario.ts", "expected blocks, sustainable rates, expectations"],
     ["plan chaos.scenario.ts --duration 30s", "check whether 30 seconds are enough"],

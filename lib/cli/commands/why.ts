@@ -40,12 +40,12 @@ export const whyCommand: CommandDetail = {
       return print({ verdict, why, reasons }, head + reasonsText(reasons, output.columns()));
     }
     const lives = lookUp(words.join(" "), history);
-    if (lives.length === 0) throw unknown(words.join(" "), history);
+    if (lives.length === 0) throw notFound(words.join(" "), history);
     print({ lives }, lives.map((life) => lifeText(life, output.columns())).join("\n"));
   },
 };
 
-function unknown(wanted: string, { nodes, faults }: History): CodedError {
+function notFound(wanted: string, { nodes, faults }: History): CodedError {
   const names = [...nodes, ...faults].map(({ name }) => name);
   return argumentError(
     `nothing in the run has the name or id ${JSON.stringify(wanted)}`,

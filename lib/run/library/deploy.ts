@@ -66,7 +66,7 @@ async function handOver(run: Run, over: Promise<void>, onOpen: (network: Network
   };
   await run.stages.run("drive", drive, { deadlineMs: DRIVE_MS });
   await settle(run, network, window, 0);
-  return await judge(run, window, { failures: [], abandoned: [] });
+  return await judge(run, window);
 }
 
 /** Returns the plan without its workloads and the expectations that come with them. */

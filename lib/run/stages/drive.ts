@@ -9,13 +9,6 @@ import type { Window } from "../window.ts";
 /** Time limit for workloads to stop after the drive has ended. */
 const WORKLOAD_STOP_MS = 30_000;
 
-/** Workloads that failed or were abandoned, with one line for each. */
-export interface Driven {
-  readonly failures: readonly string[];
-  /** Workloads that did not stop in time. What they did afterwards is unknown. */
-  readonly abandoned: readonly string[];
-}
-
 /** Creates the abort reason for the end of the drive. A workload that rejects with it has not failed. */
 function driveEnded(): CodedError {
   return new CodedError("NR-CORE-INTERRUPTED", "the drive has ended");
@@ -26,22 +19,17 @@ function driveEnded(): CodedError {
  * the run can no longer show what it was meant to show.
  * @throws CodedError what a workload rejected with, if it is coded: the machine failed, not the network under test
  */
-export async function drive(run: Run, window: Window): Promise<Driven> {
+export async function drive(run: Run, window: Window): Promise<void> {
   const readLoad = run.machine?.measureLoad();
-  const driven = await run.stages.run("drive", (signal) => driveWorkloads(run, window, signal));
+  await run.stages.run("drive", (signal) => driveWorkloads(run, window, signal));
   const load = readLoad?.();
   if (load) run.recorder.emit("machine.load", load);
-  return driven;
 }
 
-async function driveWorkloads(
-  { clock, recorder }: Run,
-  { context, driveEnds, workloads }: Window,
-  signal: AbortSignal,
-): Promise<Driven> {
+async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: AbortSignal): Promise<void> {
+  const { context, driveEnds, workloads } = window;
   const over = new AbortController();
   const driving = AbortSignal.any([signal, over.signal]);
-  const failures: string[] = [];
   let broken: CodedError | undefined;
 
   const running = new Set(workloads.map(({ name }) => name));
@@ -58,10 +46,8 @@ async function driveWorkloads(
     } catch (thrown) {
       if (driving.aborted && thrown === driving.reason) return end(name, "done", "the drive ended");
       if (!running.has(name)) return;
-      const why = ownErrorText(thrown);
       if (thrown instanceof CodedError) broken ??= thrown;
-      failures.push(`workload ${name} failed: ${why}`);
-      end(name, "failed", why);
+      end(name, "failed", ownErrorText(thrown));
       over.abort(driveEnded());
     }
   });
@@ -73,18 +59,11 @@ async function driveWorkloads(
   }
   over.abort(driveEnded());
   await settleWithin(clock, WORKLOAD_STOP_MS, Promise.all(work), signal);
-  const abandoned = [...running].map((name) => abandonedText(name, ABANDONED));
   for (const name of running) end(name, "cancelled", ABANDONED);
   if (broken) throw broken;
-  return { failures, abandoned };
 }
 
 const ABANDONED = `it did not stop within ${formatDuration(WORKLOAD_STOP_MS)} of the end of the drive, although its signal had aborted`;
-
-/** Describes an abandoned workload in one line. */
-export function abandonedText(workload: string, why: string): string {
-  return `workload ${workload} was abandoned: ${why}`;
-}
 
 /** Waits at most `ms` for work whose signal has aborted. Work that is still running then is abandoned. */
 async function settleWithin(clock: Clock, ms: number, work: Promise<unknown>, signal: AbortSignal): Promise<void> {

@@ -14,8 +14,6 @@ import { ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Run } from "../run.ts";
 import type { Window } from "../window.ts";
-import type { Driven } from "./drive.ts";
-import { unsettledIn } from "./settle.ts";
 
 /** An expectation's judgement, as `run.json` holds it. */
 export interface JudgedExpectation extends Judgement {
@@ -34,13 +32,13 @@ export interface Conducted {
  * Judges a snapshot of the events so far, so that no expectation sees the events of earlier judgements. A recheck sees
  * the same snapshot.
  */
-export async function judge(run: Run, { expectations }: Window, driven: Driven): Promise<Conducted> {
+export async function judge(run: Run, { expectations }: Window): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
   const occupancy = (alive: readonly number[], total: number) => nodeKind.occupancy(plan.consensus, alive, total);
   const judged = await stages.run("judge", async () =>
     judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy }, recorder),
   );
-  return { ...verdictOf(judged, driven, recorder.events), expectations: judged };
+  return { ...verdictOf(judged, recorder.events), expectations: judged };
 }
 
 /**
@@ -115,15 +113,20 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
  * inconclusive. For an inconclusive run, any problems on the host are listed first.
  */
 export function verdictOf(
-  judged: readonly JudgedExpectation[],
-  { failures, abandoned }: Driven,
+  judged: Conducted["expectations"],
   events: readonly RunEvent[],
-): Pick<Conducted, "verdict" | "why"> {
+): Omit<Conducted, "expectations"> {
   const trouble = foldMachineTrouble(events);
-  const ofFailure: Verdict = trouble.length > 0 ? "inconclusive" : "failed";
+  const ended = events.filter((event) => event.type === "workload.ended");
+  const failed = ended.filter(({ outcome }) => outcome === "failed");
+  const abandoned = ended.filter(({ outcome }) => outcome === "cancelled");
+  const unsettled = events.filter((event) => event.type === "workload.unsettled");
+  const blame = (list: readonly { workload: string; why: string }[], what: string, outcome: Verdict) =>
+    list.map(({ workload, why }) => ({ outcome, text: `workload ${workload} ${what}: ${why}` }));
   const reasons = [
-    ...failures.map((text) => ({ outcome: ofFailure, text })),
-    ...[...abandoned, ...unsettledIn(events)].map((text) => ({ outcome: "inconclusive" as const, text })),
+    ...blame(failed, "failed", trouble.length > 0 ? "inconclusive" : "failed"),
+    ...blame(abandoned, "was abandoned", "inconclusive"),
+    ...blame(unsettled, "did not settle", "inconclusive"),
     ...judged.map(({ outcome, expectation, summary }) => ({ outcome, text: `${expectation}: ${summary}` })),
   ];
   const verdict = worstVerdict(reasons.map(({ outcome }) => outcome));

@@ -1,6 +1,5 @@
 import { errorText } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { RunEvent } from "../../model/events.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 
@@ -57,11 +56,4 @@ async function collect({ recorder }: Run, { context, expectations }: Window, sig
       }
     }),
   );
-}
-
-/** Returns one line for each custom workload that did not settle: what it sent can't be judged. */
-export function unsettledIn(events: readonly RunEvent[]): readonly string[] {
-  return events
-    .filter((event) => event.type === "workload.unsettled")
-    .map(({ workload, why }) => `workload ${workload} did not settle: ${why}`);
 }

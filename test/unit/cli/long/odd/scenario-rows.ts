@@ -51,7 +51,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     line: "circular-options.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/circular-options.scenario.ts:6  NR-PLAN-JSON
-    withWorkload("mine") options: self contains itself, which JSON can't represent
+    withWorkload("mine") options: self contains itself, which JSON can't hold
     Use strings, finite numbers, true, false, null, arrays and plain objects.`,
   },
   {
