@@ -9,7 +9,7 @@ export class LiveRun {
   readonly #clock: Clock;
   readonly #progress = new ProgressFold();
   readonly #narrator = new Narrator();
-  readonly now = this.#progress.now;
+  readonly now: ProgressFold["now"] = this.#progress.now;
   /** The start of the run on this process's clock. Each event corrects it. */
   #startedAt: number;
 

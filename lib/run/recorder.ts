@@ -25,7 +25,7 @@ export class Recorder implements EventSink {
   readonly #digest = createHash("sha256");
   #lines = 0;
   /** Aborts, with a coded error as reason, when the stream can no longer be written. */
-  readonly failed = this.#failure.signal;
+  readonly failed: AbortSignal = this.#failure.signal;
   readonly events: readonly RunEvent[] = this.#events;
 
   constructor(options: RecorderOptions) {
