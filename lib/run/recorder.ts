@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import type { Clock } from "../core/clock.ts";
-import { CodedError, errorText } from "../core/errors.ts";
 import type { LineWriter } from "../host/run-folder/line-writer.ts";
 import type { EventData, EventSink, EventType, RunEvent } from "../model/events.ts";
+import { asCoded } from "./coded.ts";
 
 interface RecorderOptions {
   readonly clock: Clock;
@@ -24,18 +24,12 @@ export class Recorder implements EventSink {
   /** Digest and number of the lines so far. */
   readonly #digest = createHash("sha256");
   #lines = 0;
+  /** Aborts, with a coded error as reason, when the stream can no longer be written. */
+  readonly failed: AbortSignal = this.#failure.signal;
+  readonly events: readonly RunEvent[] = this.#events;
 
   constructor(options: RecorderOptions) {
     this.#options = options;
-  }
-
-  /** Aborts, with a coded error as reason, when the stream can no longer be written. */
-  get failed(): AbortSignal {
-    return this.#failure.signal;
-  }
-
-  get events(): readonly RunEvent[] {
-    return this.#events;
   }
 
   emit<T extends EventType>(type: T, data: EventData<T>): void {
@@ -49,7 +43,7 @@ export class Recorder implements EventSink {
     for (const listener of listeners) listener(event);
   }
 
-  /** Writes the last line, which seals the stream. @returns what run.json repeats */
+  /** Writes the last line, which seals the stream. @returns the line count and digest, which run.json repeats */
   async seal(): Promise<EventData<"run.ended">> {
     const sealed = { count: this.#lines, sha256: this.#digest.copy().digest("hex") };
     this.emit("run.ended", sealed);
@@ -62,7 +56,7 @@ export class Recorder implements EventSink {
   }
 
   #write(event: RunEvent): void {
-    if (this.#failure.signal.aborted) return;
+    if (this.failed.aborted) return;
     const line = `${JSON.stringify(event)}\n`;
     this.#digest.update(line);
     this.#lines++;
@@ -74,10 +68,6 @@ export class Recorder implements EventSink {
   }
 
   #fail(thrown: unknown): void {
-    const error =
-      thrown instanceof CodedError
-        ? thrown
-        : new CodedError("NR-RUN-RECORD", `the event stream can't be written: ${errorText(thrown)}`, { cause: thrown });
-    this.#failure.abort(error);
+    this.#failure.abort(asCoded(thrown, "NR-RUN-RECORD", "the event stream can't be written"));
   }
 }

@@ -1,12 +1,11 @@
 import { errorText } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { RunEvent } from "../../model/events.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 
 /**
- * Waits at least `leastMs`, and until every workload has settled what it sent. Then lets expectations collect what only
- * running nodes can show, and closes the window.
+ * Waits at least `leastMs`, and until every workload has settled what it sent. Then lets expectations collect evidence
+ * that needs running nodes, and closes the window.
  */
 export async function settle(run: Run, network: Network, window: Window, leastMs: number): Promise<void> {
   const { recorder, signal, stages } = run;
@@ -57,11 +56,4 @@ async function collect({ recorder }: Run, { context, expectations }: Window, sig
       }
     }),
   );
-}
-
-/** Returns one line for each custom workload that did not settle: what it sent can't be judged. */
-export function unsettledIn(events: readonly RunEvent[]): readonly string[] {
-  return events
-    .filter((event) => event.type === "workload.unsettled")
-    .map(({ workload, why }) => `workload ${workload} did not settle: ${why}`);
 }
