@@ -1,19 +1,14 @@
 import * as v from "valibot";
 
-const NESTED = v.object({ cryptarchia_info: v.object({ tip: v.string() }) });
-const FLAT = v.object({ tip: v.string() });
+const json = v.pipe(v.string(), v.parseJson());
+const NESTED = v.pipe(json, v.object({ cryptarchia_info: v.object({ tip: v.string() }) }));
+const FLAT = v.pipe(json, v.object({ tip: v.string() }));
 
 /**
- * Tells by a node's answer to `/cryptarchia/info` that it is not of the expected kind.
- * @returns the kind to use instead; null if the expected one fits, or if no node answers like that
+ * Detects a wrong node kind from the node's response to `/cryptarchia/info`.
+ * @returns the kind to use instead; null if the expected kind matches or the response is not from any known node
  */
 export function otherKind(expected: string, text: string): string | null {
-  let answer: unknown;
-  try {
-    answer = JSON.parse(text);
-  } catch {
-    return null;
-  }
-  if (v.is(NESTED, answer)) return expected === "logos" ? null : "logos";
-  return v.is(FLAT, answer) && expected === "logos" ? "reference" : null;
+  if (v.safeParse(NESTED, text).success) return expected === "logos" ? null : "logos";
+  return v.safeParse(FLAT, text).success && expected === "logos" ? "reference" : null;
 }

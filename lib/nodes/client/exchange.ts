@@ -4,75 +4,58 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import type { Interruptible } from "../../core/interruptions.ts";
 import type { NodeRequest, NodeResponse } from "../../model/node-client.ts";
 
-/** Handles the end of an exchange, once, and settles it for the caller. */
-export interface ExchangeEnds {
+/** The longest response accepted. A node sends at most a few blocks of 1,024 transactions, 2 MB of JSON each. */
+const MAX_BYTES = 64 * 2 ** 20;
+
+/** Receives the outcome of an exchange, once per attempt, and settles its promise. */
+export interface ExchangeOwner {
   answered(exchange: Exchange, response: NodeResponse): void;
   failed(exchange: Exchange, reason: unknown): void;
-  /** Returns the error of an exchange that missed its deadline. */
-  late(exchange: Exchange): CodedError;
+  /** Creates the error for an exchange that timed out. */
+  timeoutError(exchange: Exchange): CodedError;
 }
 
 /**
- * One request and its answer. Handles undici's events directly, because the stream that undici's `request` would create
- * costs as much as the rest of a small exchange. Also serves as its own deadline and interruption handler: fewer
- * objects to collect per transaction.
+ * One request and its response. It handles undici's events directly, because the stream that undici's `request` creates
+ * would double the cost of a small exchange. It is also its own timeout and abort handler, which saves allocations.
  */
-export class Exchange implements Dispatcher.DispatchHandler, Deadline, Interruptible {
+export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
   readonly request: NodeRequest;
+  /** The deadline, in ms on the clock. */
   readonly due: number;
-  /** Settles when the exchange ends. */
-  readonly response: Promise<NodeResponse>;
-  readonly #ends: ExchangeEnds;
-  readonly #mostBytes: number;
-  #resolve: (response: NodeResponse) => void = unset;
-  #reject: (reason: unknown) => void = unset;
+  readonly result = Promise.withResolvers<NodeResponse>();
+  readonly #owner: ExchangeOwner;
+  /** Most responses are a single chunk, so `#chunks` is only allocated for a second one. */
   #first: Buffer | undefined;
   #chunks: Buffer[] | undefined;
   #bytes = 0;
   #status = 0;
   #controller: Dispatcher.DispatchController | undefined;
-  /** The reason for cancelling the exchange. */
   #cancelled: { readonly reason: unknown } | undefined;
+  #retried = false;
   #over = false;
 
-  /**
-   * @param due the deadline, on the clock
-   * @param mostBytes the longest answer accepted; no node sends a longer one
-   */
-  constructor(request: NodeRequest, due: number, mostBytes: number, ends: ExchangeEnds) {
+  constructor(request: NodeRequest, due: number, owner: ExchangeOwner) {
     this.request = request;
     this.due = due;
-    this.#mostBytes = mostBytes;
-    this.#ends = ends;
-    this.response = new Promise((resolve, reject) => {
-      this.#resolve = resolve;
-      this.#reject = reject;
-    });
+    this.#owner = owner;
   }
 
-  /** True if the exchange was cancelled: late, interrupted, or too long an answer. */
-  get cancelled(): boolean {
-    return this.#cancelled !== undefined;
+  /** Only a GET may be retried, only once, and not after it was cancelled. */
+  get canRetry(): boolean {
+    return this.request.method === "GET" && !this.#retried && this.#cancelled === undefined;
   }
 
-  /** Resets the exchange, to send the request again. */
-  restart(): void {
+  resetForRetry(): void {
+    this.#retried = true;
     this.#first = undefined;
     this.#chunks = undefined;
     this.#bytes = 0;
     this.#over = false;
   }
 
-  resolve(response: NodeResponse): void {
-    this.#resolve(response);
-  }
-
-  reject(reason: unknown): void {
-    this.#reject(reason);
-  }
-
-  late(): void {
-    this.#cancel(this.#ends.late(this));
+  timedOut(): void {
+    this.#cancel(this.#owner.timeoutError(this));
   }
 
   interrupted(): void {
@@ -90,9 +73,9 @@ export class Exchange implements Dispatcher.DispatchHandler, Deadline, Interrupt
 
   onResponseData(_controller: Dispatcher.DispatchController, chunk: Buffer): void {
     this.#bytes += chunk.length;
-    if (this.#bytes > this.#mostBytes) {
-      const message = `the answer is longer than ${this.#mostBytes} bytes`;
-      const hint = "Something other than a node answers at this address.";
+    if (this.#bytes > MAX_BYTES) {
+      const message = `the response exceeds the limit of ${MAX_BYTES} bytes`;
+      const hint = "The server at this address is probably not a node.";
       this.#cancel(new CodedError("NR-NODE-ANSWER", message, { hint }));
     } else if (this.#first === undefined) this.#first = chunk;
     else (this.#chunks ??= [this.#first]).push(chunk);
@@ -102,47 +85,33 @@ export class Exchange implements Dispatcher.DispatchHandler, Deadline, Interrupt
     if (this.#over) return;
     this.#over = true;
     const bytes = this.#chunks ? Buffer.concat(this.#chunks) : this.#first;
-    this.#ends.answered(this, { status: this.#status, text: bytes?.toString("utf8") ?? "" });
+    this.#owner.answered(this, { status: this.#status, text: bytes?.toString("utf8") ?? "" });
   }
 
   onResponseError(_controller: Dispatcher.DispatchController | undefined, error: Error): void {
     if (this.#over) return;
     this.#over = true;
-    this.#ends.failed(this, error);
+    this.#owner.failed(this, error);
   }
 
-  /** Cancels the request, whether it was sent or still waits for a socket. Does nothing once the exchange has ended. */
+  /** Cancels the request, whether it is in flight or queued for a socket. Does nothing once the exchange has ended. */
   #cancel(reason: unknown): void {
     if (this.#over) return;
     this.#cancelled ??= { reason };
     this.#over = true;
-    this.#ends.failed(this, reason);
+    this.#owner.failed(this, reason);
     this.#controller?.abort(asError(reason));
   }
 }
-
-/** A placeholder until the promise is created. */
-function unset(): void {}
 
 function asError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error(errorText(reason));
 }
 
-/** A deadline, and the action to take when it passes. */
-interface Deadline {
-  /** The time of the deadline, in ms on the clock. */
-  readonly due: number;
-  /** Called once when the deadline passes. */
-  late(): void;
-}
-
-/**
- * Handles the deadlines of many exchanges with a single timer. Separate timers and signals would add a tenth to the
- * cost of each exchange.
- */
+/** Times out many exchanges with a single timer. A timer and signal per exchange would add 10 % to its cost. */
 export class Deadlines {
   readonly #clock: Clock;
-  readonly #pending = new Set<Deadline>();
+  readonly #pending = new Set<Exchange>();
   #wakesAt = Number.POSITIVE_INFINITY;
   #sleep = new AbortController();
 
@@ -150,18 +119,15 @@ export class Deadlines {
     this.#clock = clock;
   }
 
-  /** Starts a deadline. It can be cancelled with {@link end}. */
-  begin(deadline: Deadline): void {
-    this.#pending.add(deadline);
-    if (deadline.due < this.#wakesAt) this.#wakeAt(deadline.due);
+  begin(exchange: Exchange): void {
+    this.#pending.add(exchange);
+    if (exchange.due < this.#wakesAt) this.#wakeAt(exchange.due);
   }
 
-  /** Cancels a deadline that was met. */
-  end(deadline: Deadline): void {
-    this.#pending.delete(deadline);
+  end(exchange: Exchange): void {
+    this.#pending.delete(exchange);
   }
 
-  /** Cancels all deadlines and the timer. */
   stop(): void {
     this.#pending.clear();
     this.#wakesAt = Number.POSITIVE_INFINITY;
@@ -183,9 +149,9 @@ export class Deadlines {
     const now = this.#clock.now();
     this.#wakesAt = Number.POSITIVE_INFINITY;
     const late = [...this.#pending].filter(({ due }) => due <= now);
-    for (const deadline of late) {
-      this.#pending.delete(deadline);
-      deadline.late();
+    for (const exchange of late) {
+      this.#pending.delete(exchange);
+      exchange.timedOut();
     }
     if (this.#pending.size > 0) this.#wakeAt(Math.min(...[...this.#pending].map(({ due }) => due)));
   }

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { OPCODE } from "../../chain/encoding.ts";
-import { codec } from "../../chain/http/codec.ts";
+import { plain } from "../../chain/http/codec.ts";
 import type { Route } from "../../chain/http/route.ts";
 import { ROUTES } from "../../chain/http/routes.ts";
 import { blockSchemaOf, opSchema, signedTxSchema } from "../../chain/json.ts";
@@ -14,8 +14,8 @@ const unknownOpSchema = v.pipe(
 );
 
 /**
- * A transaction that this program can't encode for its hash: it has an unknown operation, or an amount that a JSON number
- * doesn't hold exactly.
+ * A transaction whose hash can't be computed, because it has an unknown operation or an amount too large for a JSON
+ * number.
  */
 const unreadableTxSchema = v.pipe(
   v.object({
@@ -38,8 +38,8 @@ const blockSchema = v.pipe(
   v.transform(({ header, transactions }) => outlineOf(header, transactions)),
 );
 
-/** Reads blocks of nodes that somebody else started, whose version may have more than the embedded node. */
+/** Reads blocks from nodes that this run didn't start. They may support more operations than the embedded node. */
 export const FOREIGN_BLOCK: Route<HeaderId, BlockOutline | null> = {
   ...ROUTES.block,
-  answer: { type: "json", mediaType: "application/json", codec: codec(v.nullable(blockSchema), (value) => value) },
+  answer: { type: "json", mediaType: "application/json", codec: plain(v.nullable(blockSchema)) },
 };

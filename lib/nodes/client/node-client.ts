@@ -7,37 +7,27 @@ import type { CallOptions, NodeClient, NodeResponse, Transport } from "../../mod
 import { FOREIGN_BLOCK } from "./foreign-block.ts";
 import { outlineOf, wholeTx } from "./outline.ts";
 
-/**
- * A dispersal is answered once each subnetwork has its share. The node itself gives up after 20 s at the default slot
- * time.
- */
-const DISPERSE_TIMEOUT_MS = 25_000;
+const DEFAULT_TIMEOUT_MS = 5_000;
+/** A node responds once every subnetwork has its share. With the default slot length, it gives up after 20 s. */
+export const DISPERSE_TIMEOUT_MS = 25_000;
+/** Error messages quote at most this many characters of a response. */
+const QUOTED = 300;
 
 /**
- * Creates a client for one node.
+ * Creates a client for a node with the embedded node's API.
  * @param node the node's name, for messages
- * @param isForeign true if somebody else started it: its blocks may then have unknown operations
+ * @param isForeign true if this run didn't start the node, so its blocks may contain unknown operations
  */
 export function createNodeClient(node: string, transport: Transport, isForeign = false): NodeClient {
   const caller = new Caller(node, transport);
-  const read = async <B extends { readonly id: HeaderId }>(
-    route: Route<HeaderId, B | null>,
-    id: HeaderId,
-    options?: CallOptions,
-  ): Promise<B | null> => {
-    const block = await caller.call(route, id, options);
-    if (block === null || block.id === id) return block;
-    throw caller.malformed(route, `block ${block.id} instead of ${id}`);
-  };
   return {
     info: (options) => caller.call(ROUTES.chainInfo, null, options),
     headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
-
-    block: (id, options) => read(ROUTES.block, id, options),
+    block: (id, options) => caller.block(ROUTES.block, id, options),
 
     async outline(id, options) {
-      if (isForeign) return await read(FOREIGN_BLOCK, id, options);
-      const block = await read(ROUTES.block, id, options);
+      if (isForeign) return await caller.block(FOREIGN_BLOCK, id, options);
+      const block = await caller.block(ROUTES.block, id, options);
       return block && outlineOf(block, block.txs.map(wholeTx));
     },
 
@@ -98,49 +88,53 @@ export function createNodeClient(node: string, transport: Transport, isForeign =
   };
 }
 
-/** The default timeout of a call. */
-const DEFAULT_TIMEOUT_MS = 5_000;
-/** The number of characters of an answer that an error quotes. */
-const QUOTED = 300;
-
-/** An answer whose status isn't 2xx. */
-interface RefusedCall {
-  readonly status: number;
-  /** The text of the node's answer. */
-  readonly text: string;
-}
-
 type RouteLine = Pick<Route<unknown, unknown>, "method" | "path">;
 
-/** Calls one node's routes as the HTTP contract defines them. */
+/** Sends typed requests to one node and validates its responses. */
 export class Caller {
-  readonly #node: string;
-  readonly #transport: Transport;
+  /** The node's name, for messages. */
+  readonly node: string;
+  readonly transport: Transport;
 
-  /** @param node the node's name, for messages */
   constructor(node: string, transport: Transport) {
-    this.#node = node;
-    this.#transport = transport;
+    this.node = node;
+    this.transport = transport;
   }
 
-  /**
-   * Calls a route and returns its answer.
-   * @throws CodedError NR-NODE-UNREACHABLE, NR-NODE-TIMEOUT, NR-NODE-STATUS or NR-NODE-ANSWER
-   */
+  /** @throws CodedError NR-NODE-UNREACHABLE, NR-NODE-TIMEOUT, NR-NODE-STATUS or NR-NODE-ANSWER */
   async call<Q, A>(route: Route<Q, A>, request: Q, options: CallOptions = {}): Promise<A> {
     const answer = await this.tryCall(route, request, options);
     if ("value" in answer) return answer.value;
     throw this.refusal(route, answer.refused);
   }
 
-  /** Like {@link call}, but returns HTTP errors: on some routes, some of them are ordinary answers. */
+  /** Like {@link call}, but returns null for status 404. */
+  async find<Q, A>(route: Route<Q, A>, request: Q, options?: CallOptions): Promise<A | null> {
+    const answer = await this.tryCall(route, request, options);
+    if ("value" in answer) return answer.value;
+    if (answer.refused.status === 404) return null;
+    throw this.refusal(route, answer.refused);
+  }
+
+  /** Fetches a block, and checks that the node returned the requested one. */
+  async block<B extends { readonly id: HeaderId }>(
+    route: Route<HeaderId, B | null>,
+    id: HeaderId,
+    options?: CallOptions,
+  ): Promise<B | null> {
+    const block = await this.call(route, id, options);
+    if (block === null || block.id === id) return block;
+    throw this.malformed(route, `block ${block.id} instead of ${id}`);
+  }
+
+  /** Like {@link call}, but returns HTTP errors instead of throwing them. On some routes they are normal results. */
   async tryCall<Q, A>(
     route: Route<Q, A>,
     request: Q,
     options: CallOptions = {},
-  ): Promise<{ readonly value: A } | { readonly refused: RefusedCall }> {
+  ): Promise<{ readonly value: A } | { readonly refused: NodeResponse }> {
     const { method, target, body } = writeRequest(route, request);
-    const response = await this.#transport.request({
+    const response = await this.transport.request({
       server: route.port,
       method,
       path: target,
@@ -149,28 +143,24 @@ export class Caller {
       signal: options.signal,
     });
     if (response.status < 200 || response.status > 299) return { refused: response };
-    return { value: this.#read(route, response) };
-  }
-
-  #read<Q, A>(route: Route<Q, A>, { text }: NodeResponse): A {
     try {
-      return readAnswer(route, text);
+      return { value: readAnswer(route, response.text) };
     } catch (error) {
-      throw this.malformed(route, `${errorText(error)}; received ${quote(text)}`);
+      throw this.malformed(route, `${errorText(error)}; received ${quote(response.text)}`);
     }
   }
 
-  /** Creates the error for an answer whose status isn't 2xx. */
-  refusal({ method, path }: RouteLine, { status, text }: RefusedCall): CodedError {
-    return new CodedError("NR-NODE-STATUS", `${this.#node} answered ${method} ${path} with ${status}: ${quote(text)}`, {
-      hint: "The node's log in the run folder says more.",
+  /** Creates the error for a response whose status isn't 2xx. */
+  refusal({ method, path }: RouteLine, { status, text }: NodeResponse): CodedError {
+    return new CodedError("NR-NODE-STATUS", `${this.node} answered ${method} ${path} with ${status}: ${quote(text)}`, {
+      hint: "See the node's log in the run folder for details.",
     });
   }
 
-  /** Creates the error for an answer that violates the contract. */
+  /** Creates the error for a response that doesn't match the API. */
   malformed({ method, path }: RouteLine, what: string): CodedError {
-    return new CodedError("NR-NODE-ANSWER", `${this.#node} sent an invalid answer to ${method} ${path}: ${what}`, {
-      hint: "The node's version doesn't match this program, or something else answers at its address.",
+    return new CodedError("NR-NODE-ANSWER", `${this.node} sent an invalid answer to ${method} ${path}: ${what}`, {
+      hint: "Either nomos-run doesn't support this node version, or the server at this address is not a node.",
     });
   }
 }

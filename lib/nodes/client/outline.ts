@@ -2,11 +2,11 @@ import { messageId, txHash } from "../../chain/suite.ts";
 import type { Block, Op, SignedTx, TxHash } from "../../chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
 
-/** A transaction as far as it could be read. */
+/** The parts of a transaction that could be decoded. */
 export interface ReadTx {
-  /** Null if it can't be computed, because some part is unknown. */
+  /** Null if part of the transaction is unknown, so that it can't be hashed. */
   readonly hash: TxHash | null;
-  /** The known operations. */
+  /** Unknown operations are omitted. */
   readonly ops: readonly Op[];
 }
 

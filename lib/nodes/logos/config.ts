@@ -1,31 +1,24 @@
 import type { BoundNode } from "../../model/binding.ts";
 import type { Json } from "../../model/plan.ts";
 import { type KeyPair, peerId } from "../real/keys.ts";
+import { quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
 import type { Dialect } from "./dialect.ts";
 import type { NodeKeys } from "./keys.ts";
 
-/** An address without a server. After its start, a node then counts slots by its own timer. */
+/** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:1";
 
-/** UDP ports: the binding's two other ports are free for TCP and UDP alike. */
-const blendPort = ({ testingPort }: BoundNode) => testingPort;
-
-function quic(host: string, port: number): string {
-  return `/ip4/${host}/udp/${port}/quic-v1`;
-}
-
-/** A node with its addresses and keys. */
 export interface KeyedNode {
   readonly bound: BoundNode;
   readonly keys: NodeKeys;
 }
 
 /**
- * Returns the configuration of one node. Everything that it leaves out has a default.
- * @param others all other nodes: a node dials its peers only when it starts, so it has to know each of them
- * @param wallets keys that every node keeps, so that each can pay for all wallets
+ * Returns the configuration of one node. Omitted settings keep the node's defaults.
+ * @param others all other nodes. A node only dials its peers at startup, so it must know all of them.
+ * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
  */
 export function userConfig(
   { second }: Dialect,
@@ -33,7 +26,7 @@ export function userConfig(
   others: readonly KeyedNode[],
   wallets: readonly KeyPair[],
 ): object {
-  const { host, listen = host, apiPort, peerPort, reach } = bound;
+  const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
   const owned = [keys.stake, keys.fees, ...wallets];
   const stored = [keys.blendSigning, keys.blend, ...owned];
   return {
@@ -53,18 +46,19 @@ export function userConfig(
     blend: {
       non_ephemeral_signing_key_id: keys.blendSigning.public,
       core: {
-        backend: { listening_address: quic(listen, blendPort(bound)) },
+        // These nodes have no testing API, so its port is free for Blend.
+        backend: { listening_address: quic(listen, testingPort) },
         zk: { secret_key_kms_id: keys.blend.public },
       },
     },
     cryptarchia: {
-      // Nothing becomes final before this period ends, and by default it takes an hour.
+      // No block is finalised until this period ends, and the default is an hour.
       service: { bootstrap: { prolonged_bootstrap_period: second } },
       leader: { wallet: { funding_pk: keys.fees.public } },
     },
     time: { backend: { server: NO_TIME_SERVER, client: { listening_interface: "127.0.0.1" } } },
     sdp: { wallet: { funding_pk: keys.fees.public } },
-    // Published ports arrive at a different address from the one that peers use.
+    // Traffic to a published port arrives on a different address from the one that peers use.
     api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
     kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
     wallet: {
@@ -76,7 +70,7 @@ export function userConfig(
   };
 }
 
-/** Returns the part of a node's configuration that comes from this machine and its variables. */
+/** Returns the settings that depend on this machine and its environment variables. */
 export function machineConfig({ name, host, listen = host }: BoundNode, server: string | null, tracing: Tracing): Json {
   const { level, filters, tracesUrl, metricsUrl } = tracing;
   return {
@@ -97,7 +91,7 @@ export function machineConfig({ name, host, listen = host }: BoundNode, server: 
   };
 }
 
-/** Returns the setting in `tracing` with which a node pushes its metrics. */
+/** Returns the `tracing` setting that makes a node push its metrics. */
 export function metricsConfig(endpoint: string, node: string): { readonly metrics: Json } {
   return { metrics: tagged("Otlp", { endpoint, service_name: node, protocol: "Http" }) };
 }

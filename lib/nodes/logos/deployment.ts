@@ -1,15 +1,10 @@
 import type { Consensus } from "../../model/node-kind.ts";
+import { BLEND_FROM } from "../real/limits.ts";
+import { EPOCH_CONFIG } from "../real/network.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
 
-/** A network with fewer declared Blend providers than this spreads blocks by plain gossip. No node declares itself. */
-const BLEND_FROM = 30;
-
-const EPOCH = {
-  epoch_stake_distribution_stabilization: 3,
-  epoch_period_nonce_buffer: 3,
-  epoch_period_nonce_stabilization: 4,
-};
+const BLEND_SCHEDULER = { cover: { message_frequency_per_round: 1 }, delayer: { maximum_release_delay_in_rounds: 1 } };
 const SERVICES = {
   service_params: { BN: { inactivity_period: 2, epoch: 0 } },
   min_stake: { threshold: 1, timestamp: 0 },
@@ -21,7 +16,7 @@ const BLEND_WORK = {
   damping_num: 1,
   damping_den_offset: 1,
 };
-/** Nobody is paid for work, so that only stake makes blocks and money. */
+/** Proof of work earns no reward, so only stake produces blocks and income. */
 const NO_REWARD = {
   reward_pool_genesis: 1_000_000_000,
   epoch_reward_genesis: 1_000_000,
@@ -38,17 +33,13 @@ const NO_REWARD = {
 };
 
 /**
- * Returns the file that defines a chain. All nodes must get the same one: those with other parameters talk to each other
- * at first, and part ways later.
- * @param chain the chain's name, which also keeps its messages apart from those of other networks
+ * Returns the file that defines a chain. All nodes must get the same file: nodes with different parameters connect at
+ * first, but diverge later.
+ * @param chain the chain's name, which also separates its messages from those of other networks
  */
 export function deploymentFile(dialect: Dialect, consensus: Consensus, chain: string, genesis: GenesisBlock): object {
-  return dialect.deployment === "flat"
-    ? flatFile(dialect, consensus, chain, genesis)
-    : {
-        eras: new Map([[0, firstEra(dialect, consensus)]]),
-        genesis_block: genesis.document,
-      };
+  if (dialect.deployment === "flat") return flatFile(dialect, consensus, chain, genesis);
+  return { eras: new Map([[0, firstEra(dialect, consensus)]]), genesis_block: genesis.document };
 }
 
 function flatFile(dialect: Dialect, consensus: Consensus, chain: string, genesis: GenesisBlock): object {
@@ -63,7 +54,7 @@ function flatFile(dialect: Dialect, consensus: Consensus, chain: string, genesis
         data_replication_factor: 0,
       },
       core: {
-        ...blendPace(),
+        scheduler: BLEND_SCHEDULER,
         minimum_messages_coefficient: 1,
         normalization_constant: 1.03,
         activity_threshold_sensitivity: 1,
@@ -95,7 +86,7 @@ function firstEra(dialect: Dialect, consensus: Consensus): object {
         data_replication_factor: 1,
       },
       core: {
-        ...blendPace(),
+        scheduler: BLEND_SCHEDULER,
         target_peering_degree: 4,
         verification_rate_per_second: 156,
         edge_node_send_deadline_in_rounds: 1,
@@ -112,15 +103,9 @@ function firstEra(dialect: Dialect, consensus: Consensus): object {
   };
 }
 
-function blendPace(): object {
-  return {
-    scheduler: { cover: { message_frequency_per_round: 1 }, delayer: { maximum_release_delay_in_rounds: 1 } },
-  };
-}
-
 function consensusOf({ k, f }: Consensus): object {
   return {
-    epoch_config: EPOCH,
+    epoch_config: EPOCH_CONFIG,
     security_param: k,
     slot_activation_coeff: fraction(f),
     learning_rate: 0.5,
@@ -128,20 +113,20 @@ function consensusOf({ k, f }: Consensus): object {
   };
 }
 
-/** The slot is a whole number of seconds. */
+/** Formats the slot length, which is always a whole number of seconds. */
 function slotOf({ second }: Dialect, { slotMs }: Consensus): string {
   return second.replace("1", String(slotMs / 1_000));
 }
 
-/** Writes a decimal as a fraction of whole numbers, in lowest terms. */
-export function fraction(decimal: number): { readonly numerator: number; readonly denominator: number } {
+/** Converts a decimal to a fraction in lowest terms. */
+function fraction(decimal: number): { readonly numerator: number; readonly denominator: number } {
   const digits = String(decimal).split(".")[1]?.length ?? 0;
   const denominator = 10 ** digits;
   const numerator = Math.round(decimal * denominator);
-  const common = divisor(numerator, denominator);
+  const common = gcd(numerator, denominator);
   return { numerator: numerator / common, denominator: denominator / common };
 }
 
-function divisor(a: number, b: number): number {
-  return b === 0 ? a : divisor(b, a % b);
+function gcd(a: number, b: number): number {
+  return b === 0 ? a : gcd(b, a % b);
 }

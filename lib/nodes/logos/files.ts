@@ -3,20 +3,21 @@ import type { Binding } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
 import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
+import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
 import { userConfig } from "./config.ts";
 import type { Dialect } from "./dialect.ts";
 import { networkOf } from "./network.ts";
-import { type LogosPlan, walletKeys } from "./wallets.ts";
+import { walletKeys } from "./wallets.ts";
 
 const USER_FILE = "user.yaml";
 const DEPLOYMENT_FILE = "deployment.yaml";
 /** The arguments that start a node in its folder. */
 export const START = [USER_FILE, "--deployment", DEPLOYMENT_FILE];
 
-/** Returns the files of one node. @param patch is merged into its own configuration */
+/** Renders the files of one node. `patch` is merged into its user configuration. */
 export function filesOf(
-  plan: LogosPlan,
+  plan: NetworkPlan,
   binding: Binding,
   dialect: Dialect,
   name: string,

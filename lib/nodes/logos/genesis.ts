@@ -1,41 +1,27 @@
 import { Writer } from "../../chain/encoding.ts";
-import { type HeaderId, type Hex32, type NoteId, type TxHash, ZERO_ID } from "../../chain/types.ts";
+import { type HeaderId, type Hex32, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { elementHex, elementOf, numberOf } from "../real/keys.ts";
-import { FIELD, poseidon2 } from "../real/poseidon2.ts";
+import type { JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { GenesisForm } from "./dialect.ts";
-import {
-  domainHash,
-  encodePayload,
-  type JsonNote,
-  type LogosOp,
-  type TransferOp,
-  transactionHash,
-} from "./transaction.ts";
+import { domainHash, type LogosOp, transactionHash } from "./transaction.ts";
 
 export interface GenesisBlock {
   readonly id: HeaderId;
   readonly tx: TxHash;
-  /** The header's hash of the transaction. */
+  /** The transaction root in the header. */
   readonly root: Hex32;
-  /** The block as the deployment file contains it. */
+  /** The block in the format of the deployment file. */
   readonly document: object;
 }
 
 const zeros = (bytes: number) => "00".repeat(bytes);
 
-/** Creates all notes that exist from the start. */
-function creation(notes: readonly JsonNote[]): TransferOp {
-  return { opcode: 0, payload: { inputs: [], outputs: notes } };
-}
-
 /**
- * Makes the first block of a chain. Nodes check no proof in it.
- * @param form as the nodes' version reads it
- * @param chain the chain's name, which keeps other networks' nodes away
- * @param startS time of slot 0, in seconds since 1970
- * @param notes at most 255; those of nodes are their stake
+ * Creates the genesis block. Nodes don't verify its proofs.
+ * @param chain the chain's name, which stops nodes of other networks from joining
+ * @param startS the time of slot 0, in seconds since 1970
+ * @param notes at most 255, including the nodes' stakes
  */
 export function genesisBlock(
   form: GenesisForm,
@@ -45,7 +31,7 @@ export function genesisBlock(
 ): GenesisBlock {
   const inscription = bytesToHex(parametersOf(form, chain, startS));
   const ops: LogosOp[] = [
-    creation(notes),
+    { opcode: 0, payload: { inputs: [], outputs: notes } },
     { opcode: 17, payload: { channel_id: ZERO_ID, inscription, parent: ZERO_ID, signer: ZERO_ID } },
   ];
   const tx = transactionHash(ops);
@@ -83,7 +69,7 @@ export function genesisBlock(
   };
 }
 
-/** Returns the id of a header with this hash of the transaction. Everything else in it is zero. */
+/** Returns the id of a header that has this transaction root and zeros in all other fields. */
 export function genesisId({ isVersioned }: Pick<GenesisForm, "isVersioned">, root: Hex32): HeaderId {
   const version = Uint8Array.from(isVersioned ? [1] : []);
   const parentAndSlot = new Uint8Array(32 + 8);
@@ -100,14 +86,4 @@ function parametersOf({ lengthBytes, timeBytes }: GenesisForm, chain: string, st
   if (timeBytes === 4) out.u32(startS);
   else out.u64(BigInt(startS));
   return out.bytes(new Uint8Array(32)).finish();
-}
-
-const NOTE_ID = elementOf("NOTE_ID_V1");
-
-/** Returns the ids of the notes that a genesis block creates. */
-export function initialNoteIds(notes: readonly JsonNote[]): NoteId[] {
-  const operation = numberOf(hexToBytes(domainHash("OPERATION_ID_V1", encodePayload(creation(notes))))) % FIELD;
-  return notes.map(({ value, pk }, index) =>
-    elementHex(poseidon2([NOTE_ID, operation, BigInt(index), BigInt(value), numberOf(hexToBytes(pk))])),
-  );
 }

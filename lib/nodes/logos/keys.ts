@@ -4,18 +4,17 @@ import { FIELD } from "../real/poseidon2.ts";
 
 const KDF = elementOf("KDF");
 
-/** Returns the key pair of a secret field element. */
+/** Derives a key pair from a secret field element. */
 export function zkKey(secret: bigint): KeyPair {
   return zkKeyPair(KDF, secret);
 }
 
-/** Everything that a node signs with, owns or is known by. */
 export interface NodeKeys {
-  /** Identifies it to its peers. */
+  /** Identifies the node to its peers. */
   readonly peer: KeyPair;
-  /** Owns the note with its stake. */
+  /** Owns the note with the node's stake. */
   readonly stake: KeyPair;
-  /** Owns the notes that pay for its transactions. */
+  /** Owns the notes that pay the node's transaction fees. */
   readonly fees: KeyPair;
   readonly blend: KeyPair;
   readonly blendSigning: KeyPair;

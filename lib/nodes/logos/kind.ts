@@ -1,16 +1,15 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
-import { winProbability } from "../../chain/lottery.ts";
 import { must } from "../../core/errors.ts";
 import { type BoundNode, boundNode } from "../../model/binding.ts";
-import type { MetricsUrlOf, NodeKind, NodeProgram } from "../../model/node-kind.ts";
+import type { MetricsUrlOf, NodeKind } from "../../model/node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOf } from "../real/tracing.ts";
+import { referenceKind } from "../reference/kind.ts";
 import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
-import type { Dialect } from "./dialect.ts";
 import { filesOf, START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
 import { logosObjections } from "./limits.ts";
@@ -18,20 +17,17 @@ import { networkOf } from "./network.ts";
 import { findProgram, type LogosProgram } from "./program.ts";
 import { feeNotes, walletKeys } from "./wallets.ts";
 
-const STATE_FOLDER = "state";
-
 /**
- * Creates the kind of `logos-blockchain-node`, the real node since 2026.
- * @param env read when a run starts, since planning needs no program
- * @param path of the program; by default the environment's
+ * Creates the node kind for `logos-blockchain-node`, the real node since 2026.
+ * @param env only read when a run starts, because planning doesn't need the program
+ * @param path the path of the program; by default it is taken from the environment
  */
 export function createLogosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
   let prepared: { readonly program: LogosProgram; readonly tracing: Tracing } | undefined;
   const found = () => must(prepared, "the program of the nodes");
-  const dialect = (): Dialect => found().program.dialect;
   let timeServer: string | null = null;
   let receiver: MetricsUrlOf | null = null;
-  /** The peer ids of the nodes that were rendered. */
+  /** The peer id of each node that has been rendered. */
   const peers = new WeakMap<BoundNode, string>();
   return {
     name: "logos",
@@ -51,7 +47,7 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
     pushesMetrics: true,
     slotStepMs: 1_000,
     unheardMs: 60_000,
-    // With more blocks per slot, or fewer until finality, healthy nodes soon end on different chains.
+    // With a higher f or a lower k, healthy nodes soon end up on different chains.
     consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
     objections: logosObjections,
 
@@ -66,16 +62,15 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
 
     async bind(_plan, _binding, context) {
       timeServer = await timeServerFor(context);
-      receiver =
-        found().tracing.metricsUrl === undefined && found().program.acceptsMetrics
-          ? await context.receiveMetrics()
-          : null;
+      const { tracing, program } = found();
+      receiver = tracing.metricsUrl === undefined && program.acceptsMetrics ? await context.receiveMetrics() : null;
     },
 
-    occupancy: ({ f }, alive, total) => winProbability(f, BigInt(sum(alive)), BigInt(total)),
+    // The embedded node uses the same lottery.
+    occupancy: referenceKind.occupancy,
     da: () => null,
     genesis: () => NO_GENESIS,
-    genesisId: (plan, binding) => networkOf(plan, binding, dialect()).genesis.id,
+    genesisId: (plan, binding) => networkOf(plan, binding, found().program.dialect).genesis.id,
     keptWallets: (plan) => ({
       serveLaterRuns: true,
       keys: walletKeys(plan).map((key) => key.public),
@@ -92,24 +87,16 @@ export function createLogosKind(env: Readonly<Record<string, string | undefined>
       );
       peers.set(bound, peerId(nodeKeys(plan.seed, node.name).peer.public));
       return {
-        files: filesOf(plan, binding, dialect(), node.name, patch),
-        program: programOf(program),
+        files: filesOf(plan, binding, program.dialect, node.name, patch),
+        program: { path: program.path, ...(program.image !== undefined && { image: program.image }) },
         args: START,
-        // Many other variables would change the node, such as LOG_LEVEL and HTTP_HOST.
+        // Pass nothing else: many variables, such as LOG_LEVEL and HTTP_HOST, would override the configuration.
         env: tracing.env,
-        state: [STATE_FOLDER],
+        state: ["state"],
         stopSignal: "SIGINT",
       };
     },
 
     connect: (node, transport) => createLogosClient(node.name, transport, peers.get(node)),
   };
-}
-
-function programOf({ path, image }: LogosProgram): NodeProgram {
-  return { path, ...(image !== undefined && { image }) };
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
 }

@@ -1,138 +1,74 @@
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
-import { MOST_NOTES, UNITS_PER_STAKE, UNITS_PER_TOKEN } from "../real/money.ts";
+import {
+  consensusObjections,
+  expectationObjections,
+  MAX_NOTES,
+  UNITS_PER_STAKE,
+  UNITS_PER_TOKEN,
+  unsupported,
+} from "../real/limits.ts";
 
-const IMPOSSIBLE = "NR-PLAN-NODE-KIND";
-/** Runs a scenario on embedded nodes even if the environment names a program. */
+/** Selects embedded nodes even if the environment names a real node's program. */
 const EMBEDDED = "--node-kind reference";
 
-/** Expectations about what these nodes don't show, with the reason. */
-const UNSEEN: Readonly<Record<string, string>> = {
-  conservation: "their transfers pay fees that no block names",
-  "fair-share": "their blocks don't show who made them",
-};
+/** JavaScript numbers are exact up to 9e15 units. That range is split between stakes and wallets. */
+const MAX_STAKE = 5e15 / UNITS_PER_STAKE;
+const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
 
-/** Sums of money are exact in JavaScript up to 9e15 units. Stakes get one part of them, wallets another. */
-const MOST_STAKE = 5e15 / UNITS_PER_STAKE;
-const MOST_FUNDS = 3e15 / UNITS_PER_TOKEN;
-
-/** Finds what `logos-blockchain-node` can't carry. */
+/** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
 export function logosObjections(plan: Plan): readonly Objection[] {
-  return [...ofNetwork(plan), ...ofConsensus(plan), ...ofMoney(plan), ...ofPieces(plan)];
+  return [
+    ...topologyObjections(plan),
+    ...consensusObjections(plan, "logos", 0.2),
+    ...genesisObjections(plan),
+    ...workloadObjections(plan),
+    ...expectationObjections(plan, "logos", "their blocks don't record the fees that transfers pay"),
+  ];
 }
 
-function ofNetwork({ topology }: Plan): Objection[] {
-  const { layout, nodes } = topology;
+function* topologyObjections({ topology: { layout, nodes } }: Plan): Iterable<Objection> {
   const executors = nodes.filter(({ role }) => role === "executor").length;
-  const found: Objection[] = [];
   if (executors > 0) {
-    found.push({
-      code: IMPOSSIBLE,
-      path: "topology.executors",
-      message: `the plan has ${executors} ${executors === 1 ? "executor" : "executors"}, but nodes of the kind logos are all validators`,
-      hint: `Use validators(${nodes.length}) without executors, or ${EMBEDDED}.`,
-    });
+    const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
+    const hint = `Use validators(${nodes.length}) without executors, or ${EMBEDDED}.`;
+    yield unsupported("topology.executors", message, hint);
   }
   if (layout !== "full" && nodes.length > 2) {
-    found.push({
-      code: IMPOSSIBLE,
-      path: "topology.layout",
-      message: `nodes of the kind logos can't form a ${layout}: they dial peers only at their own start, so the first restart could split the network for good`,
-      hint: `Use networkFull(), --set topology.layout=full, or ${EMBEDDED}.`,
-    });
+    const message = `logos nodes can't form a ${layout}: they only dial their peers at startup, so a restart could split the network permanently`;
+    yield unsupported("topology.layout", message, `Use networkFull(), --set topology.layout=full, or ${EMBEDDED}.`);
   }
-  return found;
 }
 
-function ofConsensus({ consensus }: Plan): Objection[] {
-  const found: Objection[] = [];
-  if (consensus.f === 1) {
-    found.push({
-      code: IMPOSSIBLE,
-      path: "consensus.f",
-      message: "the active slot coefficient is 1, but nodes of the kind logos need a value below 1",
-      hint: "Use 0.2, their default, or another number below 1.",
-    });
+function* genesisObjections({ topology: { nodes }, wallets }: Plan): Iterable<Objection> {
+  const maxWallets = MAX_NOTES - 2 * nodes.length;
+  if (wallets.count > maxWallets) {
+    const owners =
+      counted(nodes.length, "node") + (wallets.count > 0 ? ` and ${counted(wallets.count, "wallet")}` : "");
+    const message = `${owners} need ${2 * nodes.length + wallets.count} genesis notes (two per node and one per wallet), but logos nodes allow at most ${MAX_NOTES}`;
+    yield maxWallets > 0
+      ? unsupported("wallets.count", message, `Use wallets(${maxWallets}) or fewer.`)
+      : unsupported("topology.validators", message, `Use validators(${Math.floor((MAX_NOTES - 1) / 2)}) or fewer.`);
   }
-  if (consensus.tieBreak !== "first-seen") {
-    found.push({
-      code: IMPOSSIBLE,
-      path: "consensus.tieBreak",
-      message: `the rule for ties is ${consensus.tieBreak}, but nodes of the kind logos keep the block that they saw first`,
-      hint: 'Remove tieBreak(...), or use tieBreak("first-seen").',
-    });
+  const stake = nodes.reduce((sum, node) => sum + node.stake, 0);
+  if (stake > MAX_STAKE) {
+    const message = `the total stake is ${figure(stake)}, but the limit for logos nodes is ${figure(MAX_STAKE)}`;
+    yield unsupported("topology.stake", message, "Use smaller stakes: only their ratio matters.");
   }
-  return found;
+  if (wallets.totalFunds > MAX_FUNDS) {
+    const message = `the wallets hold ${figure(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${figure(MAX_FUNDS)}`;
+    yield unsupported("wallets.totalFunds", message, `Use at most ${MAX_FUNDS} tokens.`);
+  }
 }
 
-function ofMoney({ topology, wallets }: Plan): Objection[] {
-  return [...ofNotes(topology.nodes.length, wallets.count), ...ofStakes(topology.nodes), ...ofFunds(wallets)];
-}
-
-function ofNotes(nodes: number, wallets: number): Objection[] {
-  const needed = 2 * nodes + wallets;
-  if (needed <= MOST_NOTES) return [];
-  const all = wallets === 0 ? `${nodes} nodes` : `${counted(nodes, "node")} and ${counted(wallets, "wallet")}`;
-  const mostWallets = MOST_NOTES - 2 * nodes;
-  const room =
-    mostWallets > 0
-      ? { path: "wallets.count", hint: `Use wallets(${mostWallets}) or fewer.` }
-      : { path: "topology.validators", hint: `Use validators(${Math.floor((MOST_NOTES - 1) / 2)}) or fewer.` };
-  return [
-    {
-      code: IMPOSSIBLE,
-      message: `${all} need ${needed} notes in the genesis, two for each node and one for each wallet, but nodes of the kind logos read at most ${MOST_NOTES}`,
-      ...room,
-    },
-  ];
-}
-
-function ofStakes(nodes: Plan["topology"]["nodes"]): Objection[] {
-  const total = nodes.reduce((sum, { stake }) => sum + stake, 0);
-  if (total <= MOST_STAKE) return [];
-  return [
-    {
-      code: IMPOSSIBLE,
-      path: "topology.stake",
-      message: `the nodes have a stake of ${figure(total)} together, but nodes of the kind logos count only up to ${figure(MOST_STAKE)}`,
-      hint: "Use smaller stakes: only their ratio matters.",
-    },
-  ];
-}
-
-function ofFunds({ totalFunds }: Plan["wallets"]): Objection[] {
-  if (totalFunds <= MOST_FUNDS) return [];
-  return [
-    {
-      code: IMPOSSIBLE,
-      path: "wallets.totalFunds",
-      message: `the wallets have ${figure(totalFunds)} tokens together, but nodes of the kind logos count only up to ${figure(MOST_FUNDS)}`,
-      hint: `Use at most ${MOST_FUNDS} tokens.`,
-    },
-  ];
+function workloadObjections({ workloads }: Plan): Objection[] {
+  const hint = `Use inscriptionsWith(...) to write data to channels, or ${EMBEDDED}.`;
+  return workloads
+    .filter(({ kind }) => kind === "data-availability")
+    .map(({ name }) => unsupported(`workloads.${name}`, "logos nodes don't store blobs", hint));
 }
 
 function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
-
-function ofPieces({ workloads, expectations }: Plan): Objection[] {
-  const blobs = workloads.filter(({ kind }) => kind === "data-availability");
-  return [
-    ...blobs.map(
-      ({ name }): Objection => ({
-        code: IMPOSSIBLE,
-        path: `workloads.${name}`,
-        message: "nodes of the kind logos hold no blobs",
-        hint: `Use inscriptionsWith(...) to write data to channels, or ${EMBEDDED}.`,
-      }),
-    ),
-    ...expectations.flatMap(({ kind, name }): Objection[] => {
-      const why = UNSEEN[kind];
-      if (why === undefined) return [];
-      const message = `the expectation ${name} can't judge nodes of the kind logos: ${why}`;
-      return [{ code: IMPOSSIBLE, path: `expectations.${name}`, message, hint: "Remove it." }];
-    }),
-  ];
 }

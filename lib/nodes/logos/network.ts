@@ -1,30 +1,30 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
-import { UNITS_PER_STAKE, UNITS_PER_TOKEN } from "../real/money.ts";
+import { UNITS_PER_STAKE } from "../real/limits.ts";
+import { type NetworkPlan, walletNotes } from "../real/network.ts";
+import type { JsonNote } from "../real/transaction.ts";
 import { toYaml } from "../real/yaml.ts";
-import { walletTokens } from "../wallet-tokens.ts";
 import type { KeyedNode } from "./config.ts";
 import { deploymentFile } from "./deployment.ts";
 import type { Dialect } from "./dialect.ts";
 import { type GenesisBlock, genesisBlock } from "./genesis.ts";
 import { nodeKeys } from "./keys.ts";
-import type { JsonNote } from "./transaction.ts";
-import { FEE_NOTE_UNITS, feeNotes, type LogosPlan, walletKeys } from "./wallets.ts";
+import { FEE_NOTE_UNITS, feeNotes, walletKeys } from "./wallets.ts";
 
 /** The parts that all nodes of a network have in common. */
 export interface LogosNetwork {
   readonly nodes: readonly KeyedNode[];
   readonly genesis: GenesisBlock;
-  /** Text of the file that defines the chain. */
+  /** The content of the deployment file. */
   readonly deployment: string;
 }
 
-const made = new WeakMap<Dialect, WeakMap<Binding, LogosNetwork>>();
+const cache = new WeakMap<Dialect, WeakMap<Binding, LogosNetwork>>();
 
-/** Makes the keys, the genesis and the chain's definition, once for each dialect and binding. */
-export function networkOf(plan: LogosPlan, binding: Binding, dialect: Dialect): LogosNetwork {
-  const inDialect = getOrMake(made, dialect, () => new WeakMap<Binding, LogosNetwork>());
+/** Creates the keys, the genesis block and the deployment file. The result is cached per dialect and binding. */
+export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect): LogosNetwork {
+  const inDialect = getOrMake(cache, dialect, () => new WeakMap<Binding, LogosNetwork>());
   return getOrMake(inDialect, binding, () => {
     const nodes = plan.topology.nodes.map(({ name }) => ({
       bound: boundNode(binding, name),
@@ -36,7 +36,7 @@ export function networkOf(plan: LogosPlan, binding: Binding, dialect: Dialect): 
 }
 
 /** Returns the notes of the genesis: the nodes' stakes, the notes that pay for inscriptions, and the wallets' notes. */
-function notesOf(plan: LogosPlan, nodes: readonly KeyedNode[]): JsonNote[] {
+function notesOf(plan: NetworkPlan, nodes: readonly KeyedNode[]): JsonNote[] {
   const stakes = plan.topology.nodes.map(({ stake }, index) => ({
     value: stake * UNITS_PER_STAKE,
     pk: must(nodes[index], `node ${index}`).keys.stake.public,
@@ -45,10 +45,5 @@ function notesOf(plan: LogosPlan, nodes: readonly KeyedNode[]): JsonNote[] {
   const fees = nodes.flatMap(({ keys }) =>
     Array.from({ length: each }, () => ({ value: FEE_NOTE_UNITS, pk: keys.fees.public })),
   );
-  const keys = walletKeys(plan);
-  const own = walletTokens(plan.wallets).map((tokens, index) => ({
-    value: tokens * UNITS_PER_TOKEN,
-    pk: must(keys[index], `wallet ${index}`).public,
-  }));
-  return [...stakes, ...fees, ...own];
+  return [...stakes, ...fees, ...walletNotes(plan.wallets, walletKeys(plan))];
 }

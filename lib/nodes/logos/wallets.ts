@@ -1,30 +1,27 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { deriveBytes } from "../../core/random.ts";
-import type { Plan } from "../../model/plan.ts";
 import { type KeyPair, numberOf } from "../real/keys.ts";
-import { MOST_NOTES, UNITS_PER_TOKEN } from "../real/money.ts";
+import { MAX_NOTES, UNITS_PER_TOKEN } from "../real/limits.ts";
+import type { NetworkPlan } from "../real/network.ts";
 import { FIELD } from "../real/poseidon2.ts";
 import { zkKey } from "./keys.ts";
 
-/** Value of a note of a node's own, which pays for inscriptions. The longest ones cost more than a million units. */
+/** The value of each note that a node uses for inscription fees. The longest inscriptions cost over a million units. */
 export const FEE_NOTE_UNITS = 1_000 * UNITS_PER_TOKEN;
-/** Most notes of a node that pay for inscriptions. Each pays for one per block. */
-const MOST_FEE_NOTES = 20;
+/** The maximum number of fee notes per node. Each note pays for one inscription per block. */
+const MAX_FEE_NOTES = 20;
 
-/** Returns how many notes each node has for inscriptions. Below 1 if the genesis has no room for all notes. */
-export function feeNotes({ topology, wallets }: Pick<LogosPlan, "topology" | "wallets">): number {
+/** Returns the number of fee notes per node. It is less than 1 if the genesis block is too small for the plan. */
+export function feeNotes({ topology, wallets }: NetworkPlan): number {
   const { length } = topology.nodes;
-  return Math.min(MOST_FEE_NOTES, Math.floor((MOST_NOTES - wallets.count) / length) - 1);
+  return Math.min(MAX_FEE_NOTES, Math.floor((MAX_NOTES - wallets.count) / length) - 1);
 }
 
-/** The parts of a plan that the files of nodes depend on. */
-export type LogosPlan = Pick<Plan, "seed" | "consensus" | "topology" | "wallets">;
+const cache = new WeakMap<NetworkPlan, readonly KeyPair[]>();
 
-const made = new WeakMap<LogosPlan, readonly KeyPair[]>();
-
-/** Returns the keys of a plan's wallets, which every node keeps. */
-export function walletKeys(plan: LogosPlan): readonly KeyPair[] {
-  return getOrMake(made, plan, ({ seed, wallets }) =>
+/** Returns the keys of a plan's wallets. Every node holds all of them. */
+export function walletKeys(plan: NetworkPlan): readonly KeyPair[] {
+  return getOrMake(cache, plan, ({ seed, wallets }) =>
     Array.from({ length: wallets.count }, (_, index) =>
       zkKey(numberOf(deriveBytes(seed, "logos", "wallet", index)) % FIELD),
     ),

@@ -8,20 +8,21 @@ import { numberOf } from "../real/keys.ts";
 import { CHUNK, ELEMENT } from "./shares.ts";
 
 /*
- * Blobs as nodes with two subnetworks encode them. The data is cut into chunks, each of which is a field element of
- * BLS12-381. A KZG commitment to each chunk goes into the blob's id. Share 0 has all chunks. Share 1 has a zero for each.
+ * The blob encoding of nodes with two subnetworks. The data is split into chunks, each of which is a BLS12-381 field
+ * element. The blob's id is the hash of the KZG commitments to these chunks. Share 0 contains all chunks, and share 1
+ * contains only zeros.
  */
 
-/** Bytes of a coordinate. */
+/** The size of a coordinate, in bytes. */
 const COORDINATE = 48;
-/** Place of the first point in the file with KZG parameters. */
+/** The offset of the first point in the KZG parameter file. */
 const FIRST_POINT = 8;
 
-/** Returns how nodes with these KZG parameters code blobs. */
+/** Returns the blob code of nodes that use these KZG parameters. */
 export function blobCodeOf(kzgFile: Uint8Array): BlobCode {
   const coordinate = (at: number) => BigInt(`0x${bytesToHex(kzgFile.subarray(at, at + COORDINATE))}`);
   const pointAt = (at: number) => Point.fromAffine({ x: coordinate(at), y: coordinate(at + COORDINATE) });
-  // The polynomial that is 1 at the place of share 0, and 0 at that of share 1, is (1 + x) / 2.
+  // The polynomial that evaluates to 1 for share 0 and to 0 for share 1 is (1 + x) / 2.
   const unit = pointAt(FIRST_POINT)
     .add(pointAt(FIRST_POINT + 2 * COORDINATE))
     .multiply(Point.Fn.inv(2n))
@@ -36,12 +37,12 @@ export function blobCodeOf(kzgFile: Uint8Array): BlobCode {
 function recover(shares: readonly Share[]): Uint8Array {
   const first = shares.find(({ index }) => index === 0);
   if (first) return dataOf(first.column);
-  throw new CodedError("NR-CHAIN-SHARES-TOO-FEW", "no node returned share 0, which has all of the blob's data", {
-    hint: "Ask the members of its subnetwork again.",
+  throw new CodedError("NR-CHAIN-SHARES-TOO-FEW", "no node returned share 0, which contains all of the blob's data", {
+    hint: "Request the share again from the members of its subnetwork.",
   });
 }
 
-/** Removes the last byte of each element. It is free because not every number of 32 bytes is an element. */
+/** Removes the last byte of each element. It is padding, because not every 32-byte number fits into the field. */
 function dataOf(column: Uint8Array): Uint8Array {
   return column.filter((_, index) => index % ELEMENT < CHUNK);
 }

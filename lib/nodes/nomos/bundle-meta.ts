@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 
-/** Name of the file with a bundle's metadata, as in the original's bundles. */
+/** The name of a bundle's metadata file, as in the Rust framework. */
 export const META_FILE = "nomos-bundle-meta.env";
-/** The top folder in a bundle's tar, as in the original's bundles. */
+/** The top-level folder in a bundle's archive, as in the Rust framework. */
 export const TAR_FOLDER = "artifacts";
 
-/** A bundle's metadata in `key=value` lines. The first five keys are the original's. */
+/** A bundle's metadata, stored as `key=value` lines. The first five keys come from the Rust framework. */
 export interface BundleMeta {
   readonly nomos_node_path: string;
   readonly nomos_node_rev: string;
@@ -26,7 +26,7 @@ export function metaText(meta: BundleMeta): string {
     .join("");
 }
 
-/** Parses the output of {@link metaText} or of the original. */
+/** Parses metadata written by {@link metaText} or by the Rust framework. */
 function readMeta(text: string): Partial<BundleMeta> {
   const lines = text.split("\n").flatMap((line) => {
     const equals = line.indexOf("=");
@@ -50,15 +50,15 @@ export async function revisionIn(folder: string, tar: string): Promise<string> {
   return meta.nomos_node_git_head || meta.nomos_node_rev || "";
 }
 
-/** Returns true if two revisions, either of which may be shortened, are the same commit. */
+/** Returns true if two commit hashes match. Either one may be abbreviated. */
 function sameRevision(a: string, b: string): boolean {
   const shorter = Math.min(a.length, b.length);
   return shorter >= 7 && a.slice(0, shorter) === b.slice(0, shorter);
 }
 
 /** Checks that a checkout or bundle has the requested revision. @throws CodedError NR-TASK-BUNDLE */
-export function checkRevision(asked: string | undefined, has: string, of: string, todo: string): void {
+export function checkRevision(asked: string | undefined, has: string, of: string, hint: string): void {
   if (asked === undefined || sameRevision(asked, has)) return;
   const message = `${of} has ${has === "" ? "no recorded node revision" : `node revision ${has}`}, not the requested ${asked}`;
-  throw new CodedError("NR-TASK-BUNDLE", message, { hint: todo });
+  throw new CodedError("NR-TASK-BUNDLE", message, { hint });
 }

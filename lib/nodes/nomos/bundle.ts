@@ -6,19 +6,19 @@ import { checkedDigest } from "../../host/files/file-digest.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { checkRevision, metaIn, revisionIn } from "./bundle-meta.ts";
 
-/** Where unpacked bundles stay for later runs, each in a folder named after its content. */
+/** The cache of unpacked bundles. Each folder is named after the digest of its archive. */
 const BUNDLES = ".nomos-run/bundles";
 
 /**
- * Unpacks a bundle of programs and circuits, unless an earlier run did.
- * @param revision the node revision that it must have
- * @returns its folder
+ * Unpacks a bundle of programs and circuits, unless it is already cached.
+ * @param revision the node revision that the bundle must contain
+ * @returns the folder with the unpacked files
  * @throws CodedError NR-NODE-MISSING, NR-TASK-BUNDLE, NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function unpackBundle(tar: string, revision: string | undefined): Promise<string> {
   if (!(await ifExists(stat(tar)))?.isFile()) {
-    throw new CodedError("NR-NODE-MISSING", `there is no bundle at ${tar}`, {
-      hint: "Set NOMOS_BINARIES_TAR to a bundle of nomos-run task build-bundle, or unset it.",
+    throw new CodedError("NR-NODE-MISSING", `the bundle ${tar} doesn't exist or is not a file`, {
+      hint: "Set NOMOS_BINARIES_TAR to a bundle created by nomos-run task build-bundle, or unset it.",
     });
   }
   const folder = join(BUNDLES, (await checkedDigest(tar)).slice(0, 16));
@@ -32,11 +32,11 @@ async function unpackTo(folder: string, tar: string): Promise<void> {
   const scratch = await mkdtemp(`${folder}-`);
   try {
     await unpackTar(tar, scratch, { strip: 1 });
-    await metaIn(scratch, tar); // Refuses any other archive.
+    await metaIn(scratch, tar); // Throws if the archive is not a bundle.
     await rename(scratch, folder);
   } catch (error) {
     await rm(scratch, { recursive: true, force: true });
-    // Another run was faster.
+    // ENOTEMPTY means that a concurrent run unpacked the same bundle first.
     if (systemCode(error) !== "ENOTEMPTY") throw error;
   }
 }

@@ -1,59 +1,42 @@
 import { ALREADY_IN_MEMPOOL } from "../../chain/http/refusal.ts";
 import { ROUTES } from "../../chain/http/routes.ts";
 import { blobIdToJson } from "../../chain/json.ts";
-import type { HeaderId, NotePublicKey, TxHash } from "../../chain/types.ts";
+import type { NotePublicKey, TxHash } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import type { CallOptions, Made, NodeClient, NodeWallet, Transport } from "../../model/node-client.ts";
-import { Caller } from "../client/node-client.ts";
+import { Caller, DISPERSE_TIMEOUT_MS } from "../client/node-client.ts";
+import { baseClient } from "../real/client.ts";
 import type { KeyPair } from "../real/keys.ts";
+import type { JsonLedgerTx } from "../real/transaction.ts";
 import type { NoteBook } from "./notes.ts";
 import type { ZkSignature } from "./proof.ts";
-import { NOMOS_ROUTES, type NomosBlock } from "./routes.ts";
+import { NOMOS_ROUTES } from "./routes.ts";
 import { CHUNK, shareOf } from "./shares.ts";
-import { type InscribeOp, type JsonLedgerTx, type JsonMantleTx, signedBytes, transactionHash } from "./transaction.ts";
+import { type InscribeOp, type JsonMantleTx, signedBytes, transactionHash } from "./transaction.ts";
 
 /** The state that all clients of a network share. */
 export interface Common {
   readonly notes: NoteBook;
-  /** The wallets' keys by their public keys. */
+  /** The wallets' key pairs, by public key. */
   readonly wallets: ReadonlyMap<NotePublicKey, KeyPair>;
-  /** Returns the name of a node by its peer id. */
+  /** Looks up a node's name by its peer id. */
   nameOf(peer: string): string;
-  /** Signs a transaction for the owners of the notes that it spends. Without any, it needs a proof too. */
+  /** Signs a transaction with the keys that own its inputs. A transaction without inputs still needs a proof. */
   prove(tx: TxHash, owners: readonly KeyPair[]): Promise<ZkSignature>;
 }
-
-/** A node answers when every subnetwork has its share, and gives up after 20 s. */
-const DISPERSE_TIMEOUT_MS = 25_000;
 
 /**
  * Creates a client for one `nomos-node` or `nomos-executor`.
  * @param node the node's name, for messages
- * @param common known once the network has its addresses
+ * @param common returns the shared state, which only exists once addresses have been assigned
  */
 export function createNomosClient(node: string, transport: Transport, common: () => Common): NodeClient {
   const caller = new Caller(node, transport);
-  const refuse = (what: string) => async (): Promise<never> => {
-    throw new CodedError("NR-NODE-KIND", `${node} ${what}: it is of the kind nomos`, {
-      hint: "docs/real-nodes.md says what such nodes offer.",
-    });
-  };
-  const readBlock = async (id: HeaderId, options?: CallOptions): Promise<NomosBlock | null> => {
-    const block = await caller.call(NOMOS_ROUTES.block, id, options);
-    if (block === null || block.id === id) return block;
-    throw caller.malformed(NOMOS_ROUTES.block, `block ${block.id} instead of ${id}`);
-  };
   return {
-    info: (options) => caller.call(ROUTES.chainInfo, null, options),
-    headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
-    outline: readBlock,
-    networkInfo: (options) => caller.call(ROUTES.networkInfo, null, options),
-    mempool: (options) => caller.call(ROUTES.mempool, null, options),
-    txStatus: (hashes, options) => caller.call(ROUTES.txStatus, hashes, options),
-    wallet: walletOf(caller, common, async (id, options) => must(await readBlock(id, options), `block ${id}`)),
-    block: refuse("has blocks of another form"),
-    submit: refuse("takes transactions of another form"),
+    ...baseClient(caller, "nomos"),
+    outline: (id, options) => caller.block(NOMOS_ROUTES.block, id, options),
+    wallet: walletOf(caller, common),
 
     async share(blob, index, options) {
       const request = { blob_id: blobIdToJson(blob), share_idx: [index & 0xff, index >> 8] } as const;
@@ -64,7 +47,7 @@ export function createNomosClient(node: string, transport: Transport, common: ()
     async disperse(request, options) {
       const { length } = request.data;
       if (length === 0 || length % CHUNK !== 0) {
-        const message = `${node} can't disperse ${length} bytes: it takes whole chunks of ${CHUNK}`;
+        const message = `${node} can't disperse ${length} bytes: the size must be a positive multiple of ${CHUNK}`;
         const fitting = CHUNK * Math.max(1, Math.ceil(length / CHUNK));
         throw new CodedError("NR-NODE-KIND", message, { hint: `Pad the data to ${fitting} bytes.` });
       }
@@ -78,23 +61,14 @@ export function createNomosClient(node: string, transport: Transport, common: ()
     },
 
     async balance(pk, options) {
-      const answer = await caller.tryCall(ROUTES.balance, { pk }, options);
-      if ("value" in answer) return BigInt(answer.value.balance);
-      if (answer.refused.status === 404) return null;
-      throw caller.refusal(ROUTES.balance, answer.refused);
+      const wallet = await caller.find(ROUTES.balance, { pk }, options);
+      return wallet && BigInt(wallet.balance);
     },
-
-    metrics: refuse("has no metrics to read"),
-    close: () => transport.close(),
   };
 }
 
-/** Signs transactions here, because the node's own wallet signs none. Gas is free. */
-function walletOf(
-  caller: Caller,
-  common: () => Common,
-  readBlock: (id: HeaderId, options?: CallOptions) => Promise<NomosBlock>,
-): NodeWallet {
+/** Transactions are signed here because the node's wallet can't sign them. Gas is free. */
+function walletOf(caller: Caller, common: () => Common): NodeWallet {
   const send = async (
     ops: readonly InscribeOp[],
     ledger_tx: JsonLedgerTx,
@@ -114,12 +88,14 @@ function walletOf(
       const { notes, wallets } = common();
       const owner = must(wallets.get(from), `the secret of wallet ${from}`);
       const { tip } = await caller.call(ROUTES.chainInfo, null, options);
-      const all = await notes.at(tip, (id) => readBlock(id, options));
+      const all = await notes.at(tip, async (id) =>
+        must(await caller.block(NOMOS_ROUTES.block, id, options), `block ${id}`),
+      );
       const own = [...all].filter(([, { pk }]) => pk === from);
       const [largest] = own.toSorted(([, a], [, b]) => Number(b.value) - Number(a.value));
       const rest = largest === undefined ? -1n : BigInt(largest[1].value) - amount;
       if (largest === undefined || rest < 0n) {
-        return { accepted: false, status: 409, reason: `the wallet has no note of ${amount} units` };
+        return { accepted: false, status: 409, reason: `the wallet has no note worth at least ${amount} units` };
       }
       const change = rest === 0n ? [] : [{ value: Number(rest), pk: from }];
       const outputs = [{ value: Number(amount), pk: to }, ...change];

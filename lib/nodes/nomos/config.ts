@@ -2,25 +2,20 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { Consensus } from "../../model/node-kind.ts";
 import type { Json, Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
+import { BLEND_FROM } from "../real/limits.ts";
+import { EPOCH_CONFIG, quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
 import type { Service } from "./genesis.ts";
 import type { NodeKeys } from "./keys.ts";
 import { SUBNETWORKS } from "./shares.ts";
 
-/** Where a node listens. Its services for other nodes use UDP, its APIs TCP. */
-export interface Addresses {
-  readonly host: string;
-  /** Address to listen on; `host` by default. */
-  readonly listen?: string | undefined;
-  readonly peerPort: number;
+/** A node's addresses. Blend and data availability use UDP ports. */
+export interface Addresses extends Omit<BoundNode, "name"> {
   readonly blendPort: number;
   readonly daPort: number;
-  readonly apiPort: number;
-  readonly testingPort: number;
 }
 
-/** A node with its addresses and keys. */
 export interface KeyedNode {
   readonly role: Role;
   readonly addresses: Addresses;
@@ -32,15 +27,10 @@ export interface Chain {
   readonly consensus: Pick<Consensus, "slotMs" | "k" | "f">;
   /** Time of slot 0, in ms since 1970. */
   readonly startMs: number;
-  /** The first transaction with its proofs. */
+  /** The genesis transaction with its proofs. */
   readonly genesisTx: object;
-  /** Path of the file with KZG parameters. Nodes without blobs read it too. */
+  /** The path of the KZG parameter file. Nodes read it even if the network has no blobs. */
   readonly kzgFile: string;
-}
-
-/** Returns the address at which other nodes reach a node's UDP port. */
-function quic(host: string, port: number): string {
-  return `/ip4/${host}/udp/${port}/quic-v1`;
 }
 
 /** Returns the addresses that a node declares for its services. */
@@ -48,16 +38,16 @@ export function serviceAddresses({ host, blendPort, daPort }: Addresses): Readon
   return { BN: quic(host, blendPort), DA: quic(host, daPort) };
 }
 
-/** The node writes some durations as text and others as numbers, and refuses the other form. */
+/** The node expects some durations as strings and others as numbers, and rejects the wrong format. */
 const asText = (seconds: number) => `${seconds}.0`;
 const asNumbers = (seconds: number) => ({ secs: seconds, nanos: 0 });
 
-/** An address without a server. After its start, a node then counts slots by its own timer. */
+/** Nothing listens at this address, so the node counts slots with its own timer. */
 const NO_TIME_SERVER = "127.0.0.1:123";
 
 /**
  * Returns the configuration of one node.
- * @param peers all neighbours: a node dials them only when it starts, so both ends of a link have to know each other
+ * @param peers all neighbours. A node only dials at startup, so both ends of a link must know each other.
  * @param isLate true if the peers already have a chain
  */
 export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: Chain, isLate: boolean): object {
@@ -100,19 +90,19 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
         starting_state: tagged("Genesis", { genesis_tx: chain.genesisTx }),
         recovery_file: "",
         bootstrap: {
-          // Nothing becomes final before this period ends.
+          // No block is finalised until this period ends.
           prolonged_bootstrap_period: asText(1),
           force_bootstrap: false,
           offline_grace_period: { grace_period: asText(1_200), state_recording_interval: asText(60) },
         },
       },
       network: {
-        // A node that is told to fetch blocks from peers ends when a network starts, because nobody has any. One that
-        // starts later and isn't told begins a chain of its own.
+        // In a new network, a node with download peers exits because none of them has blocks yet. A node that starts
+        // later needs them, or it begins its own chain.
         bootstrap: {
           ibd: {
             peers: isLate ? peers.map((peer) => peerId(peer.keys.identity.public)) : [],
-            // A node ends if its peers go down before its last download, so that must come soon.
+            // A node exits if its peers go down before its last download, so a late node must finish quickly.
             delay_before_new_download: asNumbers(isLate ? 1 : 10),
           },
         },
@@ -143,12 +133,12 @@ export function nodeConfig(node: KeyedNode, peers: readonly KeyedNode[], chain: 
   };
 }
 
-/** Returns the part of a node's configuration that comes from this machine and its variables. */
+/** Returns the settings that depend on this machine and its environment variables. */
 export function machineConfig(bound: BoundNode, ntp_server: string | null, tracing: Tracing): Json {
   const { name, host, listen = host, apiPort, testingPort, reach } = bound;
   const { level, filters, tracesUrl, metricsUrl } = tracing;
   return {
-    // Published ports arrive at a different address from the one that peers use.
+    // Traffic to a published port arrives on a different address from the one that peers use.
     ...(reach && { http: server("0.0.0.0", apiPort), testing_http: server("0.0.0.0", testingPort) }),
     ...(ntp_server !== null && {
       time: { backend: { ntp_server, ntp_client_settings: { listening_interface: listen } } },
@@ -170,7 +160,7 @@ function server(host: string, port: number): Json {
       address: `${host}:${port}`,
       cors_origins: [],
       max_concurrent_requests: 1_000,
-      // Seconds for each further request after the burst.
+      // Despite its name, this is the number of seconds per request once the burst is used up.
       rate_limit_per_second: 1,
       rate_limit_burst: 1_000_000,
     },
@@ -185,9 +175,6 @@ function timeOf(ms: number): readonly number[] {
   const clock = [time.getUTCHours(), time.getUTCMinutes(), time.getUTCSeconds(), 1e6 * time.getUTCMilliseconds()];
   return [year, day, ...clock, 0, 0, 0];
 }
-
-/** A network with fewer nodes than this spreads blocks by plain gossip. Above it, that takes another proof. */
-export const BLEND_FROM = 30;
 
 function deployment({ consensus: { slotMs, k, f } }: Chain): object {
   const service = {
@@ -226,11 +213,7 @@ function deployment({ consensus: { slotMs, k, f } }: Chain): object {
       identify_protocol_name: "/integration/nomos/identify/1.0.0",
     },
     cryptarchia: {
-      epoch_config: {
-        epoch_stake_distribution_stabilization: 3,
-        epoch_period_nonce_buffer: 3,
-        epoch_period_nonce_stabilization: 4,
-      },
+      epoch_config: EPOCH_CONFIG,
       consensus_config: { security_param: k, active_slot_coeff: f },
       sdp_config: {
         service_params: { BN: service, DA: service },
@@ -243,7 +226,7 @@ function deployment({ consensus: { slotMs, k, f } }: Chain): object {
   };
 }
 
-/** Returns the sections about blobs, which every node needs. Who holds blobs follows from the genesis. */
+/** Returns the data-availability sections, which every node needs. The genesis determines which nodes store blobs. */
 function dataAvailability({ role, addresses, keys }: KeyedNode, kzgFile: string): object {
   const isExecutor = role === "executor";
   const backend = {
@@ -267,9 +250,9 @@ function dataAvailability({ role, addresses, keys }: KeyedNode, kzgFile: string)
   return {
     da_network: {
       backend: isExecutor ? { validator_settings: backend, num_subnets: SUBNETWORKS } : backend,
-      // With one member each, a subnetwork could consist of the executor alone, which can't send to itself.
+      // With a factor of 1, the executor could be a subnetwork's only member, and it can't send to itself.
       membership: { subnetwork_size: SUBNETWORKS, replication_factor: 2 },
-      // The node asks all others at this port.
+      // The node assumes that all other nodes serve their API on this port too.
       api_adapter_settings: { api_port: addresses.apiPort, is_secure: false },
       subnet_refresh_interval: asNumbers(30),
       subnet_threshold: SUBNETWORKS,

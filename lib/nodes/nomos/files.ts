@@ -3,45 +3,33 @@ import type { Binding } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
 import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
+import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
 import { nodeConfig } from "./config.ts";
 import { genesisDocument } from "./genesis.ts";
-import { type NomosPlan, networkOf } from "./network.ts";
+import { networkOf } from "./network.ts";
 import type { ZkSignature } from "./proof.ts";
 
 export const CONFIG_FILE = "config.yaml";
 
-/** Contents of the nodes' files that don't come from the plan. */
-export interface Supplies {
-  /** Path of the file with KZG parameters. */
-  readonly kzgFile: string;
-  /** Proofs for the declarations in the genesis, in order. */
-  readonly proofs: readonly ZkSignature[];
-}
-
-/** The start of a node. */
-export interface Start {
+/** The inputs of a node's files that don't come from the plan or the binding. */
+interface FileOptions {
   readonly name: string;
-  /** Merged into its configuration. */
-  readonly patch?: Json | undefined;
+  /** The path of the KZG parameter file. */
+  readonly kzgFile: string;
+  /** One proof for each declaration in the genesis, in order. */
+  readonly proofs: readonly ZkSignature[];
+  /** A patch to merge into the configuration. */
+  readonly patch?: Json;
   /** True if the other nodes already have a chain. */
   readonly isLate?: boolean;
 }
 
-/** Returns the files of one node. */
-export function filesOf(
-  plan: NomosPlan,
-  binding: Binding,
-  { kzgFile, proofs }: Supplies,
-  { name, patch, isLate = false }: Start,
-): readonly RenderedFile[] {
+export function filesOf(plan: NetworkPlan, binding: Binding, options: FileOptions): readonly RenderedFile[] {
+  const { name, kzgFile, proofs, patch, isLate = false } = options;
   const { nodes, genesis } = networkOf(plan, binding);
   const node = must(nodes.get(name), `the keys of ${name}`);
-  const { neighbours } = must(
-    plan.topology.nodes.find((planned) => planned.name === name),
-    `the plan of ${name}`,
-  );
-  const peers = neighbours.map((peer) => must(nodes.get(peer), `the keys of ${peer}`));
+  const peers = node.neighbours.map((peer) => must(nodes.get(peer), `the keys of ${peer}`));
   const genesisTx = genesisDocument(genesis, proofs);
   const chain = { consensus: plan.consensus, startMs: binding.chainStartMs, genesisTx, kzgFile };
   const config = merge(nodeConfig(node, peers, chain, isLate) as Json, patch) as object;

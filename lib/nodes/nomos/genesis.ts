@@ -4,34 +4,28 @@ import { type HeaderId, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
 import type { KeyPair } from "../real/keys.ts";
+import type { JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { NodeKeys } from "./keys.ts";
+import { NOTES_PER_NODE } from "./limits.ts";
 import type { ZkSignature } from "./proof.ts";
-import {
-  type DeclareOp,
-  type JsonMantleTx,
-  type JsonNote,
-  noteIds,
-  signedBytes,
-  transactionHash,
-} from "./transaction.ts";
+import { type DeclareOp, type JsonMantleTx, noteIds, signedBytes, transactionHash } from "./transaction.ts";
 
-/** A node as the genesis knows it. */
 export interface GenesisNode {
   readonly keys: NodeKeys;
   readonly stake: number;
-  /** Where other nodes reach its services. */
+  /** The address of each of the node's services. */
   readonly addresses: Readonly<Record<Service, string>>;
 }
 
-/** `DA` holds blobs, `BN` mixes messages. */
+/** `DA` is data availability, which stores blobs. `BN` is the Blend network, which mixes messages. */
 export type Service = DeclareOp["payload"]["service_type"];
 
 /** The keys that have to sign a declaration. */
 export interface Declarant {
   /** Signs with Ed25519. */
   readonly identity: KeyPair;
-  /** Prove that they know their secrets: the owner of the locked note, and the node. */
+  /** These two keys sign with a zero-knowledge proof: the owner of the locked note, and the provider. */
   readonly owners: readonly [note: KeyPair, provider: KeyPair];
 }
 
@@ -43,15 +37,13 @@ export interface Genesis {
   readonly declarants: readonly Declarant[];
 }
 
-/** Value of a note that a declaration locks. */
+/** The value of the note that a service declaration locks. */
 const LOCKED = 1;
-/** Notes of each node: its stake, and one for each service. */
-export const NOTES_PER_NODE = 3;
 
 /**
- * Makes the first transaction and the id of the first block.
- * @param services without a declaration for `BN`, no node ever makes a block
- * @param wallets at most 255 notes in all, with three of each node
+ * Creates the genesis transaction and computes the id of the genesis block.
+ * @param services must include `BN`, or the nodes never produce a block
+ * @param wallets together with the three notes per node, at most 255 notes
  */
 export function genesisOf(
   nodes: readonly GenesisNode[],
@@ -103,7 +95,7 @@ export function genesisOf(
 }
 
 /**
- * Returns the first transaction as configurations contain it.
+ * Returns the genesis transaction in the format of the configuration file.
  * @param proofs one for each declaration, in order
  */
 export function genesisDocument({ tx, hash, declarants }: Genesis, proofs: readonly ZkSignature[]): object {

@@ -4,29 +4,28 @@ import { FIELD } from "../real/poseidon2.ts";
 
 const KDF = elementOf("NOMOS_KDF");
 
-/** Returns the key pair of a secret field element. */
+/** Derives a key pair from a secret field element. */
 export function zkKey(secret: bigint): KeyPair {
   return zkKeyPair(KDF, secret);
 }
 
-/** Everything that a node signs with, owns or is known by. */
 export interface NodeKeys {
-  /** Identifies it to its peers, and signs its declarations. */
+  /** Identifies the node to its peers, and signs its service declarations. */
   readonly identity: KeyPair;
-  /** Owns the note with its stake. */
+  /** Owns the note with the node's stake. */
   readonly leader: KeyPair;
-  /** Owns the note that its declaration as a holder of blobs locks. */
+  /** Owns the note that the node's data-availability declaration locks. */
   readonly daNote: KeyPair;
-  /** Owns the note that its declaration as a mixer of messages locks. */
+  /** Owns the note that the node's Blend declaration locks. */
   readonly blendNote: KeyPair;
-  /** Names it in its declarations. */
+  /** Identifies the node in its service declarations. */
   readonly provider: KeyPair;
 }
 
-/** Bytes of the identity that are part of each secret derived from it. */
+/** The number of identity bytes that go into each derived secret. */
 const DERIVED_FROM = 14;
 
-/** Derives all keys of a node from its secret identity of 32 bytes, as the Rust framework does. */
+/** Derives all of a node's keys from its 32-byte secret identity, in the same way as the Rust framework. */
 export function nodeKeys(id: Uint8Array): NodeKeys {
   const derived = (role: string) =>
     zkKey(numberOf(concatBytes(new TextEncoder().encode(role), id.subarray(0, DERIVED_FROM))));
@@ -40,7 +39,7 @@ export function nodeKeys(id: Uint8Array): NodeKeys {
   };
 }
 
-/** Returns the keys of the first wallets. They are the same in every network. */
+/** Returns the keys of the first `count` wallets. They are the same in every network. */
 export function walletKeys(count: number): readonly KeyPair[] {
   return Array.from({ length: count }, (_, index) => zkKey(elementOf("wl") + (BigInt(index) << 16n)));
 }

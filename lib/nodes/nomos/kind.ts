@@ -22,15 +22,15 @@ import { type ZkSignature, zkSign } from "./proof.ts";
 import { CHUNK } from "./shares.ts";
 
 /**
- * Peers keep the connection to a dead node for up to 15 seconds. To one that comes back sooner, they never tell what they
- * want to receive, and its blocks reach nobody.
+ * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
+ * don't resend their subscriptions, so its blocks reach nobody.
  */
 const REST_MS = 17_000;
 
 /**
- * Creates the kind of `nomos-node` and `nomos-executor`, the real nodes of December 2025.
- * @param env read when a run starts, since planning needs no program
- * @param path of `nomos-node`; by default the environment's
+ * Creates the node kind for `nomos-node` and `nomos-executor`, the real nodes of December 2025.
+ * @param env only read when a run starts, because planning doesn't need the programs
+ * @param path the path of `nomos-node`; by default it is taken from the environment
  */
 export function createNomosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
   let prepared: (Installation & { readonly tracing: Tracing }) | undefined;
@@ -43,9 +43,9 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
   let receiver: MetricsUrlOf | null = null;
   return {
     name: "nomos",
-    // No faults of links: a node that was cut off for 8 s did not find back.
+    // Link faults aren't supported: in a test, a node never reconnected after a partition of 8 s.
     capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join"],
-    // Peers drop a connection that is silent for ten seconds, and nobody dials again.
+    // Peers drop a connection after ten seconds of silence, and neither side reconnects.
     longestSilenceMs: 8_000,
     predictableMessageIds: false,
     pushesMetrics: true,
@@ -79,10 +79,10 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
       receiver = found().tracing.metricsUrl === undefined ? await context.receiveMetrics() : null;
       const { genesis, nodes } = networkOf(plan, binding);
       const made: ZkSignature[] = [];
-      // One after the other, because the prover uses all processors.
+      // The proofs run sequentially, because the prover already uses all CPU cores.
       for (const { owners } of genesis.declarants) made.push(await zkSign(found().circuits, genesis.hash, owners));
       proofs.set(binding, made);
-      // Its arithmetic takes time to load, and planning loads this file too.
+      // Imported lazily: the curve arithmetic is slow to load, and `plan` doesn't need it.
       const { blobCodeOf } = await import("./blobs.ts");
       blobCode = blobCodeOf(await readFile(found().kzgFile));
       const names = new Map([...nodes].map(([name, { keys }]) => [peerId(keys.identity.public), name]));
@@ -109,21 +109,22 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
     render({ plan, binding, node }) {
       const { tracing } = found();
       const { circuits, kzgFile } = plan.deployer === "local" ? found() : IN_IMAGES;
-      const supplies = { kzgFile, proofs: must(proofs.get(binding), "the proofs of the genesis") };
       const ofMachine = machineConfig(boundNode(binding, node.name), timeServer, {
         ...tracing,
         ...(receiver && { metricsUrl: receiver(node.name) }),
       });
-      const start = { name: node.name, patch: merge(ofMachine, node.configPatch) };
+      const patch = merge(ofMachine, node.configPatch);
+      const options = { name: node.name, kzgFile, patch, proofs: must(proofs.get(binding), "the genesis proofs") };
       return {
-        files: filesOf(plan, binding, supplies, start),
-        later: { files: filesOf(plan, binding, supplies, { ...start, isLate: true }), restMs: REST_MS },
+        files: filesOf(plan, binding, options),
+        later: { files: filesOf(plan, binding, { ...options, isLate: true }), restMs: REST_MS },
         program: programOf(node),
         args: [CONFIG_FILE],
-        // Without proofs of leadership, which take longer than a slot. Other variables would change the node.
+        // Dev mode skips leadership proofs, which take longer than a slot. Other variables would override the
+        // configuration, so none are passed on.
         env: { POL_PROOF_DEV_MODE: "true", NOMOS_CIRCUITS: circuits, ...tracing.env },
         state: ["db"],
-        // The node hangs after SIGINT. Outside containers, SIGTERM ends it as abruptly as this.
+        // The node hangs on SIGINT, and SIGTERM would be no gentler than SIGKILL.
         stopSignal: "SIGKILL",
       };
     },
@@ -132,12 +133,12 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
   };
 }
 
-/** The nodes' lottery: a note wins with the first two terms of the exact probability's series. */
+/** Models the nodes' lottery, which approximates a note's chance of winning by the first two terms of its series. */
 function occupancy({ f }: { readonly f: number }, alive: readonly number[], total: number): number {
   const nobody = alive.reduce((left, stake) => {
     const x = (-Math.log(1 - f) * stake) / total;
     const chance = x - x ** 2 / 2;
-    // The node calculates in a field, where a negative threshold counts from the field's end.
+    // The node computes in a finite field, so a negative threshold wraps around.
     return left * (1 - (chance - Math.floor(chance)));
   }, 1);
   return 1 - nobody;

@@ -1,20 +1,16 @@
-import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { deriveBytes } from "../../core/random.ts";
-import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
-import type { Plan } from "../../model/plan.ts";
-import { UNITS_PER_STAKE, UNITS_PER_TOKEN } from "../real/money.ts";
-import { walletTokens } from "../wallet-tokens.ts";
-import { type Addresses, type KeyedNode, serviceAddresses } from "./config.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
+import type { PlannedNode } from "../../model/plan.ts";
+import { UNITS_PER_STAKE } from "../real/limits.ts";
+import { type NetworkPlan, walletNotes } from "../real/network.ts";
+import { type KeyedNode, serviceAddresses } from "./config.ts";
 import { type Genesis, genesisOf, type Service } from "./genesis.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
 
-/** The parts of a plan that the files of nodes depend on. */
-export type NomosPlan = Pick<Plan, "seed" | "consensus" | "topology" | "wallets">;
-
-/** Everything that follows from a plan and its addresses without a proof. */
+/** The parts of a network that can be computed without running the prover. */
 export interface NomosNetwork {
-  readonly nodes: ReadonlyMap<string, KeyedNode>;
+  readonly nodes: ReadonlyMap<string, KeyedNode & PlannedNode>;
   readonly genesis: Genesis;
 }
 
@@ -23,32 +19,24 @@ export function identityOf(seed: string, name: string): Uint8Array {
   return deriveBytes(seed, "nomos", name);
 }
 
-const made = new WeakMap<Binding, NomosNetwork>();
+const cache = new WeakMap<Binding, NomosNetwork>();
 
-/** Makes the keys and the genesis, once for each binding. */
-export function networkOf({ seed, topology, wallets }: NomosPlan, binding: Binding): NomosNetwork {
-  return getOrMake(made, binding, () => {
-    const nodes = new Map(
-      topology.nodes.map(({ name, role }): [string, KeyedNode] => [
-        name,
-        { role, addresses: addressesOf(boundNode(binding, name)), keys: nodeKeys(identityOf(seed, name)) },
-      ]),
-    );
-    const services: readonly Service[] = topology.nodes.some(({ role }) => role === "executor") ? ["DA", "BN"] : ["BN"];
-    const stakes = topology.nodes.map(({ name, stake }) => {
-      const { keys, addresses } = must(nodes.get(name), `the keys of ${name}`);
-      return { keys, stake: stake * UNITS_PER_STAKE, addresses: serviceAddresses(addresses) };
+/** Creates the keys and the genesis. The result is cached per binding. */
+export function networkOf({ seed, topology, wallets }: NetworkPlan, binding: Binding): NomosNetwork {
+  return getOrMake(cache, binding, () => {
+    const nodes = topology.nodes.map((node) => {
+      const bound = boundNode(binding, node.name);
+      // The APIs use TCP, so their port numbers are free for the two UDP services.
+      const addresses = { ...bound, blendPort: bound.testingPort, daPort: bound.apiPort };
+      return { ...node, addresses, keys: nodeKeys(identityOf(seed, node.name)) };
     });
-    const keys = walletKeys(wallets.count);
-    const notes = walletTokens(wallets).map((tokens, index) => ({
-      value: tokens * UNITS_PER_TOKEN,
-      pk: must(keys[index], `wallet ${index}`).public,
+    const services: readonly Service[] = nodes.some(({ role }) => role === "executor") ? ["DA", "BN"] : ["BN"];
+    const stakes = nodes.map(({ keys, stake, addresses }) => ({
+      keys,
+      stake: stake * UNITS_PER_STAKE,
+      addresses: serviceAddresses(addresses),
     }));
-    return { nodes, genesis: genesisOf(stakes, services, notes) };
+    const genesis = genesisOf(stakes, services, walletNotes(wallets, walletKeys(wallets.count)));
+    return { nodes: new Map(nodes.map((node) => [node.name, node])), genesis };
   });
-}
-
-/** The binding's ports are free for TCP and UDP alike, so each serves both. */
-function addressesOf({ host, listen, apiPort, testingPort, peerPort }: BoundNode): Addresses {
-  return { host, listen, apiPort, testingPort, peerPort, blendPort: testingPort, daPort: apiPort };
 }

@@ -1,9 +1,10 @@
 import type { HeaderId, NoteId } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { must } from "../../core/errors.ts";
-import { type JsonLedgerTx, type JsonNote, noteIds } from "./transaction.ts";
+import type { JsonLedgerTx, JsonNote } from "../real/transaction.ts";
+import { noteIds } from "./transaction.ts";
 
-/** A block as far as it moves notes. */
+/** The parts of a block that affect notes. */
 export interface Movements {
   readonly parent: HeaderId;
   readonly ledgers: readonly JsonLedgerTx[];
@@ -11,22 +12,22 @@ export interface Movements {
 
 type Notes = ReadonlyMap<NoteId, JsonNote>;
 
-/** Blocks whose notes are remembered. Branches are rarely longer. */
-const REMEMBERED = 50;
+/** The number of blocks whose notes are cached. Forks are rarely longer than this. */
+const CACHED_BLOCKS = 50;
 
-/** The notes that exist after each block. All clients of a network share it, so that each block is read only once. */
+/** Tracks the unspent notes after each block. All clients of a network share it, so each block is fetched only once. */
 export class NoteBook {
   readonly #first: HeaderId;
   readonly #created: Notes;
-  readonly #after = new BoundedMap<HeaderId, Notes>(REMEMBERED);
+  readonly #after = new BoundedMap<HeaderId, Notes>(CACHED_BLOCKS);
 
-  /** @param first the id of the first block, and what it creates */
+  /** Takes the id of the genesis block, and the transfer that creates its notes. */
   constructor(first: HeaderId, ledger: JsonLedgerTx) {
     this.#first = first;
     this.#created = moved(new Map(), [ledger]);
   }
 
-  /** Returns the notes after a block. @param read fetches a block that the book doesn't remember */
+  /** Returns the unspent notes after a block. Calls `read` for each block that isn't cached. */
   async at(tip: HeaderId, read: (id: HeaderId) => Promise<Movements>): Promise<Notes> {
     const unread: [HeaderId, Movements][] = [];
     let id = tip;

@@ -1,7 +1,7 @@
-/** File name of the KZG parameters in folders of circuits. */
+/** The name of the KZG parameter file in a circuits folder. */
 export const KZG_FILE = "kzgrs_test_params";
 
-/** Paths in the test images of the Rust framework, and in ours. */
+/** Paths inside the Rust framework's test images. Our images use the same paths. */
 export const IN_IMAGES = {
   programs: "/usr/bin",
   circuits: "/opt/circuits",

@@ -2,35 +2,34 @@ import { access, constants, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
-import { systemClock } from "../../host/machine/system-clock.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { Binding } from "../../model/binding.ts";
 import type { NodeProgram } from "../../model/node-kind.ts";
 import type { Role } from "../../model/plan.ts";
-import { inImage, type NodeImage, onThisMachine } from "../real/ask-program.ts";
+import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
+import { sampleNetwork } from "../real/network.ts";
 import { refusalOf, versionOf } from "../real/program.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { NO_PROOF } from "./genesis.ts";
-import { type NomosPlan, networkOf } from "./network.ts";
+import { networkOf } from "./network.ts";
 import { IN_IMAGES, KZG_FILE } from "./places.ts";
 import { PROVER, PROVING_KEY, WITNESS } from "./proof.ts";
 
-/** The places where the user has the nodes. */
+/** The user's settings for where to find the programs and their data. */
 export interface NomosSettings {
   readonly validator: string | undefined;
   readonly executor: string | undefined;
   readonly circuits: string | undefined;
-  /** The file with KZG parameters, or its folder. */
+  /** The KZG parameter file, or the folder that contains it. */
   readonly kzgFile: string | undefined;
-  /** A bundle with everything that isn't given by its own path. */
+  /** A bundle that provides everything whose path isn't set explicitly. */
   readonly bundle: string | undefined;
   /** The node revision that the bundle must have. */
   readonly revision: string | undefined;
-  /** An image with the programs, which replaces those of this machine. */
+  /** An image whose programs are used instead of the local ones. */
   readonly image: NodeImage | undefined;
 }
 
-/** The programs of nodes, and the files on this machine that sign transactions and check blobs, as absolute paths. */
+/** Absolute paths of the node programs, and of the local files needed to sign transactions and verify blobs. */
 export interface Installation {
   /** The program of each role in the plan. */
   readonly programs: ReadonlyMap<Role, NodeProgram>;
@@ -46,15 +45,19 @@ const PROGRAMS = {
 /** Where the task build-bundle puts programs. */
 const BUNDLE = ".nomos-run/bundle";
 
-type Environment = Readonly<Record<string, string | undefined>>;
+const SAMPLE = sampleNetwork(
+  { "validator-0": "validator", "executor-0": "executor" },
+  { slotMs: 2_000, f: 0.9, chainStartMs: 1_765_000_000_000 },
+);
 
 /**
- * Finds the programs of these roles, the circuits and the KZG parameters, and lets the programs check a sample.
+ * Finds the programs for these roles, the circuits and the KZG parameters. Each program must accept a sample
+ * configuration.
  * @throws CodedError NR-NODE-MISSING, NR-NODE-CIRCUITS, NR-NODE-PROGRAM, NR-NODE-VERSION
  */
 export async function findInstallation(
   settings: NomosSettings,
-  env: Environment,
+  env: Variables,
   roles: ReadonlySet<Role>,
 ): Promise<Installation> {
   const { image, revision, validator } = settings;
@@ -74,35 +77,33 @@ export async function findInstallation(
   return { programs: new Map(paths.map(([role, path]) => [role, { path, ...source }])), circuits, kzgFile };
 }
 
-/** Loads the code for archives only here, because planning loads this file too. */
+/** Imports the archive code lazily, because most runs don't need it. */
 async function unpacked(tar: string, revision: string | undefined): Promise<string> {
   const { unpackBundle } = await import("./bundle.ts");
   return unpackBundle(tar, revision);
 }
 
-function findNode(role: Role, given: string | undefined, env: Environment): string {
+function findNode(role: Role, given: string | undefined, env: Variables): string {
   const { name, variable } = PROGRAMS[role];
   const path = given === undefined ? (findTool(name, env) ?? findTool(join(BUNDLE, name), env)) : findTool(given, env);
   if (path !== null) return resolve(path);
-  const what = given === undefined ? `${name} is neither in the PATH nor in ${BUNDLE}` : `${given} is not a program`;
+  const what =
+    given === undefined ? `${name} is neither in the PATH nor in ${BUNDLE}` : `${given} is not an executable file`;
   throw new CodedError("NR-NODE-MISSING", what, {
-    hint: `Give its path with ${variable}, or restore a bundle: nomos-run task build-bundle tar=FILE`,
+    hint: `Set its path with ${variable}, or restore a bundle: nomos-run task build-bundle tar=FILE`,
   });
 }
 
-async function findCircuits(given: string | undefined, env: Environment): Promise<string> {
+async function findCircuits(given: string | undefined, env: Variables): Promise<string> {
   const usual = [join(env["HOME"] ?? "", ".nomos-circuits"), join(BUNDLE, "circuits")];
   const folders = given === undefined ? usual : [given];
-  const whole: string[] = [];
-  for (const folder of folders) if (await hasCircuits(folder)) whole.push(folder);
-  const [first] = whole;
-  if (first !== undefined) return resolve(first);
-  throw new CodedError("NR-NODE-CIRCUITS", `there are no circuits in ${folders.join(" or ")}`, {
+  for (const folder of folders) if (await hasCircuits(folder)) return resolve(folder);
+  throw new CodedError("NR-NODE-CIRCUITS", `no circuits found in ${folders.join(" or ")}`, {
     hint: `Download them with nomos-run task setup-circuits, or set NOMOS_CIRCUITS to a folder with ${PROVER} and ${WITNESS}.`,
   });
 }
 
-/** Returns the circuits of a bundle, which may have none. */
+/** Returns the circuits folder of a bundle; undefined if it doesn't contain one. */
 async function circuitsIn(bundle: string | undefined): Promise<string | undefined> {
   const folder = bundle && join(bundle, "circuits");
   return folder && (await hasCircuits(folder)) ? folder : undefined;
@@ -120,65 +121,33 @@ async function hasCircuits(folder: string): Promise<boolean> {
 }
 
 async function findKzgFile(place: string): Promise<string> {
-  const there = await ifExists(stat(place));
-  const path = there?.isDirectory() ? join(place, KZG_FILE) : place;
+  const stats = await ifExists(stat(place));
+  const path = stats?.isDirectory() ? join(place, KZG_FILE) : place;
   if ((await ifExists(stat(path)))?.isFile()) return resolve(path);
-  throw new CodedError("NR-NODE-CIRCUITS", `there is no file with KZG parameters at ${path}`, {
-    hint: "Download it with nomos-run task setup-circuits, or set NOMOS_KZGRS_PARAMS_PATH.",
+  throw new CodedError("NR-NODE-CIRCUITS", `can't find the KZG parameters at ${path}`, {
+    hint: "Download them with nomos-run task setup-circuits, or set NOMOS_KZGRS_PARAMS_PATH.",
   });
 }
 
-async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Environment): Promise<void> {
+async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Variables): Promise<void> {
   const { name, variable } = PROGRAMS[role];
-  const ask = image ? inImage(image, path, env) : onThisMachine(path, systemClock);
+  const ask = askProgram(path, image, env);
   const givePath = image
     ? `Set NOMOS_TESTNET_IMAGE to an image with ${name}.`
-    : `Give the path of ${name} with ${variable}.`;
+    : `Set the path to ${name} with ${variable}.`;
   const version = await versionOf(path, ask, { name, givePath });
-  const proofs = networkOf(SAMPLE, SAMPLE_BINDING).genesis.declarants.map(() => NO_PROOF);
-  const files = filesOf(SAMPLE, SAMPLE_BINDING, { kzgFile: IN_IMAGES.kzgFile, proofs }, { name: SAMPLE_NODES[role] });
-  const refusal = await refusalOf(
-    ask,
-    [CONFIG_FILE],
-    files.filter((file) => file.path === CONFIG_FILE),
-  );
+  const { plan, binding } = SAMPLE;
+  const proofs = networkOf(plan, binding).genesis.declarants.map(() => NO_PROOF);
+  const files = filesOf(plan, binding, { name: `${role}-0`, kzgFile: IN_IMAGES.kzgFile, proofs });
+  const config = files.filter((file) => file.path === CONFIG_FILE);
+  const refusal = await refusalOf(ask, [CONFIG_FILE], config);
   if (refusal === null) return;
   if (/Unrecognized fields.*"testing_http/.test(refusal)) {
-    throw new CodedError("NR-NODE-PROGRAM", `${path} was built without its feature testing`, {
-      hint: "Build it with nomos-run task build-bundle path=CHECKOUT, which adds the feature.",
+    throw new CodedError("NR-NODE-PROGRAM", `${path} was built without the Cargo feature "testing"`, {
+      hint: "Build it with nomos-run task build-bundle path=CHECKOUT, which enables the feature.",
     });
   }
-  throw new CodedError("NR-NODE-VERSION", `${path} (${version}) refuses the configuration: ${refusal}`, {
-    hint: "Use a build of December 2025. Newer ones are called logos-blockchain-node.",
+  throw new CodedError("NR-NODE-VERSION", `${path} (${version}) rejects the generated configuration: ${refusal}`, {
+    hint: "Use a build from December 2025. Newer builds are called logos-blockchain-node.",
   });
 }
-
-const SAMPLE_NODES: Readonly<Record<Role, string>> = { validator: "validator-0", executor: "executor-0" };
-
-/** A network that is never started. */
-const SAMPLE: NomosPlan = {
-  seed: "sample",
-  consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
-  topology: {
-    layout: "full",
-    nodes: (["validator", "executor"] as const).map((role, index) => ({
-      name: SAMPLE_NODES[role],
-      role,
-      index,
-      stake: 1_000,
-      neighbours: [],
-    })),
-  },
-  wallets: { count: 1, totalFunds: 100 },
-};
-const SAMPLE_BINDING: Binding = {
-  runId: "sample",
-  chainStartMs: 1_765_000_000_000,
-  nodes: Object.values(SAMPLE_NODES).map((name, index) => ({
-    name,
-    host: `127.0.0.${index + 1}`,
-    apiPort: 18_080,
-    testingPort: 18_081,
-    peerPort: 18_082,
-  })),
-};

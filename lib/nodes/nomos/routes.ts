@@ -1,42 +1,21 @@
 import * as v from "valibot";
-import { type Codec, codec, plain } from "../../chain/http/codec.ts";
-import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
 import { blobIdSchema, bytesSchema, hex32Schema, u64Schema } from "../../chain/json.ts";
 import { headerId } from "../../chain/suite.ts";
+import type { HeaderId } from "../../chain/types.ts";
 import { concatBytes } from "../../core/bytes.ts";
 import type { BlockOutline } from "../../model/feed.ts";
+import { post } from "../real/client.ts";
+import type { JsonLedgerTx } from "../real/transaction.ts";
 import type { HeldShare } from "./shares.ts";
-import {
-  type BlobOp,
-  type InscribeOp,
-  type JsonLedgerTx,
-  type JsonMantleTx,
-  messageId,
-  transactionHash,
-} from "./transaction.ts";
+import { type BlobOp, type InscribeOp, type JsonMantleTx, messageId, transactionHash } from "./transaction.ts";
 
-/** The routes of `nomos-node` whose JSON differs from that of the embedded node. */
-
-function post<Q, A>(path: string, answer: v.GenericSchema<unknown, A>): Route<Q, A> {
-  const body = plain(v.any() as v.GenericSchema<unknown, Q>);
-  const read: Codec<A> = codec(answer, (value) => value);
-  return {
-    method: "POST",
-    path,
-    roles: ["validator", "executor"],
-    port: "api",
-    request: { in: "body", codec: body },
-    answer: { type: "json", mediaType: JSON_TYPE, codec: read },
-  };
-}
-
-/** Blocks name no hashes, so each transaction is hashed again. That needs all of its fields. */
+/** Blocks don't include transaction hashes. Recomputing them needs every field, so the JSON is kept as it is. */
 const transactionSchema = v.custom<JsonMantleTx>(
   (tx) => v.is(v.object({ ops: v.array(v.object({ opcode: v.number() })), ledger_tx: v.object({}) }), tx),
   "not a transaction",
 );
 
-/** Opcodes of the operations that {@link transactionHash} knows. Only nodes and their owners send others. */
+/** The opcodes that {@link transactionHash} supports. Other operations come only from nodes and their operators. */
 const KNOWN = new Set([0, 1, 2, 32]);
 
 /** A block with the notes that its transactions spend and create. */
@@ -92,14 +71,10 @@ const shareSchema: v.GenericSchema<unknown, HeldShare> = v.pipe(
   v.transform(({ share_idx: index, column }) => ({ index, column: concatBytes(...column) })),
 );
 
-interface ShareRequest {
-  readonly blob_id: readonly number[];
-  readonly share_idx: readonly [low: number, high: number];
-}
-
+/** The routes of `nomos-node` whose JSON differs from that of the embedded node. */
 export const NOMOS_ROUTES = {
-  /** Answers null for a block that the node doesn't have, and for the first one. */
-  block: post<string, NomosBlock | null>("/storage/block", v.nullable(blockSchema)),
-  submit: post<object, null>("/mempool/add/tx", v.null()),
-  share: { ...post<ShareRequest, HeldShare | null>("/da/get-share", v.nullable(shareSchema)), method: "GET" },
+  /** Returns null for unknown blocks and for the genesis block. */
+  block: post<NomosBlock | null, HeaderId>("/storage/block", v.nullable(blockSchema)),
+  submit: post("/mempool/add/tx", v.null()),
+  share: { ...post("/da/get-share", v.nullable(shareSchema)), method: "GET" },
 } as const;

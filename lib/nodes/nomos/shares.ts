@@ -1,10 +1,10 @@
 import type { BlobId, Share } from "../../chain/types.ts";
 
-/** Bytes of data in a chunk. */
+/** The number of data bytes in a chunk. */
 export const CHUNK = 31;
-/** Subnetworks, each of which holds one share. */
+/** The number of subnetworks. Each one stores one share of every blob. */
 export const SUBNETWORKS = 2;
-/** Bytes of a field element. */
+/** The size of a field element, in bytes. */
 export const ELEMENT = 32;
 
 /** A share as a node returns it. */
@@ -13,7 +13,9 @@ export interface HeldShare {
   readonly column: Uint8Array;
 }
 
-/** Completes a share. The commitments follow from the data, so the blob's id takes their place. */
+/**
+ * Converts a node's share to our format. The commitments can be derived from the data, so the blob's id replaces them.
+ */
 export function shareOf(blob: BlobId, { index, column }: HeldShare): Share {
   const size = (column.length / ELEMENT) * CHUNK;
   return { blob, index, column, path: [], commitments: { root: blob, shares: SUBNETWORKS, needed: 1, size } };

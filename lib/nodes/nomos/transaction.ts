@@ -1,35 +1,19 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { Writer } from "../../chain/encoding.ts";
-import type { ChannelId, Hex32, MessageId, NoteId, NotePublicKey, TxHash } from "../../chain/types.ts";
+import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../chain/types.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import { elementHex, elementOf, numberOf } from "../real/keys.ts";
 import { absorb, FIELD, poseidon2 } from "../real/poseidon2.ts";
-
-/** Transactions in the form of the node's JSON, with the hashes that the node gives them. */
-
-export interface JsonNote {
-  readonly value: number | bigint;
-  readonly pk: NotePublicKey;
-}
-
-export interface JsonLedgerTx {
-  readonly inputs: readonly NoteId[];
-  readonly outputs: readonly JsonNote[];
-}
+import { encodeInscription, encodeLedgerTx, type Inscription, type JsonLedgerTx } from "../real/transaction.ts";
 
 /** Writes a message to a channel. */
 export interface InscribeOp {
   readonly opcode: 0;
-  readonly payload: {
-    readonly channel_id: ChannelId;
-    readonly inscription: readonly number[];
-    readonly parent: MessageId;
-    readonly signer: Hex32;
-  };
+  readonly payload: Inscription<readonly number[]>;
 }
 
-/** Writes a reference to a dispersed blob to a channel. */
+/** Publishes the id of a dispersed blob on a channel. */
 export interface BlobOp {
   readonly opcode: 1;
   readonly payload: {
@@ -64,6 +48,7 @@ export interface DeclareOp {
 
 export type NomosOp = InscribeOp | BlobOp | ChannelKeysOp | DeclareOp;
 
+/** A transaction in the node's JSON format. */
 export interface JsonMantleTx {
   readonly ops: readonly NomosOp[];
   readonly ledger_tx: JsonLedgerTx;
@@ -75,11 +60,8 @@ export interface JsonMantleTx {
 export function encodePayload(op: NomosOp): Uint8Array {
   const out = new Writer();
   switch (op.opcode) {
-    case 0: {
-      const { channel_id, inscription, parent, signer } = op.payload;
-      out.id(channel_id).u32(inscription.length).bytes(Uint8Array.from(inscription)).id(parent).id(signer);
-      break;
-    }
+    case 0:
+      return encodeInscription({ ...op.payload, inscription: Uint8Array.from(op.payload.inscription) });
     case 1: {
       const { channel, session, blob, blob_size, da_storage_gas_price, parent, signer } = op.payload;
       out.id(channel).u64(session).bytes(Uint8Array.from(blob), 32).u64(blob_size).u64(da_storage_gas_price);
@@ -104,7 +86,7 @@ export function encodePayload(op: NomosOp): Uint8Array {
 
 const ADDRESS = /^\/ip4\/(\d+)\.(\d+)\.(\d+)\.(\d+)\/udp\/(\d+)\/quic-v1$/;
 
-/** Encodes an address of libp2p: the codes of its protocols, each with its value. */
+/** Encodes a libp2p multiaddress as a sequence of protocol codes and values. */
 function encodeAddress(address: string): Uint8Array {
   const [, a, b, c, d, port] = (ADDRESS.exec(address) ?? []).map(Number);
   if (a === undefined || b === undefined || c === undefined || d === undefined || port === undefined) {
@@ -113,24 +95,15 @@ function encodeAddress(address: string): Uint8Array {
   return Uint8Array.of(0x04, a, b, c, d, 0x91, 0x02, port >> 8, port & 255, 0xcd, 0x03);
 }
 
-export function encodeLedgerTx({ inputs, outputs }: JsonLedgerTx): Uint8Array {
-  const out = new Writer().count(inputs.length, "inputs");
-  for (const input of inputs) out.id(input);
-  out.count(outputs.length, "outputs");
-  for (const { value, pk } of outputs) out.u64(value).id(pk);
-  return out.finish();
-}
-
 export function encodeTransaction(tx: JsonMantleTx): Uint8Array {
   const out = new Writer().count(tx.ops.length, "operations");
   for (const op of tx.ops) out.u8(op.opcode).bytes(encodePayload(op));
   return out.bytes(encodeLedgerTx(tx.ledger_tx)).u64(tx.execution_gas_price).u64(tx.storage_gas_price).finish();
 }
 
-/** Bytes that surely fit into a field element. */
+/** Any 31 bytes fit into a field element. */
 const CHUNK = 31;
 
-/** Hashes bytes to a field element. */
 function hashBytes(domain: string, bytes: Uint8Array): bigint {
   const chunks = Array.from({ length: Math.ceil(bytes.length / CHUNK) }, (_, index) =>
     numberOf(bytes.subarray(CHUNK * index, CHUNK * (index + 1))),
@@ -138,12 +111,13 @@ function hashBytes(domain: string, bytes: Uint8Array): bigint {
   return poseidon2([elementOf(domain), ...chunks]);
 }
 
-/** Returns the hash that identifies a transaction. */
 export function transactionHash(tx: JsonMantleTx): TxHash {
   return elementHex(hashBytes("NOMOS_MANTLE_TXHASH_V1", encodeTransaction(tx)));
 }
 
-/** Returns the bytes that Ed25519 signatures of a transaction cover: its hash in the node's representation in memory. */
+/**
+ * Returns the message that a transaction's Ed25519 signatures sign: its hash in the node's in-memory (Montgomery) form.
+ */
 export function signedBytes(tx: TxHash): Uint8Array {
   return hexToBytes(elementHex((numberOf(hexToBytes(tx)) << 256n) % FIELD));
 }
@@ -158,7 +132,7 @@ export function noteIds(ledger: JsonLedgerTx): readonly NoteId[] {
   );
 }
 
-/** Returns the id of a channel's message, which the next message names as its parent. */
+/** Returns the id of a message. The channel's next message uses it as its parent. */
 export function messageId(op: InscribeOp | BlobOp): MessageId {
   return bytesToHex(blake2b256(encodePayload(op)));
 }

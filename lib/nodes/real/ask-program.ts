@@ -12,48 +12,59 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
 import type { RenderedFile, RunInImage } from "../../model/node-kind.ts";
 
-/** Most time for one answer, in ms. A program loads its proving keys first. */
+/** The timeout for one call. It is long because the program loads its proving keys first. */
 export const ANSWER_MS = 20_000;
 
 /**
- * Starts the node's program with these arguments and files in its folder, and returns what it answers. Its environment is
- * empty, since many variables would change the answer.
+ * Runs the node's program in a folder with these files, and returns its output. The environment is empty, because many
+ * variables would change the result.
  */
 export type AskProgram = (args: readonly string[], files?: readonly RenderedFile[]) => Promise<ToolAnswer>;
 
-/** Asks a program of this machine. */
-export function onThisMachine(path: string, clock: Clock): AskProgram {
-  return async (args, files = []) => {
-    const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
-    try {
-      for (const file of files) await writeFile(join(folder, file.path), file.content);
-      return await askTool(path, args, { env: {}, clock, timeoutMs: ANSWER_MS, folder });
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
-  };
-}
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 /** An image with real nodes, and the run that uses it. */
 export interface NodeImage {
   readonly name: string;
   readonly runId: string;
-  /** Replaces the Docker Engine. */
+  /** Runs the program instead of the Docker Engine. */
   readonly run?: RunInImage | undefined;
 }
 
-/** Asks the program in an image of the Docker Engine that the environment names. */
-export function inImage(
-  { name: image, runId, run }: NodeImage,
+/** Returns a function that runs the program at `path`: in the image if there is one, otherwise on this machine. */
+export function askProgram(
   path: string,
-  env: Readonly<Record<string, string | undefined>>,
+  image: NodeImage | undefined,
+  env: Variables,
+  clock = systemClock,
 ): AskProgram {
   return async (args, files = []) => {
-    if (run) return await run(image, path, args, files).then(({ code, said }) => ({ code, stdout: said, stderr: "" }));
+    if (!image) return await runLocally(path, args, files, clock);
+    const run = image.run ?? dockerRunner(image.runId, env);
+    const { code, said } = await run(image.name, path, args, files);
+    return { code, stdout: said, stderr: "" };
+  };
+}
+
+async function runLocally(path: string, args: readonly string[], files: readonly RenderedFile[], clock: Clock) {
+  const folder = await mkdtemp(join(tmpdir(), "nomos-run-ask-"));
+  try {
+    for (const file of files) await writeFile(join(folder, file.path), file.content);
+    return await askTool(path, args, { env: {}, clock, timeoutMs: ANSWER_MS, folder });
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+}
+
+/** Makes container names unique. */
+let containers = 0;
+
+function dockerRunner(runId: string, env: Variables): RunInImage {
+  return async (image, path, args, files) => {
     const engine = await connectEngine(engineAddress(env), systemClock);
     await neededImage(engine, image);
     const settings = {
-      name: `${projectOf(runId)}_ask_${asked++}`,
+      name: `${projectOf(runId)}_ask_${containers++}`,
       Labels: runLabels(runId),
       Image: image,
       Entrypoint: [path],
@@ -61,9 +72,6 @@ export function inImage(
       WorkingDir: IMAGE_HOME,
       HostConfig: { NetworkMode: "none" },
     };
-    const { code, said } = await runOnce(engine, settings, { clock: systemClock, files });
-    return { code, stdout: said, stderr: "" };
+    return await runOnce(engine, settings, { clock: systemClock, files });
   };
 }
-
-let asked = 0;

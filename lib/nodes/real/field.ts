@@ -1,10 +1,10 @@
 /**
- * Arithmetic in the scalar field of BN254, in a small WebAssembly module. BigInt takes several times as long. This file
- * writes the module's bytes, as https://webassembly.github.io/spec/core/binary/ describes them.
+ * Arithmetic in the scalar field of BN254, in a small WebAssembly module. BigInt is several times slower. This file
+ * assembles the module's bytes; see https://webassembly.github.io/spec/core/binary/ for the format.
  *
  * Functions take the addresses of elements in the module's memory. An element is a number of 9 limbs with 29 bits each,
  * the lowest first, in words of 32 bits. So 64 bits can hold the sum of all products of limbs in a column. The number is
- * the element's value times 2^261, modulo the field's order: Montgomery's form, which multiplies without division.
+ * the element's value times 2^261, modulo the field's order: the Montgomery form, which avoids division.
  */
 
 /** The order of BN254's scalar field. */
@@ -18,13 +18,13 @@ const limbsOf = (value: bigint) => SHIFTS.map((bits) => Number(BigInt.asUintN(LI
 
 type Code = readonly number[];
 
-/** Encodes a number, 7 bits a byte. The last byte stays below 64, since 64 is the sign of signed numbers. */
+/** Encodes a number as LEB128. The last byte stays below 64, because that bit is the sign of signed numbers. */
 const number = (value: number): Code => (value < 64 ? [value] : [(value & 127) | 128, ...number(value >> 7)]);
 const sized = (bytes: Code): Code => [...number(bytes.length), ...bytes];
 const text = (value: string): Code => [...new TextEncoder().encode(value)];
 const section = (id: number, items: readonly Code[]): Code => [id, ...sized([items.length, ...items.flat()])];
 
-// Instructions follow their operands, which are integers of 64 bits.
+// WebAssembly is a stack machine, so each instruction follows its operands. All operands are 64-bit integers.
 const constant = (value: number): Code => [0x42, ...number(value)];
 const get = (local: number): Code => [0x20, local];
 const set = (local: number, value: Code): Code => [...value, 0x21, local];
@@ -46,7 +46,7 @@ const storeSum = (limb: number) => [...store(RESULT, limb, lowBits(get(SUM))), .
 
 const addition = () => each((i) => [...increase(plus(load(X, i), load(Y, i))), ...storeSum(i)]);
 
-/** Adds the products in a column of two multiplications on paper: x * y, and the factors * the order. */
+/** Adds up one column of two schoolbook multiplications: x * y, and the factors * the field's order. */
 function column(index: number): Code {
   const products = limbsOf(FIELD).flatMap((_, i, order) => {
     const ofOrder = order[index - i];
@@ -57,8 +57,8 @@ function column(index: number): Code {
 }
 
 const multiplication = () => [
-  // Each factor makes the low bits of its column 0, so that nothing but a carry remains of the lower half. The order ends
-  // in 2^28 + 1, and (2^28 + 1) * (2^28 - 1) is -1 modulo 2^29.
+  // Each factor clears the low bits of its column, so the lower half leaves only a carry. The order's lowest limb is
+  // 2^28 + 1, and (2^28 + 1) * (2^28 - 1) is -1 modulo 2^29.
   ...each((i) => [
     ...column(i),
     ...set(FACTORS + i, lowBits(times(get(SUM), constant(2 ** 28 - 1)))),
@@ -97,13 +97,13 @@ interface Exports {
   readonly multiply: Operation;
 }
 
-/** Node's types lack WebAssembly. */
+/** Node's type declarations don't include WebAssembly. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object;
   readonly Instance: new (module: object) => { readonly exports: Exports };
 };
 
-/** Loads the module. */
+/** Instantiates the module. `create` allocates an element and returns its address. */
 export function loadField() {
   const { memory, add, multiply } = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes())).exports;
   const words = new Uint32Array(memory.buffer);

@@ -3,7 +3,7 @@ import type { Hex32 } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { permute } from "./poseidon2.ts";
 
-/** A key pair in the form of the node's key store. */
+/** A key pair in the format of the node's key store. */
 export interface KeyPair {
   /** The tag in the configuration. `Zk` keys own notes and stake, `Ed25519` keys sign. */
   readonly type: "Zk" | "Ed25519";
@@ -16,7 +16,7 @@ export function numberOf(bytes: Uint8Array): bigint {
   return BigInt(`0x${bytesToHex(bytes.toReversed())}`);
 }
 
-/** Reads a short text as a field element. */
+/** Converts a short string to a field element. */
 export function elementOf(text: string): bigint {
   return numberOf(new TextEncoder().encode(text));
 }
@@ -26,18 +26,18 @@ export function elementHex(element: bigint): Hex32 {
   return bytesToHex(hexToBytes(element.toString(16).padStart(64, "0")).toReversed());
 }
 
-/** Returns the key pair of a secret field element. @param domain separates the public keys of node generations */
+/** Derives a key pair from a secret field element. Each node generation uses a different `domain`. */
 export function zkKeyPair(domain: bigint, secret: bigint): KeyPair {
   return { type: "Zk", secret: elementHex(secret), public: elementHex(permute([domain, secret, 0n])[0]) };
 }
 
-/** Returns the key pair of a secret seed of 32 bytes. */
+/** Derives an Ed25519 key pair from a 32-byte seed. */
 export function signingKey(secret: Uint8Array): KeyPair {
   return { type: "Ed25519", secret: bytesToHex(secret), public: publicKeyOf(secret) };
 }
 
 const BASE58 = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
-/** A multihash of type "identity" and 36 bytes, with a protocol buffer of an Ed25519 key. */
+/** The prefix of a 36-byte "identity" multihash that contains a protobuf-encoded Ed25519 key. */
 const PEER_ID_HEAD = hexToBytes("002408011220");
 
 /** Returns the libp2p id of a public key. */

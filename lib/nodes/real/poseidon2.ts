@@ -1,6 +1,6 @@
 /**
- * Poseidon2 over the scalar field of BN254, with three elements, the power x^5, and 8 full and 56 partial rounds: the
- * hash of keys and note ids.
+ * Poseidon2 over the scalar field of BN254, with width 3, the S-box x^5, and 8 full and 56 partial rounds. Real nodes
+ * use it to derive public keys and note ids.
  */
 import { FIELD, loadField } from "./field.ts";
 
@@ -21,7 +21,7 @@ interface Constants {
 
 let known: Constants | undefined;
 
-/** Returns the round constants, which take some milliseconds to make. */
+/** Returns the round constants. They are generated on first use, which takes a few milliseconds. */
 export function constants(): Constants {
   known ??= makeConstants();
   return known;
@@ -34,7 +34,7 @@ function makeConstants(): Constants {
   return { first: rows(), partial: Array.from({ length: PARTIAL_ROUNDS }, element), last: rows() };
 }
 
-/** The generator of constants in the papers on Poseidon: a shift register that starts with the parameters. */
+/** The constant generator from the Poseidon papers: a shift register that is seeded with the parameters. */
 function fieldElements(): () => bigint {
   const bits = [
     [1, 2],
@@ -52,7 +52,7 @@ function fieldElements(): () => bigint {
     bits.push(bit);
     return bit;
   };
-  /** Each 1 announces a bit of output; each 0 one to drop. */
+  /** Bits come in pairs. The second bit is output if the first is 1, and dropped otherwise. */
   const next = (): number => {
     while (step() === 0) step();
     return step();
@@ -66,7 +66,7 @@ function fieldElements(): () => bigint {
   };
 }
 
-/** Loads the arithmetic, and returns a function that permutes. Each `number` here is the address of an element. */
+/** Loads the field arithmetic and returns the permutation. Each `number` here is the memory address of an element. */
 function createPermute() {
   const { add, multiply, create, write, read } = loadField();
   const createRow = ([x, y, z]: State) => [create(x), create(y), create(z)] as const;
@@ -120,18 +120,17 @@ function createPermute() {
 
 let loaded: ReturnType<typeof createPermute> | undefined;
 
-/** Permutes three field elements. */
 export function permute(elements: Readonly<State>): State {
   loaded ??= createPermute();
   return loaded(elements);
 }
 
-/** Hashes field elements to one. */
+/** Hashes a list of field elements to a single element. */
 export function poseidon2(elements: readonly bigint[]): bigint {
   return absorb([...elements, 1n]);
 }
 
-/** Hashes field elements as {@link poseidon2} does, but without the 1 that marks the end. */
+/** Like {@link poseidon2}, but without appending the 1 that marks the end of the input. */
 export function absorb(elements: readonly bigint[]): bigint {
   let state: State = [0n, 0n, 0n];
   for (const element of elements) state = permute([state[0] + element, state[1], state[2]]);

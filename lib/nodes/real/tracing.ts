@@ -3,20 +3,20 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type Environment, httpUrl } from "../../plan/environment.ts";
 
-/** From the fewest lines to the most. */
+/** Log levels, from least to most verbose. */
 const LEVELS = ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"] as const;
 type Level = (typeof LEVELS)[number];
 
-/** Share of traces that a node sends, as in the Rust framework. */
+/** The fraction of traces that a node exports. The Rust framework uses the same value. */
 export const SAMPLE_RATIO = 0.5;
 
-/** Time between two pushes of metrics. The nodes' own default, a minute, is too long for a test. */
+/** The interval between metric pushes. The node's default of one minute is too long for a test. */
 const INTERVAL_MS = "5000";
 
-/** The logs, traces and metrics of real nodes. */
+/** The logging, tracing and metrics settings of real nodes. */
 export interface Tracing {
   readonly level: Level;
-  /** The level of each target that logs. By default, the node chooses its targets. */
+  /** The log level per target. If undefined, the node uses its default filters. */
   readonly filters: Readonly<Record<string, Level>> | undefined;
   /** Receives traces by OTLP over gRPC. */
   readonly tracesUrl: string | undefined;
@@ -27,7 +27,7 @@ export interface Tracing {
 }
 
 /**
- * Reads the variables for logs and OTLP. Only runs of real nodes check them, because they don't concern other runs.
+ * Reads the logging and OTLP variables. They are validated here because only real nodes use them.
  * @throws CodedError NR-PLAN-ENVIRONMENT
  */
 export function tracingOf({ values, from }: Environment, { observability }: Pick<Plan, "observability">): Tracing {
@@ -40,10 +40,10 @@ export function tracingOf({ values, from }: Environment, { observability }: Pick
       hint: `It must be ${form}.`,
     });
   };
-  const url = "an http or https URL without a password, because the run folder keeps it";
+  const url = "an http or https URL without a password, because it is saved in the run folder";
   const filters = read("logFilter", filtersOf, "a list such as libp2p=warn,cryptarchia=debug");
   const interval = read("metricsInterval", (text) => /^\d+$/.exec(text)?.[0], "a whole number of milliseconds");
-  // A node applies its level before its filters, so the default must let through all that they ask for.
+  // A node applies its level before its filters, so the default is the most verbose level of any filter.
   const asked = LEVELS.findLast((level) => Object.values(filters ?? {}).includes(level));
   return {
     level: read("logLevel", levelOf, "error, warn, info, debug or trace") ?? asked ?? "INFO",

@@ -1,13 +1,15 @@
 import { Document, isNode } from "yaml";
 
-/** Gives a value a YAML tag, which names the variant of a Rust enum. Patches write tags in the same way. */
+/**
+ * Adds a YAML tag to a value, which selects the variant of a Rust enum. Configuration patches use the same notation.
+ */
 export function tagged<Value>(tag: string, value: Value): { readonly [tag: string]: Value } {
   return { [`!${tag}`]: value };
 }
 
 /**
- * Writes a configuration file. All texts are quoted, because YAML reads some hex values as numbers. The keys of an object
- * are texts; a `Map` can have numbers.
+ * Serialises a configuration as YAML. All strings are quoted, because YAML would parse some hex values as numbers. Use
+ * a `Map` for numeric keys.
  */
 export function toYaml(value: object): string {
   const document = new Document();
@@ -16,7 +18,7 @@ export function toYaml(value: object): string {
     if (Array.isArray(part)) return part.map(nodeOf);
     if (part instanceof Map) return new Map([...part].map(([key, inner]) => [key, nodeOf(inner)]));
     const entries = Object.entries(part).map(([key, inner]) => [key, nodeOf(inner)] as const);
-    // A patch that names another variant adds it after the first.
+    // If a patch selects another variant, its tag is merged in after the original one, so the last tag wins.
     const [tag, inner] = entries.at(-1) ?? [];
     return tag?.startsWith("!") ? Object.assign(document.createNode(inner), { tag }) : Object.fromEntries(entries);
   };

@@ -15,7 +15,7 @@ import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
 import { CONFIG_FILE, patchFault, renderConfig, STATE_FOLDER } from "./render.ts";
 
-/** Names of all metrics at the embedded node's `/metrics`. */
+/** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
   ...MACHINE_METRICS,
   "network_connections",
@@ -25,7 +25,18 @@ export const METRIC_NAMES: readonly string[] = [
   "http_responses_total",
 ];
 
-/** The embedded node: a process of this program with the real node's HTTP API. */
+/**
+ * Fifty nodes may share a machine. A small young generation and a single helper thread cut each node's private memory
+ * from 29 to 23 MiB without slowing it down. The old-generation limit kills a leaking node before it starves the others.
+ */
+const SMALL_HEAP = ["--max-semi-space-size=2", "--max-old-space-size=1024"];
+const SMALL_PROCESS = {
+  // Deno doesn't read NODE_OPTIONS, and has no flag for the helper threads.
+  NODE_OPTIONS: [...SMALL_HEAP, "--v8-pool-size=1"].join(" "),
+  DENO_V8_FLAGS: SMALL_HEAP.join(","),
+};
+
+/** The embedded node: a nomos-run process that serves the real node's HTTP API. */
 export const referenceKind: NodeKind = {
   name: "reference",
   capabilities: CAPABILITIES,
@@ -34,11 +45,11 @@ export const referenceKind: NodeKind = {
   slotStepMs: 1,
   metrics: METRIC_NAMES,
 
-  occupancy: ({ f }, alive, total) => winProbability(f, BigInt(sum(alive)), BigInt(total)),
+  occupancy: ({ f }, alive, total) =>
+    winProbability(f, BigInt(alive.reduce((sum, stake) => sum + stake, 0)), BigInt(total)),
 
   leaderOf: ({ seed, topology }, { header }) =>
-    topology.nodes.find(({ name }) => signerOf(leaderSecret(seed, name)).key === header.leadership.leaderKey)?.name ??
-    null,
+    topology.nodes.find(({ name }) => leaderKey(seed, name) === header.leadership.leaderKey)?.name ?? null,
 
   da: (nodes) => daLayout(nodes.map(({ name }) => name)),
 
@@ -48,27 +59,30 @@ export const referenceKind: NodeKind = {
     const nodes = plan.topology.nodes.map(({ name, stake }) => ({
       name,
       stake: BigInt(stake),
-      leaderKey: signerOf(leaderSecret(plan.seed, name)).key,
+      leaderKey: leaderKey(plan.seed, name),
     }));
     return buildGenesis({ nodes, wallets: walletNotes(plan) });
   },
 
-  leaders: (plan) =>
-    new Map(plan.topology.nodes.map(({ name }) => [signerOf(leaderSecret(plan.seed, name)).key, name])),
+  leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
 
-  // Not the function itself: `plan` would load the code that writes configurations.
+  // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
   patchFault: (patch) => patchFault(patch),
 
   render: (request) => ({
     files: [{ path: CONFIG_FILE, content: `${JSON.stringify(renderConfig(request), null, 1)}\n` }],
     program: "self",
     args: ["node", "--config", CONFIG_FILE],
-    env: smallHeapVariables(),
+    env: SMALL_PROCESS,
     state: [STATE_FOLDER],
   }),
 
   connect: (node, transport, isForeign) => createNodeClient(node.name, transport, isForeign),
 };
+
+function leaderKey(seed: string, node: string): string {
+  return signerOf(leaderSecret(seed, node)).key;
+}
 
 function walletNotes(plan: Plan): Note[] {
   const wallets = derivedWallets(plan).first(plan.wallets.count);
@@ -76,25 +90,4 @@ function walletNotes(plan: Plan): Note[] {
     pk: must(wallets[index], `wallet ${index}`).pk,
     value: BigInt(tokens),
   }));
-}
-
-function sum(values: readonly number[]): number {
-  return values.reduce((total, value) => total + value, 0);
-}
-
-/**
- * Fifty nodes may share a machine. A small young generation and one helper thread save 6 MiB of private memory per node
- * (measured after four slots: 23 MiB instead of 29), and cost no time at a node's load. The limit on the old generation
- * ends a node that leaks memory before it starves the others.
- */
-const SMALL_HEAP = ["--max-semi-space-size=2", "--max-old-space-size=1024"];
-/** Only Node.js has this flag. */
-const ONE_HELPER_THREAD = "--v8-pool-size=1";
-
-/**
- * Returns the variables that keep a node process small, for each runtime that it may use: Deno doesn't read
- * NODE_OPTIONS.
- */
-function smallHeapVariables(): Readonly<Record<string, string>> {
-  return { NODE_OPTIONS: [...SMALL_HEAP, ONE_HELPER_THREAD].join(" "), DENO_V8_FLAGS: SMALL_HEAP.join(",") };
 }

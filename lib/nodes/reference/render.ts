@@ -10,14 +10,12 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
 import { daLayout } from "./da-layout.ts";
 
-/** The configuration file, in the node's folder. */
+/** This path and the next are relative to the node's folder. */
 export const CONFIG_FILE = "node.json";
-/** The folder of the node's state, in the node's folder. */
 export const STATE_FOLDER = "state";
 
 /**
- * Renders one node's configuration and merges the plan's patch into it: objects are merged, everything else is
- * replaced.
+ * Renders one node's configuration, applies the plan's patch, and validates the result.
  * @throws CodedError NR-NODE-CONFIG naming the field when the patch makes the configuration invalid
  */
 export function renderConfig(request: RenderRequest): NodeConfigFile {
@@ -38,7 +36,7 @@ export function patchedConfig(
   bound: BoundNode,
   others: readonly BoundNode[],
 ): Json {
-  // Published ports arrive at a different address from the one that peers use.
+  // Traffic to a published port arrives on a different address from the one that peers use.
   const listens = bound.listen ?? (bound.reach ? "0.0.0.0" : bound.host);
   const config: NodeConfigFile = {
     version: 1,
@@ -66,22 +64,19 @@ export function patchedConfig(
 const FIELDS = Object.keys(NodeConfigSchema.entries);
 
 /**
- * Returns the first problem of a patch that shows without addresses: an unknown field, or an invalid `misbehave`. Null
- * if there is none.
+ * Returns the first problem in a patch that can be detected before addresses are assigned: an unknown field, or an
+ * invalid `misbehave`. Returns null if the patch is fine.
  */
 export function patchFault(patch: Json): { field: string; message: string; hint: string } | null {
   const unknown = Object.keys(isObject(patch) ? patch : {}).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined) {
-    const hint = `${nearestOrAll(unknown, FIELDS)} docs/embedded-node.md says what they mean.`;
+    const hint = `${nearestOrAll(unknown, FIELDS)} See docs/embedded-node.md for all fields.`;
     return { field: unknown, message: "the embedded node has no such field", hint };
   }
   const misbehave = isObject(patch) ? patch["misbehave"] : undefined;
   const fault = misbehave === undefined ? null : misbehaviourFault(misbehave);
   if (!fault) return null;
-  const field = ["misbehave", fault.field].filter((part) => part !== "").join(".");
-  return {
-    field,
-    message: fault.message,
-    hint: `The kinds are ${MISBEHAVIOURS.join(", ")}; docs/embedded-node.md has their doses.`,
-  };
+  const field = fault.field === "" ? "misbehave" : `misbehave.${fault.field}`;
+  const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/embedded-node.md for their options.`;
+  return { field, message: fault.message, hint };
 }

@@ -22,7 +22,7 @@ const local = createLocalDeployer({ openTransport: () => assert.fail("nothing is
 const compose = createComposeDeployer({ env: {}, openTransport: () => assert.fail("nothing is started") });
 const registry = registryOf([local, compose, createSimulationDeployer()]);
 
-/** Returns the codes and messages with which a plan with nodes of a custom kind is refused. */
+/** Returns the code and message of each problem in a plan that uses the custom node kind. */
 function refusals(write: (own: ScenarioBuilder) => ScenarioBuilder, deployer = "local"): string[] {
   try {
     const own = scenario("own")
@@ -36,7 +36,7 @@ function refusals(write: (own: ScenarioBuilder) => ScenarioBuilder, deployer = "
   }
 }
 
-test("plans nodes of a custom kind without a chain: forecasts no blocks and adds no expectations", () => {
+test("a plan for a custom node kind forecasts no blocks and adds no chain expectations", () => {
   const written = scenario("own")
     .topologyWith((t) => t.nodes(3))
     .withNodeKind(kind)
@@ -50,7 +50,7 @@ test("plans nodes of a custom kind without a chain: forecasts no blocks and adds
   assert.deepEqual([forecast.p, forecast.expectedBlocks, forecast.settleSlots], [0, 0, 0]);
 });
 
-test("refuses what needs a blockchain, the simulation or a capability that the kind lacks", () => {
+test("a custom node kind can't be used with chain features, the simulation or unsupported faults", () => {
   const chain = "a blockchain, but nodes of the kind own have none";
   assert.deepEqual(
     refusals((own) => own.wallets(10).transactionsWith((txs) => txs.rate(1))),
@@ -86,7 +86,7 @@ test("refuses what needs a blockchain, the simulation or a capability that the k
   );
 });
 
-test("connects all members of a service, so a fault can name the link between any two", () => {
+test("custom nodes are fully connected, so a fault can target the link between any two", () => {
   const lossy = (own: ScenarioBuilder) =>
     own
       .withNodeKind({ ...kind, capabilities: ["node.restart", "link.loss"] })
@@ -97,7 +97,7 @@ test("connects all members of a service, so a fault can name the link between an
   assert.deepEqual(refusals(lossy, "compose"), []);
 });
 
-test("refuses a value that isn't a node kind when the plan is built", () => {
+test("build() rejects an invalid node kind", () => {
   const build = (wrong: unknown) => () =>
     scenario("own")
       .topologyWith((t) => t.nodes(3))

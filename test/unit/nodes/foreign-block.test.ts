@@ -5,7 +5,7 @@ import type { Transport } from "../../../lib/model/node-client.ts";
 import { createNodeClient } from "../../../lib/nodes/client/node-client.ts";
 import { foreignBlock } from "../../support/foreign-chain.ts";
 
-/** Returns a transport to a node that always gives the same answer. @param change texts in it to replace */
+/** Returns a transport that always responds with this JSON, after replacing `from` with `to`. */
 const answering = (json: unknown, [from, to]: readonly [string, string] = ["", ""]): Transport => ({
   request: async () => ({ status: 200, text: JSON.stringify(json).replaceAll(from, to) }),
   close: async () => undefined,
@@ -13,7 +13,7 @@ const answering = (json: unknown, [from, to]: readonly [string, string] = ["", "
 
 const block = foreignBlock(ZERO_ID, 7);
 
-it("outlines blocks of foreign nodes without the transactions that it can't read", async () => {
+it("skips unreadable transactions in the blocks of external nodes", async () => {
   const client = createNodeClient("validator-0", answering(block.json), true);
   const outline = await client.outline(block.id);
   assert.deepEqual(outline?.txs, [block.known]);
@@ -22,28 +22,28 @@ it("outlines blocks of foreign nodes without the transactions that it can't read
   assert.deepEqual(
     outline?.messages.map(({ channel }) => channel.slice(0, 2)),
     ["aa", "bb"],
-    "messages beside an unknown operation count",
+    "messages in a transaction with an unknown operation still count",
   );
 });
 
-it("leaves out foreign transactions whose amounts a JSON number can't hold", async () => {
+it("skips external transactions with amounts too large for a JSON number", async () => {
   const outputs = `"outputs":[{"value":18446744073709551615,"pk":"${ZERO_ID}"}]`;
   const client = createNodeClient("validator-0", answering(block.json, ['"outputs":[]', outputs]), true);
   const outline = await client.outline(block.id);
   assert.deepEqual([outline?.txs, outline?.unreadable, outline?.messages.length], [[], 2, 2]);
 });
 
-it("refuses unknown operations from nodes of its own", async () => {
+it("rejects unknown operations from nodes that the run started itself", async () => {
   const client = createNodeClient("validator-0", answering(block.json));
   await assert.rejects(client.outline(block.id), { code: "NR-NODE-ANSWER" });
 });
 
-it("refuses a foreign block that breaks the rules for known operations", async () => {
+it("rejects an external block that contains a known but malformed operation", async () => {
   const client = createNodeClient("validator-0", answering(block.json, ["aa".repeat(32), "aa"]), true);
   await assert.rejects(client.outline(block.id), { code: "NR-NODE-ANSWER" });
 });
 
-it("refuses a foreign block with another id than the one asked for", async () => {
+it("rejects an external block whose id isn't the requested one", async () => {
   const client = createNodeClient("validator-0", answering(block.json), true);
   await assert.rejects(client.outline(ZERO_ID), { code: "NR-NODE-ANSWER" });
 });

@@ -51,7 +51,7 @@ function render(plan: Plan) {
   return referenceKind.render({ plan, binding, genesis: referenceKind.genesis(plan), node });
 }
 
-test("equal plans have equal genesis blocks; another seed gives another one", () => {
+test("the genesis block is deterministic for a plan, and changes with the seed", () => {
   const names = ["validator-0", "executor-0"];
   const { id } = referenceKind.genesis(planOf(names));
   assert.equal(referenceKind.genesis(planOf(names)).id, id);
@@ -88,7 +88,7 @@ test("creates as many subnetworks as nodes, each with at least two members", () 
   assert.deepEqual([large.shares, large.needed, large.members.length], [256, 128, 256]);
 });
 
-test("slot occupancy follows from the running stake", () => {
+test("the fraction of occupied slots depends on the stake that is online", () => {
   const consensus = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" } as const;
   const p = (alive: number[]) => referenceKind.occupancy(consensus, alive, 4_000);
   assert.ok(Math.abs(p([1_000, 1_000, 1_000, 1_000]) - 0.9) < 1e-12);
@@ -113,7 +113,7 @@ test("renders all files that a node needs, with the plan's patch merged in", () 
   assert.equal(config.chainStartMs, 1_700_000_000_000);
 });
 
-test("refuses a patch that makes the configuration invalid before anything starts", () => {
+test("rejects an invalid configuration patch before anything starts", () => {
   const refusal = (configPatch: Json) => {
     try {
       render(planOf(["validator-0"], { configPatch }));

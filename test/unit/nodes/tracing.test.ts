@@ -11,7 +11,7 @@ const METRICS = "http://127.0.0.1:9090/api/v1/otlp/v1/metrics";
 const read = (env: Record<string, string>) =>
   tracingOf(readEnvironment(env), { observability: { metricsOtlpIngestUrl: METRICS } });
 
-test("writes log filters and OTLP endpoints as each generation of nodes reads them", () => {
+test("writes log filters and OTLP endpoints in the format of each node generation", () => {
   const tracing = read({ NOMOS_LOG_FILTER: "libp2p=warn, chain::leader = Debug,", NOMOS_OTLP_ENDPOINT: TRACES });
   const filters = { libp2p: "WARN", "chain::leader": "DEBUG" };
   const traces = { endpoint: TRACES, service_name: NODE.name, sample_ratio: 0.5 };
@@ -33,7 +33,7 @@ test("writes log filters and OTLP endpoints as each generation of nodes reads th
   });
 });
 
-test("prefers the variables to the defaults and to the plan", () => {
+test("environment variables override the defaults and the plan", () => {
   const { level, metricsUrl, env } = read({
     LOGOS_BLOCKCHAIN_LOG_LEVEL: "warn",
     NOMOS_LOG_FILTER: "chain=trace",
@@ -50,7 +50,7 @@ for (const [name, value] of Object.entries({
   NOMOS_OTLP_METRICS_ENDPOINT: "localhost:9090",
   OTEL_METRIC_EXPORT_INTERVAL: "5s",
 })) {
-  test(`refuses a malformed ${name}, but only for real nodes`, () => {
+  test(`rejects a malformed ${name}, but only for real nodes`, () => {
     const environment = readEnvironment({ [name]: value });
     const message = new RegExp(`^${name} is "(?!.*canary)`);
     assert.throws(() => tracingOf(environment, {}), { code: "NR-PLAN-ENVIRONMENT", message });

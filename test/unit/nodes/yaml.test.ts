@@ -7,12 +7,12 @@ import { toYaml } from "../../../lib/nodes/real/yaml.ts";
 const BASE = { logger: { "!File": { directory: "logs", prefix: "a" } } };
 const patched = (patch: Json) => toYaml(merge(BASE, patch) as object);
 
-test("keeps the tag of a value that a patch changes", () => {
+test("a patched value keeps its YAML tag", () => {
   const expected = '"logger": !File\n  "directory": "logs"\n  "prefix": "b"\n';
   assert.equal(patched({ logger: { "!File": { prefix: "b" } } }), expected);
 });
 
-test("lets a patch choose another variant", () => {
+test("a patch can select a different enum variant", () => {
   assert.equal(patched({ logger: { "!Gelf": { addr: "here" } } }), '"logger": !Gelf\n  "addr": "here"\n');
   assert.equal(patched({ logger: "Stdout" }), '"logger": "Stdout"\n');
 });

@@ -16,7 +16,7 @@ interface Reply {
   readonly text?: string;
 }
 
-/** Returns a client for a server that gives each request the same answer. */
+/** Returns a client for a server that sends the same response to every request. */
 async function facing(t: TestContext, { status = 200, json, text }: Reply, peer?: string): Promise<NodeClient> {
   const server = createServer((_, response) => response.writeHead(status).end(text ?? JSON.stringify(json)));
   server.listen(0, "127.0.0.1");
@@ -31,7 +31,7 @@ async function facing(t: TestContext, { status = 200, json, text }: Reply, peer?
   return client;
 }
 
-/** Returns the answer that a real node gave to a request of this name. */
+/** Returns the recorded response of a real node with this name. */
 function recorded(name: string): Reply {
   return answers.answers.find((answer) => answer.name === name) ?? assert.fail(`there is no answer ${name}`);
 }
@@ -39,7 +39,7 @@ function recorded(name: string): Reply {
 const TIP = { lib: "11".repeat(32), tip: "22".repeat(32), slot: 266, height: 43 };
 const ANSWER = { ...TIP, lib_slot: 202 };
 
-test("reads the state of the chain in the forms of all versions", async (t) => {
+test("parses the chain info format of every release", async (t) => {
   const forms: [json: unknown, mode: string][] = [
     [{ ...ANSWER, mode: "Online" }, "Online"],
     [{ ...ANSWER, mode: "Bootstrapping" }, "Bootstrapping"],
@@ -55,7 +55,7 @@ test("reads the state of the chain in the forms of all versions", async (t) => {
   }
 });
 
-test("reads recorded blocks, and ignores operations that it doesn't know", async (t) => {
+test("reads recorded blocks, and ignores unknown operations", async (t) => {
   for (const block of blocks) {
     const strange = { mantle_tx: { hash: "ab".repeat(32), ops: [{ opcode: 99, payload: [1, { new: null }] }] } };
     const client = await facing(t, { json: { ...block, transactions: [...block.transactions, strange] } });
@@ -77,14 +77,14 @@ test("reads recorded blocks, and ignores operations that it doesn't know", async
   }
 });
 
-test("takes a 404 for a block or a key that the node doesn't have", async (t) => {
+test("returns null if the node responds with 404 for a block or key", async (t) => {
   const without = await facing(t, recorded("block, unknown"));
   assert.equal(await without.outline("ab".repeat(32)), null);
   const stranger = await facing(t, recorded("balance, foreign key"));
   assert.equal(await stranger.balance("ab".repeat(32)), null);
 });
 
-test("gives the node's own reason when its wallet refuses a transfer", async (t) => {
+test("returns the node's error message when its wallet rejects a transfer", async (t) => {
   const transfer = { from: "11".repeat(32), to: "22".repeat(32), amount: 5n };
   const reasons: [name: string, status: number, reason: string][] = [
     ["transfer, too much", 500, "Wallet does not have enough funds, available=189998322"],
@@ -96,13 +96,13 @@ test("gives the node's own reason when its wallet refuses a transfer", async (t)
   }
 });
 
-test("notices that another node answers at the address", async (t) => {
+test("detects that a different node is using the address", async (t) => {
   const { peer_id, n_peers } = recorded("network").json as { peer_id: string; n_peers: number };
   const own = await facing(t, recorded("network"), peer_id);
   assert.equal((await own.networkInfo()).peers, n_peers);
   const other = await facing(t, recorded("network"), "12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf");
   await assert.rejects(other.networkInfo(), {
     code: "NR-NODE-ANSWER",
-    message: `another node answers at the address of validator-0: it is the peer ${peer_id}`,
+    message: `a different node, with peer id ${peer_id}, is using the address of validator-0`,
   });
 });

@@ -23,10 +23,10 @@ function bindingOf(plan: Plan): Binding {
   };
 }
 
-/** Releases with the dialect that they read. */
+/** The index of the dialect that each release accepts. */
 const RELEASES = { "0.3.0": 0, "0.3.1": 0, "0.3.6": 1 };
 
-/** Lets the stand-in check the files in a folder as a release does. */
+/** Runs the stand-in's `--check-config` on a folder, as the given release. */
 function check(folder: string, release: string): unknown {
   const args = [join(folder, "user.yaml"), "--deployment", join(folder, "deployment.yaml"), "--check-config"];
   process.env["STAND_IN_VERSION"] = release;
@@ -38,7 +38,7 @@ function check(folder: string, release: string): unknown {
 }
 
 for (const count of [1, 3, 10]) {
-  test(`each release accepts the files of each of ${count} nodes`, (t) => {
+  test(`every release accepts the configuration files of a ${count}-node network`, (t) => {
     const folder = scratch(t);
     const written = scenario("files")
       .topologyWith((topology) => topology.networkFull().validators(count))

@@ -24,56 +24,56 @@ function refusals(write: Write, profile?: string): string[] {
 const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = {
   "an executor": [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)),
-    "NR-PLAN-NODE-KIND the plan has 1 executor, but nodes of the kind logos are all validators | Use validators(3) without executors, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind reference.",
   ],
   "a star": [
     (r) => r.topologyWith((t) => t.networkStar()),
-    "NR-PLAN-NODE-KIND nodes of the kind logos can't form a star: they dial peers only at their own start, so the first restart could split the network for good | Use networkFull(), --set topology.layout=full, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND logos nodes can't form a star: they only dial their peers at startup, so a restart could split the network permanently | Use networkFull(), --set topology.layout=full, or --node-kind reference.",
   ],
-  "a block in each slot": [
+  "an active slot coefficient of 1": [
     (r) => r.topologyWith((t) => t.activeSlotCoeff(1)),
-    "NR-PLAN-NODE-KIND the active slot coefficient is 1, but nodes of the kind logos need a value below 1 | Use 0.2, their default, or another number below 1.",
+    "NR-PLAN-NODE-KIND the active slot coefficient is 1, but logos nodes need a value below 1 | Use their default of 0.2, or another number below 1.",
   ],
-  "another rule for ties": [
+  "a different tie-break rule": [
     (r) => r.topologyWith((t) => t.tieBreak("smaller-id")),
-    'NR-PLAN-NODE-KIND the rule for ties is smaller-id, but nodes of the kind logos keep the block that they saw first | Remove tieBreak(...), or use tieBreak("first-seen").',
+    'NR-PLAN-NODE-KIND the tie-break rule is smaller-id, but logos nodes always keep the block they saw first | Remove tieBreak(...), or use tieBreak("first-seen").',
   ],
-  "half a second": [
+  "half-second slots": [
     (r) => r.topologyWith((t) => t.slotDuration("500ms")),
     "NR-PLAN-SLOT the plan has slots of 500 ms, but nodes of the kind logos need a multiple of 1000 ms | Use a slot of 1000 ms.",
   ],
   "too many wallets": [
     (r) => r.wallets(250),
-    "NR-PLAN-NODE-KIND 3 nodes and 250 wallets need 256 notes in the genesis, two for each node and one for each wallet, but nodes of the kind logos read at most 255 | Use wallets(249) or fewer.",
+    "NR-PLAN-NODE-KIND 3 nodes and 250 wallets need 256 genesis notes (two per node and one per wallet), but logos nodes allow at most 255 | Use wallets(249) or fewer.",
   ],
   "too many nodes": [
     (r) => r.topologyWith((t) => t.validators(200)),
-    "NR-PLAN-NODE-KIND 200 nodes need 400 notes in the genesis, two for each node and one for each wallet, but nodes of the kind logos read at most 255 | Use validators(127) or fewer.",
+    "NR-PLAN-NODE-KIND 200 nodes need 400 genesis notes (two per node and one per wallet), but logos nodes allow at most 255 | Use validators(127) or fewer.",
   ],
   "too much stake": [
     (r) => r.topologyWith((t) => t.stake(1, 10_000_000)),
-    "NR-PLAN-NODE-KIND the nodes have a stake of 10002000 together, but nodes of the kind logos count only up to 5000000 | Use smaller stakes: only their ratio matters.",
+    "NR-PLAN-NODE-KIND the total stake is 10002000, but the limit for logos nodes is 5000000 | Use smaller stakes: only their ratio matters.",
   ],
   "too much money": [
     (r) => r.initializeWallet(1e11, 10),
-    "NR-PLAN-NODE-KIND the wallets have 100000000000 tokens together, but nodes of the kind logos count only up to 30000000000 | Use at most 30000000000 tokens.",
+    "NR-PLAN-NODE-KIND the wallets hold 100000000000 tokens in total, but the limit for logos nodes is 30000000000 | Use at most 30000000000 tokens.",
   ],
-  "a fault of the leader": [
+  "a fault that targets the leader": [
     (r) => r.enableNodeControl().chaosWith((chaos) => chaos.kill({ at: "10s", for: "10s", targets: leaders() })),
     "NR-PLAN-NODE-KIND leaders() can't find its targets: blocks of the kind logos don't show who made them | Use one(), or name the nodes.",
   ],
   "an expectation about fees": [
     (r) => r.expectConservation(),
-    "NR-PLAN-NODE-KIND the expectation conservation can't judge nodes of the kind logos: their transfers pay fees that no block names | Remove it.",
+    "NR-PLAN-NODE-KIND the expectation conservation can't be checked on logos nodes: their blocks don't record the fees that transfers pay | Remove this expectation.",
   ],
   "an expectation about leaders": [
     (r) => r.expectFairShare(),
-    "NR-PLAN-NODE-KIND the expectation fair-share can't judge nodes of the kind logos: their blocks don't show who made them | Remove it.",
+    "NR-PLAN-NODE-KIND the expectation fair-share can't be checked on logos nodes: their blocks don't identify the proposer | Remove this expectation.",
   ],
   blobs: [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)).daWith((blobs) => blobs.blobRate(1)),
-    "NR-PLAN-NODE-KIND the plan has 1 executor, but nodes of the kind logos are all validators | Use validators(3) without executors, or --node-kind reference.",
-    "NR-PLAN-NODE-KIND nodes of the kind logos hold no blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
   ],
   "a clock offset": [
     (r) => r.enableNodeControl().chaosWith((c) => c.clockOffset({ at: "30s", for: "20s", offset: "1s" })),
@@ -118,10 +118,10 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
 };
 
 for (const [what, [write, ...texts]] of Object.entries(REFUSED)) {
-  test(`refuses ${what} for real nodes, and says what works`, () => assert.deepEqual(refusals(write), texts));
+  test(`rejects ${what} for real nodes, and suggests an alternative`, () => assert.deepEqual(refusals(write), texts));
 }
 
-test("refuses the profile fast for real nodes", () => {
+test("rejects the fast profile for real nodes", () => {
   assert.deepEqual(
     refusals((r) => r, "fast"),
     [
@@ -130,7 +130,7 @@ test("refuses the profile fast for real nodes", () => {
   );
 });
 
-test("accepts what the hints of refused plans propose", () => {
+test("the plans suggested by the hints are accepted", () => {
   const accepted: Write[] = [
     (r) => r.wallets(249),
     (r) => r.topologyWith((t) => t.validators(127)),

@@ -28,7 +28,7 @@ test("hashes recorded headers as the real node does", () => {
   }
 });
 
-test("names a message as the channel's next message does", () => {
+test("a message's id matches the parent field of the channel's next message", () => {
   const messages = BLOCKS.flatMap((block: { transactions: { mantle_tx: { ops: { opcode: number }[] } }[] }) =>
     block.transactions.flatMap(({ mantle_tx }) => mantle_tx.ops.filter(({ opcode }) => opcode === 17)),
   );

@@ -15,7 +15,7 @@ function warnings(fault: "kill" | "stop" | "pause", f: number, k = 10): string[]
   );
 }
 
-test("warns that a restarted real node can finalise its own blocks on a quick chain", () => {
+test("warns that a restarted real node can finalise its own blocks on a fast chain", () => {
   for (const fault of ["kill", "stop"] as const) {
     assert.deepEqual(warnings(fault, 0.5), [
       "after validator-1 restarts, its blocks may reach nobody for 60s: in up to 10.7 % of such restarts, it finalises its own chain (k 10) | Use securityParam(19), a lower activeSlotCoeff, or more nodes.",
@@ -23,11 +23,11 @@ test("warns that a restarted real node can finalise its own blocks on a quick ch
   }
 });
 
-test("doesn't warn of a pause, the default pace or a late finality", () => {
+test("doesn't warn about a pause, the default block rate or a large security parameter", () => {
   assert.deepEqual([...warnings("pause", 0.5), ...warnings("kill", 0.2), ...warnings("kill", 0.5, 19)], []);
 });
 
-test("computes the chance of an unheard node's fork as a count of all lotteries does", () => {
+test("the fork probability of an isolated node matches an enumeration of all lottery outcomes", () => {
   const [own, others, k, slots] = [0.3, 0.4, 2, 7];
   const count = (left: number, mine: number, theirs: number): number => {
     if (theirs > mine) return count(left, 0, 0);

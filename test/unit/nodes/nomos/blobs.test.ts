@@ -7,16 +7,16 @@ import { blobCodeOf } from "../../../../lib/nodes/nomos/blobs.ts";
 import { shareOf } from "../../../../lib/nodes/nomos/shares.ts";
 import { recorded } from "./recorded.ts";
 
-/** Starts like the file with KZG parameters of the real node. */
+/** This file has the same first bytes as the real node's KZG parameters. */
 const KZG_FILE = resolve(import.meta.dirname, "../../../stand-in/nomos/circuits/kzgrs_test_params");
 const code = blobCodeOf(readFileSync(KZG_FILE));
 
-/** Writes each chunk of 31 bytes as an element of 32. */
+/** Pads each 31-byte chunk to a 32-byte field element. */
 function columnOf(data: Uint8Array): Uint8Array {
   return hexToBytes(bytesToHex(data).replace(/.{62}/g, "$&00"));
 }
 
-test("recognises the shares of blobs that the real node dispersed, and recovers the data", () => {
+test("verifies the shares of blobs dispersed by the real node, and recovers their data", () => {
   for (const { data, blob } of recorded("blobs.json") as { data: string; blob: string }[]) {
     const column = columnOf(hexToBytes(data));
     const share = shareOf(blob, { index: 0, column });

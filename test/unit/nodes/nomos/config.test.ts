@@ -20,7 +20,7 @@ const IDS = [
   "6f10a873162832d9566aa226f2c2d674dd7242a19dbae74ac01071e64d177f29",
   "f9cbcd2328be624b01ce8ac7152cacb994b6839e1436582073b5dc4747a4853c",
 ];
-/** Reads a configuration. The node accepts some durations in several spellings, which become the same one. */
+/** Parses a configuration, and normalises the durations that the node accepts in several formats. */
 function read(text: string): ReturnType<typeof parse> {
   return parse(text.replace(/"(\d+)\.0+"/g, '"$1.0"').replace(/: \[(\d+), 0\]/g, ': "$1.0"'), { customTags });
 }
@@ -31,7 +31,7 @@ const CASES: readonly [file: string, index: number, network: string, executors: 
   ["executor.yaml", 2, "127.77.10", 1],
 ];
 for (const [file, index, network, executors] of CASES) {
-  test(`writes the configuration with which a real node worked: ${file}`, () => {
+  test(`reproduces a configuration that worked with a real node: ${file}`, () => {
     const expected = read(recordedText(file));
     const nodes = IDS.map((id, n): KeyedNode => {
       const host = `${network}.${n + 1}`;
@@ -42,7 +42,7 @@ for (const [file, index, network, executors] of CASES) {
     const services: Service[] = executors > 0 ? ["DA", "BN"] : ["BN"];
     const parts = nodes.map(({ keys, addresses }) => ({ keys, stake: 1_000, addresses: serviceAddresses(addresses) }));
     const { genesis_tx } = expected.cryptarchia.service.starting_state;
-    // Each proof is different, so the recorded ones are used.
+    // Proofs are randomised, so reuse the recorded ones.
     const proofs = genesis_tx.ops_proofs.slice(1).map(({ zk_sig }: { zk_sig: never }) => zk_sig);
     const [year, day, hour, minute, second] = expected.time.chain_start_time;
     const config = nodeConfig(
@@ -60,7 +60,7 @@ for (const [file, index, network, executors] of CASES) {
   });
 }
 
-test("lets a restarted node finish its download before the next fault can take its peer down", () => {
+test("a restarted node finishes its download before the next fault can take its peer down", () => {
   const addresses = { host: "127.77.3.1", peerPort: 1, blendPort: 2, daPort: 3, apiPort: 4, testingPort: 5 };
   const [node, ...peers] = IDS.map(
     (id): KeyedNode => ({ role: "validator", addresses, keys: nodeKeys(hexToBytes(id)) }),

@@ -8,7 +8,7 @@ import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registry } from "../../plan/registry.ts";
 
-test("refuses what the nodes of December 2025 can't carry, with the reason", () => {
+test("rejects each setting that the December 2025 nodes don't support", () => {
   const written = scenario("much")
     .topologyWith((t) => t.networkStar().validators(29).executors(1))
     .wallets(200)
@@ -47,7 +47,7 @@ function refusalOf(plan: () => unknown): string {
   assert.fail("the plan was accepted");
 }
 
-test("refuses a pause after which a node would stay alone", () => {
+test("rejects a pause long enough to isolate a node permanently", () => {
   assert.equal(planWith("pause", "8s").nodeKind, "nomos");
   assert.equal(
     refusalOf(() => planWith("pause", "9s")),
@@ -55,14 +55,14 @@ test("refuses a pause after which a node would stay alone", () => {
   );
 });
 
-test("refuses even a short partition", () => {
+test("rejects even a short partition", () => {
   assert.match(
     refusalOf(() => planWith("partition", "8s")),
     /link[.]partition.*nomos/,
   );
 });
 
-test("chooses the kind of nodes by the variable or flag that names their program", () => {
+test("infers the node kind from the variable or flag that sets the program's path", () => {
   const kindBy = (env: Record<string, string>, flags = {}) =>
     resolve(three().build(), { drawnSeed: "1", environment: readEnvironment(env), ...flags }, builtIn().registry).plan
       .nodeKind;
@@ -86,7 +86,7 @@ test("warns that faults can lose blobs", () => {
       .chaosWith((chaos) => chaos.restart({ at: "10s", targets: "executor-1" }));
   const warns = (written: ReturnType<typeof blobs>) =>
     resolve(written.build(), { drawnSeed: "1", nodeKind: "nomos" }, builtIn().registry).warnings.some(({ message }) =>
-      message.startsWith("nodes of the kind nomos can lose blobs during faults"),
+      message.startsWith("nomos nodes can lose blobs during faults"),
     );
   assert.deepEqual([restarts(), blobs(), restarts().without("data-availability")].map(warns), [true, false, false]);
 });

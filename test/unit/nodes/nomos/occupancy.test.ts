@@ -4,7 +4,7 @@ import { createNomosKind } from "../../../../lib/nodes/nomos/kind.ts";
 
 const CONSENSUS = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" } as const;
 
-test("knows how many slots have a block, also when a node has the whole stake", () => {
+test("predicts the fraction of occupied slots, even if one node has all the stake", () => {
   const { occupancy } = createNomosKind({});
   const percent = (...stakes: number[]) =>
     Math.round(

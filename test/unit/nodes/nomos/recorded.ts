@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
-/** Returns the text of a recording of the real node. */
+/** Reads a file that was recorded from the real node. */
 export function recordedText(file: string): string {
   return readFileSync(join(import.meta.dirname, "recorded", file), "utf8");
 }

@@ -22,10 +22,10 @@ interface Setting {
   asked(): number;
 }
 
-/** Starts a server that answers as a broken or foreign node would, and a client that treats it as one of ours. */
+/** Starts a server that imitates a broken or unexpected node, and connects a client to it. */
 async function facing(t: TestContext, answer: Answer): Promise<Setting> {
   let asked = 0;
-  // Connections are kept, however slow the machine is.
+  // Keep connections alive, however slow the machine is.
   const server = createServer({ keepAliveTimeout: 75_000 }, (request, response) => {
     asked++;
     answer(request, response);
@@ -66,7 +66,7 @@ test("reports a refused connection", async (t) => {
   );
 });
 
-test("reports silence from a stopped node, which still accepts connections", async (t) => {
+test("times out on a paused node that still accepts connections", async (t) => {
   const network = await layOut(t, { validators: 1 });
   const [node] = network.nodes as [TestNode];
   node.start();
@@ -82,7 +82,7 @@ test("reports silence from a stopped node, which still accepts connections", asy
   assert.equal((await client.info({ timeoutMs: 20_000 })).height >= 0, true);
 });
 
-test("reports an HTTP error with the node's own text", async (t) => {
+test("reports an HTTP error with the node's message", async (t) => {
   const { client } = await facing(t, (_request, response) => response.writeHead(500).end("the disk is gone"));
   await fails(
     client.headers(),
@@ -91,11 +91,21 @@ test("reports an HTTP error with the node's own text", async (t) => {
   );
 });
 
-test("reports answers that break the contract", async (t) => {
+test("reports responses that don't match the API", async (t) => {
   const cases: [string, unknown, (client: NodeClient) => Promise<unknown>, RegExp][] = [
-    ["a wrong shape", { tip: 1 }, (client) => client.info(), /lib: Invalid key: .*; received "\{\\"tip\\":1\}"$/],
-    ["too few statuses", [], (client) => client.txStatus([ZERO_ID]), /0 statuses for 1 transactions$/],
-    ["another block", someBlock(), (client) => client.block(ZERO_ID), /block [0-9a-f]{64} instead of 0{64}$/],
+    [
+      "JSON with the wrong shape",
+      { tip: 1 },
+      (client) => client.info(),
+      /lib: Invalid key: .*; received "\{\\"tip\\":1\}"$/,
+    ],
+    ["fewer statuses than transactions", [], (client) => client.txStatus([ZERO_ID]), /0 statuses for 1 transactions$/],
+    [
+      "a block other than the requested one",
+      someBlock(),
+      (client) => client.block(ZERO_ID),
+      /block [0-9a-f]{64} instead of 0{64}$/,
+    ],
   ];
   for (const [what, answer, ask, says] of cases) {
     await t.test(what, async (t) => {
@@ -103,7 +113,7 @@ test("reports answers that break the contract", async (t) => {
       await fails(ask(client), "NR-NODE-ANSWER", says);
     });
   }
-  await t.test("not JSON", async (t) => {
+  await t.test("a response that isn't JSON", async (t) => {
     const { client } = await facing(t, (_request, response) => response.end("<html>"));
     await fails(client.info(), "NR-NODE-ANSWER", /received "<html>"$/);
   });
@@ -138,7 +148,7 @@ test("a call cancelled by its caller fails with the caller's reason", async (t) 
   await assert.rejects(client.info({ signal: cancel.signal }), reason);
 });
 
-test("reports whether a node accepted a transaction, already had it or refused it", async (t) => {
+test("reports whether a node accepted a transaction, already had it or rejected it", async (t) => {
   const tx = signInscription({ channel: ZERO_ID, inscription: new Uint8Array(1), parent: ZERO_ID });
   const submitTo = async (status: number, text: string) => {
     const { client } = await facing(t, (_request, response) => response.writeHead(status).end(text));
@@ -154,7 +164,7 @@ test("reports whether a node accepted a transaction, already had it or refused i
   assert.deepEqual(await submitTo(422, "bad proof"), { accepted: false, status: 422, reason: "bad proof" });
 });
 
-test("after a kept connection breaks, repeats a GET once and never a POST", async (t) => {
+test("retries a GET once if a keep-alive connection breaks, but never a POST", async (t) => {
   const good: Answer = (_request, response) => response.end(JSON.stringify([]));
   let breaks = 0;
   const { client, asked } = await facing(t, (request, response) => {

@@ -10,7 +10,7 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { proxiedFetch } from "../../../../lib/nodes/client/proxied-fetch.ts";
 import { scratch } from "../../../support/program.ts";
 
-/** @returns its `HOST:PORT` */
+/** Starts the server and returns its `HOST:PORT`. */
 async function listening(t: TestContext, server: Server, host: string): Promise<string> {
   server.listen(0, host);
   await once(server, "listening");
@@ -21,7 +21,7 @@ async function listening(t: TestContext, server: Server, host: string): Promise<
   return `${host}:${(server.address() as AddressInfo).port}`;
 }
 
-test("downloads use the proxy in the environment, except for loopback and NO_PROXY", async (t) => {
+test("downloads use the configured proxy, except for loopback and NO_PROXY hosts", async (t) => {
   const asked: string[] = [];
   const proxy = createServer((request, response) => {
     asked.push(`${request.url}`);

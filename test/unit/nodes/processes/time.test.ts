@@ -3,7 +3,7 @@ import test from "node:test";
 import { timeServerFor } from "../../../../lib/nodes/real/time.ts";
 
 test("refuses to pause real nodes that can't reach a time server", async () => {
-  // No run takes this address, so this machine can't listen at it.
+  // This address is never assigned, so this machine can't listen on it.
   const gateway = "198.19.255.1";
   assert.equal(await timeServerFor({ gateway, needs: ["node.restart"] }), null);
   await assert.rejects(timeServerFor({ gateway, needs: ["node.pause"] }), { code: "NR-NODE-KIND" });

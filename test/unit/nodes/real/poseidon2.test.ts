@@ -14,7 +14,7 @@ test("hashes field elements as the real node does", () => {
   for (const [elements, hash] of known) assert.equal(poseidon2(elements.map(BigInt)), hash);
 });
 
-test("permutes as the plain computation does", () => {
+test("the WebAssembly permutation matches a plain BigInt implementation", () => {
   const element = fc.oneof(fc.constantFrom(0n, 1n, FIELD - 1n), fc.bigInt({ min: 0n, max: FIELD - 1n }));
   const state = fc.tuple(element, element, element);
   fc.assert(

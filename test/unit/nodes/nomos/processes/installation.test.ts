@@ -18,7 +18,7 @@ const WHOLE: NomosSettings = {
   image: undefined,
 };
 
-test("finds the executor beside the node, and circuits and KZG parameters", async () => {
+test("finds the executor next to the node, as well as the circuits and KZG parameters", async () => {
   const found = await findInstallation({ ...WHOLE, executor: undefined }, {}, new Set(["validator", "executor"]));
   assert.deepEqual(
     [...found.programs.values()].map(({ path }) => path),
@@ -27,7 +27,7 @@ test("finds the executor beside the node, and circuits and KZG parameters", asyn
   assert.equal(found.kzgFile, join(STAND_IN, "circuits/kzgrs_test_params"));
 });
 
-/** Writes a program that answers like a node's, but dislikes every configuration. */
+/** Writes a program that reports a node's version, but rejects every configuration. */
 function picky(t: TestContext, complaint: string): string {
   const path = join(scratch(t), "nomos-node");
   const script = `#!/bin/sh\n[ "$1" = --version ] && echo nomos-node 0.1.0 && exit\necho '${complaint}' >&2\nexit 1\n`;
@@ -35,7 +35,7 @@ function picky(t: TestContext, complaint: string): string {
   return path;
 }
 
-/** Packs a bundle of one file, in a new working folder. */
+/** Creates a bundle with a single file, in a new working directory. */
 function bundleOf(t: TestContext, name: string, content: string): string {
   const before = process.cwd();
   t.after(() => process.chdir(before));
@@ -50,12 +50,17 @@ const FAULTS: readonly [what: string, given: (t: TestContext) => Partial<NomosSe
   [
     ["a missing program", () => ({ validator: "/none/nomos-node" }), "NR-NODE-MISSING", /^\/none\/nomos-node is not/],
     [
-      "no program in the PATH",
+      "a program that isn't in the PATH",
       () => ({ validator: undefined }),
       "NR-NODE-MISSING",
       /^nomos-node is neither in the PATH/,
     ],
-    ["another program", () => ({ validator: "/bin/echo" }), "NR-NODE-PROGRAM", /^\/bin\/echo is not nomos-node/],
+    [
+      "a program that isn't the node",
+      () => ({ validator: "/bin/echo" }),
+      "NR-NODE-PROGRAM",
+      /^\/bin\/echo is not nomos-node/,
+    ],
     [
       "a bundle without its meta file",
       (t) => ({ bundle: bundleOf(t, "nomos-node", "") }),
@@ -68,23 +73,23 @@ const FAULTS: readonly [what: string, given: (t: TestContext) => Partial<NomosSe
       "NR-TASK-BUNDLE",
       /^bundle.tar has node revision 1111111, not the requested 2222222$/,
     ],
-    ["missing circuits", () => ({ circuits: "/none" }), "NR-NODE-CIRCUITS", /^there are no circuits in \/none$/],
+    ["missing circuits", () => ({ circuits: "/none" }), "NR-NODE-CIRCUITS", /^no circuits found in \/none$/],
     ["missing KZG parameters", () => ({ kzgFile: "/none" }), "NR-NODE-CIRCUITS", /KZG parameters at \/none$/],
     [
-      "a program without its feature testing",
+      "a program built without the testing feature",
       (t) => ({ validator: picky(t, 'Error: Unrecognized fields in config: ["testing_http"]') }),
       "NR-NODE-PROGRAM",
-      /was built without its feature testing$/,
+      /was built without the Cargo feature "testing"$/,
     ],
     [
-      "a program of another time",
+      "a program with a different configuration format",
       (t) => ({ validator: picky(t, "Error: missing field `api`") }),
       "NR-NODE-VERSION",
-      /\(0\.1\.0\) refuses the configuration: Error: missing field `api`$/,
+      /\(0\.1\.0\) rejects the generated configuration: Error: missing field `api`$/,
     ],
   ];
 for (const [what, given, code, says] of FAULTS) {
-  test(`refuses ${what}`, async (t) => {
+  test(`reports ${what}`, async (t) => {
     await assert.rejects(findInstallation({ ...WHOLE, ...given(t) }, {}, new Set(["validator"])), (error) => {
       assert.ok(error instanceof CodedError);
       assert.equal(error.code, code);
