@@ -3,27 +3,27 @@ import type { Message } from "../machine/types.ts";
 import { Disguise } from "./disguise.ts";
 import type { MisbehaviourOf } from "./misbehaviour.ts";
 
-/** A node that shows an old state of its chain. */
+/** A node that reports a stale view of its chain. */
 export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
   override info(): ChainInfo {
     const info = this.machine.info();
-    if (!this.begun) return info;
-    const tip = this.#back(info.tip, info.height, ({ header }) => header.slot > this.slot - this.dose.slots);
+    if (!this.active) return info;
+    const tip = this.#back(info.tip, info.height, ({ header }) => header.slot > this.slot - this.settings.slots);
     const deepest = tip.height - this.config.consensus.k;
     const lib = this.#back(tip.id, tip.height, (_, height) => height > deepest);
     return { ...info, tip: tip.id, height: tip.height, slot: tip.slot, lib: lib.id };
   }
 
-  /** Returns the first block from `id` back that `passes` doesn't skip; genesis if it skips all of them. */
+  /** Walks back from `id` to the first block for which `skip` is false, or else to the genesis block. */
   #back(
     id: HeaderId,
     height: number,
-    passes: (block: Block, height: number) => boolean,
+    skip: (block: Block, height: number) => boolean,
   ): { readonly id: HeaderId; readonly height: number; readonly slot: number } {
     let at = id;
     let left = height;
     for (let block = this.machine.block(at); block; block = this.machine.block(at)) {
-      if (!passes(block, left)) return { id: at, height: left, slot: block.header.slot };
+      if (!skip(block, left)) return { id: at, height: left, slot: block.header.slot };
       at = block.header.parent;
       left--;
     }
@@ -35,14 +35,14 @@ export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
   }
 
   override branchTips(): readonly HeaderId[] {
-    return this.begun ? [this.info().tip] : this.machine.branchTips();
+    return this.active ? [this.info().tip] : this.machine.branchTips();
   }
 
   override balance(pk: NotePublicKey, tip?: HeaderId): bigint | null {
     return this.machine.balance(pk, tip ?? this.info().tip);
   }
 
-  protected override tell(message: Message): Message {
+  protected override filterMessage(message: Message): Message {
     if (message.type !== "hello") return message;
     const { tip, height } = this.info();
     return { ...message, tip, height };
@@ -53,14 +53,14 @@ export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
 export class LiesAboutHeight extends Disguise<MisbehaviourOf<"lie-about-height">> {
   override info(): ChainInfo {
     const info = this.machine.info();
-    return this.begun ? { ...info, height: this.#wrong(info.height) } : info;
+    return this.active ? { ...info, height: this.#wrong(info.height) } : info;
   }
 
   #wrong(height: number): number {
-    return Math.max(0, height + this.dose.by);
+    return Math.max(0, height + this.settings.by);
   }
 
-  protected override tell(message: Message): Message {
+  protected override filterMessage(message: Message): Message {
     return message.type === "hello" ? { ...message, height: this.#wrong(message.height) } : message;
   }
 }

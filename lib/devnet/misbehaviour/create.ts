@@ -4,21 +4,35 @@ import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
 import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
 import type { Disguised } from "./disguise.ts";
-import type { Misbehaviour } from "./misbehaviour.ts";
+import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
 import { AcceptsDoubleSpends, DOUBLE_SPENDING, DropsTransactions } from "./transactions.ts";
 
-/** Configures a node's machine and its misbehaviour, if any. */
 export interface NodeMachineConfig extends MachineConfig {
-  /** Honest when absent. */
+  /** The node is honest if this is absent. */
   readonly misbehave?: Misbehaviour;
 }
 
-/**
- * Creates a node's machine. If the node is configured to misbehave, an honest machine is wrapped in a disguise.
- * Otherwise the same as `createMachine`.
- */
+const DISGUISES: {
+  readonly [K in Misbehaviour["kind"]]: new (
+    node: Disguised,
+    settings: MisbehaviourOf<K>,
+  ) => Machine;
+} = {
+  "withhold-blocks": WithholdsBlocks,
+  "drop-transactions": DropsTransactions,
+  equivocate: Equivocates,
+  "serve-old-tip": ServesOldTip,
+  "lie-about-height": LiesAboutHeight,
+  "accept-double-spends": AcceptsDoubleSpends,
+  "lose-shares": LosesShares,
+  "corrupt-shares": CorruptsShares,
+  "withhold-shares": WithholdsShares,
+  stall: Stalls,
+};
+
+/** Like `createMachine`, but wraps the state machine in a disguise if the node is configured to misbehave. */
 export function createNodeMachine(
   config: NodeMachineConfig,
   snapshot: Snapshot | null,
@@ -26,34 +40,14 @@ export function createNodeMachine(
   memo: SharedMemo = createSharedMemo(),
 ): Machine {
   const { misbehave } = config;
-  if (!misbehave) return createMachine(config, snapshot, now, memo);
-  if (misbehave.kind === "accept-double-spends") {
-    // Results under other ledger rules must not be shared with honest machines.
-    const machine = createMachine(config, snapshot, now, createSharedMemo(), DOUBLE_SPENDING);
-    return new AcceptsDoubleSpends({ machine, config }, misbehave);
-  }
-  return disguise({ machine: createMachine(config, snapshot, now, memo), config }, misbehave);
+  // Results computed under different ledger rules must not be shared with honest nodes.
+  const machine =
+    misbehave?.kind === "accept-double-spends"
+      ? createMachine(config, snapshot, now, createSharedMemo(), DOUBLE_SPENDING)
+      : createMachine(config, snapshot, now, memo);
+  return misbehave ? disguise({ machine, config }, misbehave.kind, misbehave) : machine;
 }
 
-function disguise(node: Disguised, dose: Exclude<Misbehaviour, { kind: "accept-double-spends" }>): Machine {
-  switch (dose.kind) {
-    case "withhold-blocks":
-      return new WithholdsBlocks(node, dose);
-    case "drop-transactions":
-      return new DropsTransactions(node, dose);
-    case "equivocate":
-      return new Equivocates(node, dose);
-    case "serve-old-tip":
-      return new ServesOldTip(node, dose);
-    case "lie-about-height":
-      return new LiesAboutHeight(node, dose);
-    case "lose-shares":
-      return new LosesShares(node, dose);
-    case "corrupt-shares":
-      return new CorruptsShares(node, dose);
-    case "withhold-shares":
-      return new WithholdsShares(node, dose);
-    case "stall":
-      return new Stalls(node, dose);
-  }
+function disguise<K extends Misbehaviour["kind"]>(node: Disguised, kind: K, settings: MisbehaviourOf<K>): Machine {
+  return new DISGUISES[kind](node, settings);
 }

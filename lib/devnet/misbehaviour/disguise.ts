@@ -5,48 +5,50 @@ import { type Misbehaviour, misbehaviourText } from "./misbehaviour.ts";
 
 const LOG = "nomos_node::misbehaviour";
 
-/** The machine behind a disguise, and its configuration. */
+/** The honest state machine behind a disguise, and its configuration. */
 export interface Disguised {
   readonly machine: Machine;
   readonly config: MachineConfig;
 }
 
 /**
- * Makes an honest machine look dishonest: it changes what the machine hears, sends and tells clients, but not how it
- * works. As pure as the machine. Each subclass overrides what its kind of misbehaviour affects.
+ * Wraps an honest state machine to make it misbehave. A disguise alters the machine's inputs, its outputs and its
+ * replies to clients, but not its logic, and does no I/O. Each subclass overrides the parts that its misbehaviour
+ * affects.
  */
 export abstract class Disguise<M extends Misbehaviour> implements Machine {
   protected readonly machine: Machine;
   protected readonly config: MachineConfig;
-  protected readonly dose: M;
+  protected readonly settings: M;
   protected now = Number.NEGATIVE_INFINITY;
-  #notes: string[] = [];
+  #warnings: string[] = [];
 
-  constructor({ machine, config }: Disguised, dose: M) {
+  constructor({ machine, config }: Disguised, settings: M) {
     this.machine = machine;
     this.config = config;
-    this.dose = dose;
+    this.settings = settings;
   }
 
   start(now: number): Step {
     this.now = now;
-    this.note(`misbehaves on purpose, as configured: ${misbehaviourText(this.dose)}`);
-    return this.#said(this.machine.start(now));
+    this.warn(`misbehaves on purpose, as configured: ${misbehaviourText(this.settings)}`);
+    return this.finish(this.machine.start(now));
   }
 
   handle(input: Input, now: number): Step {
     this.now = Math.max(this.now, now);
-    const heard = this.begun ? this.hear(input) : { input };
-    const step = this.machine.handle(heard.input ?? { type: "tick" }, now);
-    const said = this.#said(step);
-    return heard.answer ? { ...said, outputs: [...said.outputs, heard.answer] } : said;
+    const filtered = this.active ? this.filterInput(input) : { input };
+    const step = this.machine.handle(filtered.input ?? { type: "tick" }, now);
+    const result = this.finish(step);
+    return filtered.answer ? { ...result, outputs: [...result.outputs, filtered.answer] } : result;
   }
 
-  #said({ outputs, wake }: Step): Step {
-    const said = this.begun ? this.say(outputs) : outputs;
-    const notes = this.#notes.map((text): Output => ({ type: "log", level: "WARN", target: LOG, text }));
-    this.#notes = [];
-    return { outputs: [...notes, ...said], wake };
+  /** Filters a step's outputs, and adds the pending warnings. */
+  protected finish({ outputs, wake }: Step): Step {
+    const visible = this.active ? this.filterOutputs(outputs) : outputs;
+    const warnings = this.#warnings.map((text): Output => ({ type: "log", level: "WARN", target: LOG, text }));
+    this.#warnings = [];
+    return { outputs: [...warnings, ...visible], wake };
   }
 
   /** The slot of the last input. */
@@ -55,40 +57,41 @@ export abstract class Disguise<M extends Misbehaviour> implements Machine {
   }
 
   /** True once the node has begun to misbehave. */
-  protected get begun(): boolean {
-    return this.slot >= ("fromSlot" in this.dose ? this.dose.fromSlot : 0);
-  }
-
-  /** True if the misbehaviour affects the item with these names. The same names always give the same result. */
-  protected falls(...names: readonly (string | number)[]): boolean {
-    const share = "percent" in this.dose ? this.dose.percent : 100;
-    return share >= 100 || randomStream(this.config.identity.name, this.dose.kind, ...names).float() * 100 < share;
-  }
-
-  /** Writes a line to the node's log. */
-  protected note(text: string): void {
-    this.#notes.push(text);
+  protected get active(): boolean {
+    return this.slot >= ("fromSlot" in this.settings ? this.settings.fromSlot : 0);
   }
 
   /**
-   * Returns the input to pass on to the machine. If `input` is null, the machine gets nothing; `answer`, if any, is
-   * sent in its place.
+   * Decides whether the misbehaviour affects an item. The decision is random, but always the same for the same names.
    */
-  protected hear(input: Input): { readonly input: Input | null; readonly answer?: Output } {
+  protected affects(...names: readonly (string | number)[]): boolean {
+    const share = "percent" in this.settings ? this.settings.percent : 100;
+    return share >= 100 || randomStream(this.config.identity.name, this.settings.kind, ...names).float() * 100 < share;
+  }
+
+  /** Writes a warning to the node's log at the end of this step. */
+  protected warn(text: string): void {
+    this.#warnings.push(text);
+  }
+
+  /**
+   * Returns the input to pass to the state machine, or null to drop it. An `answer` is sent on the machine's behalf.
+   */
+  protected filterInput(input: Input): { readonly input: Input | null; readonly answer?: Output } {
     return { input };
   }
 
   /** Returns the outputs that leave the node. */
-  protected say(outputs: readonly Output[]): readonly Output[] {
+  protected filterOutputs(outputs: readonly Output[]): readonly Output[] {
     return outputs.flatMap((output): readonly Output[] => {
       if (output.type !== "send") return [output];
-      const message = this.tell(output.message);
+      const message = this.filterMessage(output.message);
       return message ? [{ ...output, message }] : [];
     });
   }
 
-  /** Returns what the node sends in place of this message, if anything. */
-  protected tell(message: Message): Message | null {
+  /** Returns the message to send instead of this one, or null to drop it. */
+  protected filterMessage(message: Message): Message | null {
     return message;
   }
 

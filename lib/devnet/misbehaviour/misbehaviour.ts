@@ -1,20 +1,20 @@
 import * as v from "valibot";
 
-/** The first slot in which the node misbehaves; 0 means from its start. */
+/** The first slot in which the node misbehaves; 0 means from the start. */
 const fromSlot = v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 0);
-/** The percentage of its blocks, received transactions or shares that is affected. */
+/** The percentage of blocks, transactions or shares that are affected. */
 const percent = v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(100)), 100);
 const whole = v.pipe(v.number(), v.integer(), v.minValue(1));
 
-/** One misbehaviour of an embedded node and its dose: the `misbehave` field of the node's configuration. */
+/** The `misbehave` field of an embedded node's configuration: a kind of misbehaviour and its options. */
 export const MisbehaviourSchema = v.variant("kind", [
   /** Produces blocks and builds on them, but sends them to nobody. */
   v.strictObject({ kind: v.literal("withhold-blocks"), percent, fromSlot }),
-  /** Accepts clients' transactions but drops them, and also drops those that neighbours pass on. */
+  /** Accepts transactions from clients and neighbours, but drops them. */
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
   /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
   v.strictObject({ kind: v.literal("equivocate"), percent, fromSlot }),
-  /** Shows clients and neighbours its chain as it was `slots` slots ago. */
+  /** Reports its chain to clients and neighbours as it was `slots` slots ago. */
   v.strictObject({ kind: v.literal("serve-old-tip"), slots: whole, fromSlot }),
   /** Reports its tip's height plus `by`, which may be negative. */
   v.strictObject({
@@ -26,10 +26,7 @@ export const MisbehaviourSchema = v.variant("kind", [
     ),
     fromSlot,
   }),
-  /**
-   * Accepts transactions with spent inputs, passes them on and includes them in blocks. Accepts blocks that contain
-   * them.
-   */
+  /** Accepts, relays and proposes transactions with spent inputs, and accepts blocks that contain them. */
   v.strictObject({ kind: v.literal("accept-double-spends") }),
   /** Acknowledges shares but doesn't keep them. */
   v.strictObject({ kind: v.literal("lose-shares"), percent, fromSlot }),
@@ -37,20 +34,18 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("corrupt-shares"), percent, fromSlot }),
   /** Keeps shares but doesn't serve them. */
   v.strictObject({ kind: v.literal("withhold-shares"), percent, fromSlot }),
-  /** Stops working but still answers clients that ask for its chain. */
+  /** Stops working, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("stall"), fromSlot }),
 ]);
 
 export type Misbehaviour = v.InferOutput<typeof MisbehaviourSchema>;
-/** One kind of misbehaviour with its dose. */
 export type MisbehaviourOf<K extends Misbehaviour["kind"]> = Extract<Misbehaviour, { readonly kind: K }>;
 
-/** All kinds of misbehaviour. */
 export const MISBEHAVIOURS: readonly Misbehaviour["kind"][] = MisbehaviourSchema.options.map(
   ({ entries }) => entries.kind.literal,
 );
 
-/** Returns the first problem of a `misbehave` value and the field that has it; null if the value is valid. */
+/** Returns the first problem in a `misbehave` value, with the affected field; null if the value is valid. */
 export function misbehaviourFault(value: unknown): { readonly field: string; readonly message: string } | null {
   const result = v.safeParse(MisbehaviourSchema, value, { abortEarly: true });
   if (result.success) return null;
@@ -59,8 +54,8 @@ export function misbehaviourFault(value: unknown): { readonly field: string; rea
   return { field, message: field === "kind" ? `there is no such misbehaviour, ${issue.received}` : issue.message };
 }
 
-/** Formats a misbehaviour for people: `withhold-blocks (percent 100, fromSlot 8)`. */
-export function misbehaviourText({ kind, ...dose }: Misbehaviour): string {
-  const fields = Object.entries(dose).map(([field, value]) => `${field} ${value}`);
+/** Formats a misbehaviour for display, for example `withhold-blocks (percent 100, fromSlot 8)`. */
+export function misbehaviourText({ kind, ...settings }: Misbehaviour): string {
+  const fields = Object.entries(settings).map(([field, value]) => `${field} ${value}`);
   return fields.length === 0 ? kind : `${kind} (${fields.join(", ")})`;
 }

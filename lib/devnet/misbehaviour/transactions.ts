@@ -9,8 +9,8 @@ import type { MisbehaviourOf } from "./misbehaviour.ts";
 
 /** A node that accepts transactions and drops them. */
 export class DropsTransactions extends Disguise<MisbehaviourOf<"drop-transactions">> {
-  /** The machine still refuses malformed transactions: a node that accepts everything is easy to spot. */
-  protected override hear(input: Input): { readonly input: Input | null; readonly answer?: Output } {
+  /** Malformed transactions are still rejected, because a node that accepts everything would be too easy to spot. */
+  protected override filterInput(input: Input): { readonly input: Input | null; readonly answer?: Output } {
     if (input.type === "message" && input.message.type === "tx") {
       return { input: this.#drops(input.message.tx) ? null : input };
     }
@@ -19,14 +19,14 @@ export class DropsTransactions extends Disguise<MisbehaviourOf<"drop-transaction
   }
 
   #drops(signed: SignedTx): boolean {
-    return verifyTx(signed).ok && this.falls(ledgerHash(signed.tx.ledger));
+    return verifyTx(signed).ok && this.affects(ledgerHash(signed.tx.ledger));
   }
 }
 
-/** A node whose ledger lets spent notes be spent again. Its ledger rules do all the work; nothing is disguised. */
+/** A node that allows double spending. It needs no overrides: {@link DOUBLE_SPENDING} does all the work. */
 export class AcceptsDoubleSpends extends Disguise<MisbehaviourOf<"accept-double-spends">> {}
 
-/** The ledger rules of such a node: a transaction that spends a spent note still creates its outputs. */
+/** Ledger rules under which a transaction creates its outputs even if its inputs are already spent. */
 export const DOUBLE_SPENDING: LedgerRules = {
   apply(state, taken, signed) {
     const applied = applyTx(state, signed);

@@ -1,7 +1,7 @@
 import type { Clock } from "../../core/clock.ts";
 import { pause } from "../../core/wait.ts";
 
-/** A timer that can be set again: a new time replaces the old one. */
+/** A resettable timer. Setting a new time replaces the old one. */
 export class Alarm {
   readonly #clock: Clock;
   readonly #ring: () => void;
@@ -13,7 +13,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Rings once, `ms` from now. An armed timer with an earlier time is kept and armed again when it fires. */
+  /** Rings once, `ms` from now. If a pending timer fires earlier than that, it is kept and re-armed when it fires. */
   set(ms: number): void {
     this.#due = this.#clock.now() + ms;
     if (this.#armed && this.#armed.at <= this.#due) return;

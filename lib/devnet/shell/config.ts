@@ -24,7 +24,7 @@ export const NodeConfigSchema = v.strictObject({
   leaderSecret: hex32,
   /** The genesis transaction and the leaders' keys, as written by `lib/chain/genesis-json.ts`. */
   genesis: v.unknown(),
-  /** The expected id of the genesis. */
+  /** The id that the genesis must have. */
   genesisId: hex32,
   consensus: v.strictObject({
     slotMs: count,
@@ -33,7 +33,7 @@ export const NodeConfigSchema = v.strictObject({
     tieBreak: v.picklist(["smaller-id", "first-seen"]),
   }),
   da: v.strictObject({ shares: count, needed: count, members: v.array(v.array(name)), samples: count }),
-  /** Wall time of slot 0 in ms since 1970. */
+  /** The wall-clock time of slot 0, in ms since 1970. */
   chainStartMs: v.number(),
   /** Offset of the node's clock from this machine's wall clock. */
   clockOffsetMs: v.optional(v.number(), 0),
@@ -41,30 +41,25 @@ export const NodeConfigSchema = v.strictObject({
     host: name,
     port,
     testingPort: port,
-    /** After this time the node answers with status 408. */
+    /** Requests that take longer than this get status 408. */
     timeoutMs: v.optional(positive, 30_000),
     maxBodyBytes: v.optional(count, 10 * 1024 * 1024),
-    /**
-     * The requests that a client address may send at once, and how many more it may send per second. No limit by
-     * default.
-     */
+    /** The burst size and sustained request rate allowed per client address. There is no limit by default. */
     rateLimit: v.optional(v.strictObject({ burst: count, perSecond: positive })),
   }),
   peers: v.strictObject({
     host: name,
     port,
-    /** Every other node. */
+    /** All other nodes of the network. */
     nodes: v.array(v.strictObject({ name, host: name, port })),
     /** Names of the nodes that this one gossips with. */
     neighbours: v.array(name),
     /** Initial conditions of the links to peers, by name. Conditions set at run time replace them. */
     links: v.optional(v.record(v.string(), linkConditionsSchema), {}),
   }),
-  /**
-   * Conditions at the start, as if set at run time: link conditions, and a clock offset in addition to `clockOffsetMs`.
-   */
+  /** Fault conditions to apply at startup, as if set at run time. The clock offset is added to `clockOffsetMs`. */
   imposed: v.optional(v.strictObject({ links: v.record(v.string(), linkConditionsSchema), clockOffsetMs: v.number() })),
-  /** Misbehaviour, to test which expectations catch it. The node is honest by default. */
+  /** Makes the node misbehave, to test which expectations catch it. The node is honest by default. */
   misbehave: v.optional(MisbehaviourSchema),
   mempoolCapacity: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(65_536))),
   /** Path of the node's state file, relative to this file. */
@@ -74,20 +69,20 @@ export const NodeConfigSchema = v.strictObject({
 
 /** The configuration as written in the file. */
 export type NodeConfigFile = v.InferInput<typeof NodeConfigSchema>;
-/** The configuration as read: with defaults, and the store's path made absolute. */
+/** The loaded configuration, with defaults filled in and an absolute path for the store. */
 export type NodeConfig = v.InferOutput<typeof NodeConfigSchema>;
 
 /**
- * Reads and checks a configuration file (JSON).
+ * Reads and validates a JSON configuration file.
  * @throws CodedError NR-NODE-CONFIG naming the file and the field
  */
 export async function loadConfig(path: string): Promise<NodeConfig> {
-  const config = checkConfig(path, parse(path, await read(path)));
+  const config = checkConfig(path, await readJson(path));
   return { ...config, store: resolve(dirname(path), config.store) };
 }
 
 /**
- * Checks a configuration and fills in its defaults.
+ * Validates a configuration and fills in its defaults.
  * @param where the file's name, for messages
  * @throws CodedError NR-NODE-CONFIG naming the field
  */
@@ -99,8 +94,8 @@ export function checkConfig(where: string, json: unknown): NodeConfig {
   }
   const { name, peers, da } = result.output;
   const known = new Set(peers.nodes.map((node) => node.name));
-  const nameless = [...peers.neighbours, ...Object.keys(peers.links)].find((peer) => !known.has(peer));
-  if (nameless !== undefined) throw invalid(where, `peers.nodes: has no entry for ${nameless}`);
+  const unknown = [...peers.neighbours, ...Object.keys(peers.links)].find((peer) => !known.has(peer));
+  if (unknown !== undefined) throw invalid(where, `peers.nodes: has no entry for ${unknown}`);
   if (known.has(name)) throw invalid(where, `peers.nodes: must not list ${name} itself`);
   if (da.members.length !== da.shares) {
     throw invalid(where, `da.members: ${da.shares} shares need ${da.shares} subnetworks, not ${da.members.length}`);
@@ -110,18 +105,18 @@ export function checkConfig(where: string, json: unknown): NodeConfig {
 
 /**
  * Returns the genesis of the node's network.
- * @throws CodedError NR-NODE-CONFIG when its id isn't the one in the file; NR-CHAIN-JSON or NR-CHAIN-GENESIS when it is
+ * @throws CodedError NR-NODE-CONFIG if its id doesn't match `genesisId`; NR-CHAIN-JSON or NR-CHAIN-GENESIS if it is
  *   invalid
  */
 export function genesisOfConfig(config: NodeConfig): Genesis {
   const genesis = genesisFromJson(config.genesis);
   if (genesis.id === config.genesisId) return genesis;
   throw new CodedError("NR-NODE-CONFIG", `genesisId: the genesis has the id ${genesis.id}, not ${config.genesisId}`, {
-    hint: "Use the file exactly as the run wrote it.",
+    hint: "Use the configuration file that the run generated, without changes.",
   });
 }
 
-/** Returns the part of the configuration that the node's machine needs. */
+/** Returns the part of the configuration that the node's state machine needs. */
 export function machineConfig(config: NodeConfig, genesis: Genesis): NodeMachineConfig {
   return {
     identity: { name: config.name, role: config.role, leaderSecret: hexToBytes(config.leaderSecret) },
@@ -135,18 +130,13 @@ export function machineConfig(config: NodeConfig, genesis: Genesis): NodeMachine
   };
 }
 
-async function read(path: string): Promise<string> {
-  try {
-    return await readFile(path, "utf8");
-  } catch (error) {
+async function readJson(path: string): Promise<unknown> {
+  const text = await readFile(path, "utf8").catch((error: unknown) => {
     throw new CodedError("NR-NODE-CONFIG", `can't read ${path}: ${systemCode(error) ?? errorText(error)}`, {
       hint: "Pass the node's configuration file: nomos-run node --config FILE",
       cause: error,
     });
-  }
-}
-
-function parse(path: string, text: string): unknown {
+  });
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -155,7 +145,5 @@ function parse(path: string, text: string): unknown {
 }
 
 function invalid(where: string, what: string): CodedError {
-  return new CodedError("NR-NODE-CONFIG", `${where}: ${what}`, {
-    hint: "docs/embedded-node.md describes every field.",
-  });
+  return new CodedError("NR-NODE-CONFIG", `${where}: ${what}`, { hint: "See docs/embedded-node.md for all fields." });
 }

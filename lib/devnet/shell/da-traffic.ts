@@ -4,36 +4,30 @@ import type { Message } from "../machine/types.ts";
 interface Tally {
   sharesSent: number;
   sharesAcknowledged: number;
-  samplesAsked: number;
-  samplesGot: number;
+  samplesRequested: number;
+  samplesReceived: number;
 }
 
-/** Failure rates towards one peer, 0 to 1. */
-export interface FailureRates {
-  readonly dispersal: number;
-  readonly sampling: number;
-}
-
-/** Counts data-availability messages with each peer, and blocks them for chosen peers. */
+/** Counts the data-availability messages exchanged with each peer, and drops those of blocked peers. */
 export class DaTraffic {
   readonly #blocked = new Set<string>();
   readonly #tallies = new Map<string, Tally>();
 
-  /** Returns true and counts the message if it may pass. */
+  /** Counts the message. Returns false if it must be dropped. */
   sent(to: string, message: Message): boolean {
     if (!isDa(message)) return true;
     if (this.#blocked.has(to)) return false;
     if (message.type === "share") this.#tally(to).sharesSent++;
-    if (message.type === "sample-request") this.#tally(to).samplesAsked++;
+    if (message.type === "sample-request") this.#tally(to).samplesRequested++;
     return true;
   }
 
-  /** Returns true and counts the message if it may pass. */
+  /** Counts the message. Returns false if it must be dropped. */
   received(from: string, message: Message): boolean {
     if (!isDa(message)) return true;
     if (this.#blocked.has(from)) return false;
     if (message.type === "share-ack") this.#tally(from).sharesAcknowledged++;
-    if (message.type === "sample-reply" && message.share !== null) this.#tally(from).samplesGot++;
+    if (message.type === "sample-reply" && message.share !== null) this.#tally(from).samplesReceived++;
     return true;
   }
 
@@ -53,29 +47,28 @@ export class DaTraffic {
     return this.#blocked.delete(peer);
   }
 
-  /**
-   * Returns, for each peer, the rate of shares without an acknowledgement and of sample requests without a share. Those
-   * still in progress count as failures.
-   */
-  failureRates(): ReadonlyMap<string, FailureRates> {
-    const rates = new Map<string, FailureRates>();
-    for (const [peer, tally] of this.#tallies) {
-      rates.set(peer, {
-        dispersal: missing(tally.sharesAcknowledged, tally.sharesSent),
-        sampling: missing(tally.samplesGot, tally.samplesAsked),
-      });
-    }
-    return rates;
+  /** Returns the failure rates per peer for `/da/monitor-stats`. Requests that are still in flight count as failures. */
+  failureRates() {
+    const rates = [...this.#tallies].map(([peer, tally]) => [
+      peer,
+      {
+        dispersal_failure_rate: failureRate(tally.sharesAcknowledged, tally.sharesSent),
+        sampling_failure_rate: failureRate(tally.samplesReceived, tally.samplesRequested),
+        // There is no replication: the disperser sends each share to all members of its subnetwork.
+        replication_failure_rate: "0",
+      },
+    ]);
+    return Object.fromEntries(rates);
   }
 
   #tally(peer: string): Tally {
-    const none = { sharesSent: 0, sharesAcknowledged: 0, samplesAsked: 0, samplesGot: 0 };
+    const none = { sharesSent: 0, sharesAcknowledged: 0, samplesRequested: 0, samplesReceived: 0 };
     return getOrMake(this.#tallies, peer, () => none);
   }
 }
 
-function missing(got: number, asked: number): number {
-  return asked === 0 ? 0 : Math.max(0, asked - got) / asked;
+function failureRate(succeeded: number, attempted: number): string {
+  return String(attempted === 0 ? 0 : Math.max(0, attempted - succeeded) / attempted);
 }
 
 function isDa({ type }: Message): boolean {

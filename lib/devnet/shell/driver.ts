@@ -20,19 +20,19 @@ export interface DriverOptions {
   readonly machine: Machine;
   readonly store: Store;
   readonly clock: Clock;
-  /** Returns the machine's time, which never goes back. */
+  /** Returns the state machine's time, which never goes backwards. */
   now(): number;
   readonly log: Log;
   send(to: string, message: Message): void;
   /** Called with the blocks that became final in a step, oldest first. */
   onFinal(blocks: readonly FinalBlock[]): void;
-  /** Called for a bug or a full disk. The machine takes no further steps. */
+  /** Called if a step throws, for example on a full disk. The state machine takes no further steps. */
   onFault(error: unknown): void;
 }
 
 /**
- * Steps the machine, one input at a time. Commits a step's records in one transaction before any of its messages leave
- * the node.
+ * Runs the state machine, one input at a time. Each step's records are committed in one transaction before any of its
+ * messages are sent.
  */
 export class Driver {
   readonly #options: DriverOptions;
@@ -50,12 +50,11 @@ export class Driver {
     this.#final = { id: lib, height: options.store.heightOf(lib) };
   }
 
-  /** Takes the first step. */
   start(): void {
     this.#run((now) => this.#options.machine.start(now));
   }
 
-  /** Takes one step. Does nothing after {@link stop} or a fault. */
+  /** Runs one step. Does nothing after {@link stop} or an error. */
   handle(input: Input): void {
     this.#run((now) => this.#options.machine.handle(input, now));
   }
@@ -68,7 +67,7 @@ export class Driver {
     return answer;
   }
 
-  /** Disperses a client's blob. Resolves when the dispersal has ended. */
+  /** Disperses a client's blob. Resolves when the dispersal has succeeded or failed. */
   disperse(request: DisperseRequest): Promise<Dispersed> {
     const call = this.#calls++;
     const answer = new Promise<Dispersed>((resolve) => this.#dispersals.set(call, resolve));

@@ -7,7 +7,7 @@ export interface FinalBlock {
   readonly height: number;
 }
 
-/** Sends each newly final block to all current listeners. */
+/** Publishes newly finalised blocks to subscribers. */
 export class FinalBlocks {
   readonly #listeners = new Set<(block: FinalBlock) => void>();
 
@@ -15,7 +15,7 @@ export class FinalBlocks {
     for (const block of blocks) for (const listener of this.#listeners) listener(block);
   }
 
-  /** Passes on the blocks that become final from now on, until the signal aborts. */
+  /** Calls the listener for each block that is finalised from now on, until the signal aborts. */
   async follow(listener: (block: FinalBlock) => void, signal: AbortSignal): Promise<void> {
     this.#listeners.add(listener);
     if (!signal.aborted) await once(signal, "abort");

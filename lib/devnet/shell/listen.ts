@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import type { Server } from "node:net";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 
@@ -8,25 +9,16 @@ const REASONS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Starts listening, and resolves once the server does.
+ * Starts a server and resolves once it is listening.
  * @param what names the service in the error message
  * @throws CodedError NR-NODE-PORT naming address and port
  */
-export function listen(server: Server, host: string, port: number, what: string): Promise<void> {
-  return new Promise((resolve, reject) => {
-    const failed = (error: Error) => {
-      const reason = REASONS[systemCode(error) ?? ""] ?? errorText(error);
-      reject(
-        new CodedError("NR-NODE-PORT", `can't listen on ${host}:${port} (${what}): ${reason}`, {
-          hint: "Free this address, or give the node another one.",
-          cause: error,
-        }),
-      );
-    };
-    server.once("error", failed);
-    server.listen({ host, port }, () => {
-      server.off("error", failed);
-      resolve();
+export async function listen(server: Server, host: string, port: number, what: string): Promise<void> {
+  await once(server.listen({ host, port }), "listening").catch((error: unknown) => {
+    const reason = REASONS[systemCode(error) ?? ""] ?? errorText(error);
+    throw new CodedError("NR-NODE-PORT", `can't listen on ${host}:${port} (${what}): ${reason}`, {
+      hint: "Free this address, or give the node another one.",
+      cause: error,
     });
   });
 }

@@ -7,13 +7,13 @@ const LEVELS: readonly LogLevel[] = ["DEBUG", "INFO", "WARN", "ERROR"];
 export type Log = (level: LogLevel, target: string, text: string) => void;
 
 /**
- * Creates a log in tracing-subscriber's default format, without colours: `2025-12-12T14:37:20.123456Z  INFO
- * cryptarchia::service: proposed block ...`.
- * @param now returns wall time in ms since 1970
+ * Creates a logger that imitates tracing-subscriber's default format, without colours:
+ * `2025-12-12T14:37:20.123456Z  INFO cryptarchia::service: proposed block ...`
+ * @param now returns the wall-clock time in ms since 1970
  */
-export function createLog(least: LogLevel, now: () => number, print: (line: string) => void): Log {
+export function createLog(minimum: LogLevel, now: () => number, print: (line: string) => void): Log {
   return (level, target, text) => {
-    if (LEVELS.indexOf(level) < LEVELS.indexOf(least)) return;
+    if (LEVELS.indexOf(level) < LEVELS.indexOf(minimum)) return;
     const time = new Date(now()).toISOString().replace("Z", "000Z");
     print(`${time} ${level.padStart(5)} ${target}: ${text.replaceAll("\n", "\\n")}\n`);
   };

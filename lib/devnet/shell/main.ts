@@ -1,28 +1,26 @@
 import { CodedError } from "../../core/errors.ts";
 import { placeCarried } from "../../host/docker/containers/carried-files.ts";
-import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
 import { loadConfig } from "./config.ts";
 import { serveNode } from "./node.ts";
 
-/** A node's connections to its process. */
+/** The parts of the process that a node uses. */
 export interface NodeProcess {
   /** The arguments after `node`: `--config FILE`. */
   readonly args: readonly string[];
-  /** May contain files for the node's working directory. */
+  /** May carry files that have to be written to the node's working directory. */
   readonly env: NodeJS.ProcessEnv;
   readonly folder: string;
   /** Receives the log. */
   readonly output: { write(text: string): unknown };
-  /** Receives the error that ended the node, if any. */
+  /** Receives the error that stopped the node, if any. */
   readonly errors: { write(text: string): unknown };
-  /** Aborts to end the node. */
+  /** The node shuts down when this signal aborts. */
   readonly terminate: AbortSignal;
 }
 
-/** Exit codes of a node's process. */
-export const NODE_EXIT = {
+const NODE_EXIT = {
   ended: 0,
-  /** NR-NODE-PORT. A separate code, because the caller may try again with another port. */
+  /** NR-NODE-PORT has its own exit code, so that the caller can retry with another port. */
   portTaken: 3,
   /** The configuration is invalid. */
   refused: 64,
@@ -31,16 +29,15 @@ export const NODE_EXIT = {
 } as const;
 
 /**
- * Runs `nomos-run node --config FILE`: one embedded node, until `terminate` aborts. An error is written to `errors` as
- * one line with its code and message.
+ * Implements `nomos-run node --config FILE`: runs one embedded node until `terminate` aborts. An error is written to
+ * `errors` as one line with its code and message.
  * @returns the exit code of the process
  */
 export async function runNode({ args, env, folder, output, errors, terminate }: NodeProcess): Promise<number> {
   try {
     placeCarried(env, folder);
     const config = await loadConfig(configPath(args));
-    const world = { clock: systemClock, wallNow, print: (text: string) => void output.write(text) };
-    await serveNode(config, world, terminate);
+    await serveNode(config, (text) => output.write(text), terminate);
     return NODE_EXIT.ended;
   } catch (error) {
     if (!(error instanceof CodedError)) {

@@ -11,7 +11,7 @@ import { Writer } from "../../chain/encoding.ts";
 import type { Message } from "../machine/types.ts";
 import { type Frame, MAX_FRAME } from "./transport/framing.ts";
 
-/** The frame type of each message. Types 0 to 15 belong to the transport. */
+/** The frame type of each message. Types 0 to 15 are reserved for the transport. */
 const TYPE = {
   hello: 16,
   block: 17,
@@ -25,8 +25,8 @@ const TYPE = {
 } as const satisfies Record<Message["type"], number>;
 
 /**
- * Encodes a machine's message as a frame: the type, then the fields in the chain's binary layouts. Lists have u16
- * counts, and nested parts have u32 lengths.
+ * Encodes a message as a frame: the type, then the fields in the chain's binary encoding. Lists have u16 counts, and
+ * nested parts have u32 lengths.
  */
 export function writeMessage(message: Message): Frame {
   return { type: TYPE[message.type], body: writeBody(message) };
@@ -48,10 +48,7 @@ function writeBody(message: Message): Uint8Array {
     case "sync-reply": {
       const blocks = fitting(message.blocks.map(encodeBlock));
       const more = message.more || blocks.length < message.blocks.length;
-      out
-        .id(message.want)
-        .u8(more ? 1 : 0)
-        .u16(blocks.length);
+      out.id(message.want).u8(Number(more)).u16(blocks.length);
       for (const block of blocks) writePart(out, block);
       return out.finish();
     }
@@ -66,7 +63,7 @@ function writeBody(message: Message): Uint8Array {
   }
 }
 
-/** Returns the blocks that fit into one frame, but at least one. The reply tells the requester that there are more. */
+/** Returns as many blocks as fit into one frame, but at least one. */
 function fitting(blocks: readonly Uint8Array[]): readonly Uint8Array[] {
   let bytes = 0;
   const over = blocks.findIndex((block, i) => {
@@ -76,10 +73,7 @@ function fitting(blocks: readonly Uint8Array[]): readonly Uint8Array[] {
   return over === -1 ? blocks : blocks.slice(0, over);
 }
 
-/**
- * Decodes a frame.
- * @throws CodedError NR-CHAIN-DECODE unless the frame is exactly one valid message
- */
+/** @throws CodedError NR-CHAIN-DECODE unless the frame contains exactly one valid message */
 export function readMessage({ type, body }: Frame): Message {
   switch (type) {
     case TYPE.block:

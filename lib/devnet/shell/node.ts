@@ -2,9 +2,9 @@ import { randomBytes } from "node:crypto";
 import type { ApiPort } from "../../chain/http/route.ts";
 import type { Genesis } from "../../chain/types.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import type { Clock } from "../../core/clock.ts";
 import { DisposalStack } from "../../core/disposal-stack.ts";
 import { randomStream } from "../../core/random.ts";
+import { systemClock as clock, wallNow } from "../../host/machine/system-clock.ts";
 import type { Machine, Message } from "../machine/types.ts";
 import { createNodeMachine } from "../misbehaviour/create.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "./config.ts";
@@ -13,37 +13,37 @@ import { Driver } from "./driver.ts";
 import { FinalBlocks } from "./final-blocks.ts";
 import { Dispatch } from "./http/dispatch.ts";
 import { createHandlers } from "./http/handlers.ts";
-import { HttpServer } from "./http/server.ts";
+import { serveHttp } from "./http/server.ts";
 import { createLog } from "./log.ts";
 import { writeMessage } from "./message-codec.ts";
-import { NodeClock } from "./node-clock.ts";
 import { Store } from "./store.ts";
 import { writeFrame } from "./transport/framing.ts";
 import { PeerTransport } from "./transport/transport.ts";
 
-/** The node's access to the outside world. */
-export interface NodeWorld {
-  readonly clock: Clock;
-  /** Returns wall time in ms since 1970. */
-  wallNow(): number;
-  /** Receives whole lines of the node's log. */
-  print(text: string): void;
-}
-
 /**
- * Runs an embedded node until `terminate` aborts, then closes everything well within a second.
- * @throws CodedError NR-NODE-CONFIG, NR-NODE-STORE or NR-NODE-PORT when it can't start; any error that stops it later
+ * Runs an embedded node until `terminate` aborts, then shuts it down in well under a second.
+ * @param print receives each line of the node's log
+ * @throws CodedError NR-NODE-CONFIG, NR-NODE-STORE or NR-NODE-PORT if it can't start, or any error that stops it later
  */
-export async function serveNode(config: NodeConfig, world: NodeWorld, terminate: AbortSignal): Promise<void> {
+export async function serveNode(
+  config: NodeConfig,
+  print: (line: string) => void,
+  terminate: AbortSignal,
+): Promise<void> {
   await using teardown = new DisposalStack();
-  const log = createLog(config.logLevel, world.wallNow, world.print);
+  const log = createLog(config.logLevel, wallNow, print);
   const genesis = genesisOfConfig(config);
 
   const store = Store.open(config.store, { name: config.name, genesis: genesis.id });
   teardown.defer(() => store.close());
 
-  const nodeClock = new NodeClock(world, config.clockOffsetMs, config.imposed?.clockOffsetMs ?? 0);
-  const now = () => nodeClock.now();
+  let imposedOffsetMs = config.imposed?.clockOffsetMs ?? 0;
+  let latest = Number.NEGATIVE_INFINITY;
+  // The state machine's time must never go backwards, so it freezes if the wall clock or the offset does.
+  const now = () => {
+    latest = Math.max(latest, wallNow() + config.clockOffsetMs + imposedOffsetMs);
+    return latest;
+  };
   const machine = createNodeMachine(machineConfig(config, genesis), store.snapshot(), now());
   const ended = Promise.withResolvers<void>();
   const da = new DaTraffic();
@@ -51,7 +51,7 @@ export async function serveNode(config: NodeConfig, world: NodeWorld, terminate:
   const driver = new Driver({
     machine,
     store,
-    clock: world.clock,
+    clock,
     now,
     log,
     send: (to, message) => {
@@ -64,7 +64,7 @@ export async function serveNode(config: NodeConfig, world: NodeWorld, terminate:
 
   const encode = rememberLast((message: Message) => writeFrame(writeMessage(message)));
   const transport = await PeerTransport.start({
-    clock: world.clock,
+    clock,
     random: randomStream(genesis.id, config.name, "links"),
     greeting: { name: config.name, genesis: genesis.id, instance: bytesToHex(randomBytes(32)) },
     peers: config.peers,
@@ -96,33 +96,30 @@ export async function serveNode(config: NodeConfig, world: NodeWorld, terminate:
       transport.setLinks(links);
       log("INFO", "nomos_node::transport", `link conditions are now ${JSON.stringify(links)}`);
     },
-    clockOffset: () => nodeClock.imposedMs,
+    clockOffset: () => imposedOffsetMs,
     setClockOffset: (ms) => {
-      nodeClock.imposedMs = ms;
+      imposedOffsetMs = ms;
       log("INFO", "nomos_node::time", `the clock is now offset by ${ms} ms`);
-      // The next wake-up was set for the old time.
+      // The next wake-up was scheduled with the old offset, so recompute it.
       driver.handle({ type: "tick" });
     },
   });
   const { role, http } = config;
-  const { clock } = world;
-  const serve = async (port: ApiPort, number: number, what: string) => {
-    const server = await HttpServer.start(
-      {
-        http,
-        port: number,
-        dispatch: new Dispatch({ role, port, handlers, clock, timeoutMs: http.timeoutMs }),
-        clock,
-        onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),
-        onError: (request, error) => log("ERROR", "nomos_node::http", `${request} failed: ${stackOf(error)}`),
-      },
-      what,
-    );
-    teardown.defer(() => server.close());
+  const serve = async (api: ApiPort, port: number, name: string) => {
+    const close = await serveHttp({
+      name,
+      http,
+      port,
+      dispatch: new Dispatch({ role, port: api, handlers, clock, timeoutMs: http.timeoutMs }),
+      clock,
+      onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),
+      onError: (request, error) => log("ERROR", "nomos_node::http", `${request} failed: ${stackOf(error)}`),
+    });
+    teardown.defer(close);
   };
   await serve("testing", http.testingPort, "testing API");
   await serve("api", http.port, "HTTP API");
-  log("INFO", "nomos_node", greetingLine(config, genesis, machine));
+  log("INFO", "nomos_node", startupLine(config, genesis, machine));
 
   terminate.addEventListener("abort", () => ended.resolve(), { once: true });
   if (terminate.aborted) ended.resolve();
@@ -130,7 +127,7 @@ export async function serveNode(config: NodeConfig, world: NodeWorld, terminate:
   log("INFO", "nomos_node", "stopping");
 }
 
-/** Remembers the last result: a step sends the same message to many peers in a row, and it needs encoding only once. */
+/** Caches the last result. A step often sends one message to many peers, and it only needs to be encoded once. */
 function rememberLast<K extends object, V>(make: (key: K) => V): (key: K) => V {
   let last: { readonly key: K; readonly value: V } | null = null;
   return (key) => {
@@ -143,7 +140,7 @@ function stackOf(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-function greetingLine(config: NodeConfig, genesis: Genesis, machine: Machine): string {
+function startupLine(config: NodeConfig, genesis: Genesis, machine: Machine): string {
   const { height, tip } = machine.info();
   const { http, peers } = config;
   return (

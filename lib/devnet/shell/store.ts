@@ -1,6 +1,6 @@
 import { mkdirSync } from "node:fs";
 import { dirname } from "node:path";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { DatabaseSync } from "node:sqlite";
 import { decodeBlock, decodeShare, encodeBlock, encodeShare } from "../../chain/binary.ts";
 import type { LinkConditions } from "../../chain/http/link-conditions.ts";
 import type { HeaderId } from "../../chain/types.ts";
@@ -8,9 +8,9 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { PersistRecord, Snapshot } from "../machine/types.ts";
 
-/** "NRun" in ASCII. Marks the file as ours in SQLite's header. */
+/** "NRun" in ASCII. Identifies the file as a nomos-run store in SQLite's header. */
 const APPLICATION_ID = 0x4e52_756e;
-/** Must be raised with every change to the tables. Builds refuse files with another version. */
+/** Increment this whenever the tables change. Files with a different version are rejected. */
 const SCHEMA_VERSION = 1;
 
 const SCHEMA = `
@@ -24,33 +24,24 @@ const SCHEMA = `
   CREATE TABLE links (one INTEGER PRIMARY KEY CHECK (one = 1), conditions TEXT NOT NULL);
 `;
 
-/** The node and network that a store belongs to. The store of another one is refused. */
+/** The node and network that a store belongs to. No other node may open it. */
 export interface StoreOwner {
   readonly name: string;
   readonly genesis: HeaderId;
 }
 
 /**
- * The node's state on disk: an SQLite file with a write-ahead log. Commits aren't flushed to the disk (`synchronous =
- * OFF`). kill -9 still loses nothing, because the data has left the process when COMMIT returns. Only a crash of the
- * whole machine can lose data, and that ends the testnet anyway.
+ * The node's state on disk: an SQLite file with a write-ahead log. Commits aren't synced to disk. That is safe even
+ * with kill -9, because the data has reached the kernel when COMMIT returns. Only a crash of the whole machine can lose
+ * data, and that ends the testnet anyway.
  */
 export class Store {
   readonly #database: DatabaseSync;
-  readonly #insertBlock: StatementSync;
-  readonly #insertProposed: StatementSync;
-  readonly #setChain: StatementSync;
-  readonly #insertShare: StatementSync;
-  readonly #insertSampled: StatementSync;
+  readonly #write: (record: PersistRecord) => void;
 
   private constructor(database: DatabaseSync) {
     this.#database = database;
-    this.#insertBlock = database.prepare("INSERT OR IGNORE INTO blocks (id, height, bytes) VALUES (?, ?, ?)");
-    // No OR IGNORE: proposing in the same slot twice must fail here, even if the machine has a bug.
-    this.#insertProposed = database.prepare("INSERT INTO proposed (slot) VALUES (?)");
-    this.#setChain = database.prepare("INSERT OR REPLACE INTO chain (one, tip, lib) VALUES (1, ?, ?)");
-    this.#insertShare = database.prepare("INSERT OR IGNORE INTO shares (blob, share, bytes) VALUES (?, ?, ?)");
-    this.#insertSampled = database.prepare("INSERT OR IGNORE INTO sampled (blob) VALUES (?)");
+    this.#write = prepareWriter(database);
   }
 
   /**
@@ -59,13 +50,15 @@ export class Store {
    *   node or network
    */
   static open(path: string, owner: StoreOwner): Store {
-    const database = openDatabase(path);
+    let database: DatabaseSync | undefined;
     try {
+      mkdirSync(dirname(path), { recursive: true });
+      database = new DatabaseSync(path);
       database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = OFF; PRAGMA cache_size = -512;");
       prepareSchema(database, path, owner);
       return new Store(database);
     } catch (error) {
-      database.close();
+      database?.close();
       throw error instanceof CodedError ? error : unusable(path, errorText(error));
     }
   }
@@ -116,34 +109,29 @@ export class Store {
   close(): void {
     this.#database.close();
   }
-
-  #write(record: PersistRecord): void {
-    switch (record.type) {
-      case "proposed":
-        this.#insertProposed.run(record.slot);
-        return;
-      case "block":
-        this.#insertBlock.run(hexToBytes(record.block.id), record.height, encodeBlock(record.block));
-        return;
-      case "tip":
-        this.#setChain.run(hexToBytes(record.tip), hexToBytes(record.lib));
-        return;
-      case "share":
-        this.#insertShare.run(hexToBytes(record.share.blob), record.share.index, encodeShare(record.share));
-        return;
-      case "sampled":
-        this.#insertSampled.run(hexToBytes(record.blob));
-    }
-  }
 }
 
-function openDatabase(path: string): DatabaseSync {
-  try {
-    mkdirSync(dirname(path), { recursive: true });
-    return new DatabaseSync(path);
-  } catch (error) {
-    throw unusable(path, errorText(error));
-  }
+function prepareWriter(database: DatabaseSync) {
+  // No OR IGNORE: proposing in the same slot twice must fail here, even if the state machine has a bug.
+  const proposed = database.prepare("INSERT INTO proposed (slot) VALUES (?)");
+  const block = database.prepare("INSERT OR IGNORE INTO blocks (id, height, bytes) VALUES (?, ?, ?)");
+  const tip = database.prepare("INSERT OR REPLACE INTO chain (one, tip, lib) VALUES (1, ?, ?)");
+  const share = database.prepare("INSERT OR IGNORE INTO shares (blob, share, bytes) VALUES (?, ?, ?)");
+  const sampled = database.prepare("INSERT OR IGNORE INTO sampled (blob) VALUES (?)");
+  return (record: PersistRecord) => {
+    switch (record.type) {
+      case "proposed":
+        return proposed.run(record.slot);
+      case "block":
+        return block.run(hexToBytes(record.block.id), record.height, encodeBlock(record.block));
+      case "tip":
+        return tip.run(hexToBytes(record.tip), hexToBytes(record.lib));
+      case "share":
+        return share.run(hexToBytes(record.share.blob), record.share.index, encodeShare(record.share));
+      case "sampled":
+        return sampled.run(hexToBytes(record.blob));
+    }
+  };
 }
 
 function prepareSchema(database: DatabaseSync, path: string, owner: StoreOwner): void {
@@ -164,7 +152,7 @@ function prepareSchema(database: DatabaseSync, path: string, owner: StoreOwner):
   }
 }
 
-/** Creates the tables in one transaction: if the process is killed, the file stays empty. */
+/** Creates the tables in one transaction, so that a killed process never leaves a partial schema. */
 function createSchema(database: DatabaseSync, owner: StoreOwner): void {
   database.exec(`BEGIN IMMEDIATE; ${SCHEMA}
     PRAGMA application_id = ${APPLICATION_ID}; PRAGMA user_version = ${SCHEMA_VERSION};`);
@@ -174,7 +162,7 @@ function createSchema(database: DatabaseSync, owner: StoreOwner): void {
 
 function blobOf(value: unknown): Uint8Array {
   if (value instanceof Uint8Array) return value;
-  throw new TypeError("the store has no bytes in a column that needs them");
+  throw new TypeError("the store is corrupt: a BLOB column contains another type");
 }
 
 function unusable(path: string, why: string): CodedError {

@@ -23,7 +23,7 @@ export type Handlers = {
   ) => AnswerOf<(typeof ROUTES)[K]> | Promise<AnswerOf<(typeof ROUTES)[K]>>;
 };
 
-/** A request with its body. It may come from a socket or from a call in the same process. */
+/** A complete request. It comes from a socket, or from a direct call in a simulation. */
 export interface ApiRequest {
   readonly method: string;
   /** Path and query string. */
@@ -39,14 +39,12 @@ export interface ApiAnswer {
   readonly body: string | Lines<string>;
 }
 
-type AnyRoute = Route<unknown, unknown>;
-
 interface Entry {
-  readonly route: AnyRoute;
+  readonly route: Route<unknown, unknown>;
   readonly handle: (request: unknown) => unknown;
 }
 
-/** Answers the requests to one of the node's ports as the HTTP contract defines. */
+/** Routes the requests on one of the node's ports to their handlers, and encodes the responses. */
 export class Dispatch {
   /** Routes without path parameters, by path. */
   readonly #fixed: ReadonlyMap<string, readonly Entry[]>;
@@ -58,10 +56,7 @@ export class Dispatch {
     this.#clock = options.clock;
     this.#timeoutMs = options.timeoutMs;
     const entries = (Object.keys(ROUTES) as RouteName[])
-      .map((name): Entry => {
-        const handle = options.handlers[name] as (request: unknown) => unknown;
-        return { route: ROUTES[name] as unknown as AnyRoute, handle };
-      })
+      .map((name) => ({ route: ROUTES[name], handle: options.handlers[name] }) as unknown as Entry)
       .filter(({ route }) => route.port === options.port && route.roles.includes(options.role));
     this.#patterns = entries.filter(({ route }) => route.path.includes("{"));
     this.#fixed = Map.groupBy(
@@ -70,7 +65,7 @@ export class Dispatch {
     );
   }
 
-  /** Answers a request. Rejects only for a fault of the node, never for a bad request. */
+  /** Handles a request. A bad request gets an error response; the promise rejects only on an internal error. */
   async answer(request: ApiRequest): Promise<ApiAnswer> {
     try {
       return await this.#answer(request);
@@ -86,15 +81,15 @@ export class Dispatch {
     if (route.request.in === "body" && !isJson(request.contentType)) throw refuse("notJson");
     const asked = readRequest(route, parameters, query, request.body);
     const answer = handle(asked);
-    const body = writeAnswer(route, answer instanceof Promise ? await this.#inTime(answer) : answer);
+    const body = writeAnswer(route, answer instanceof Promise ? await this.#withTimeout(answer) : answer);
     return { status: 200, mediaType: route.answer.mediaType, body };
   }
 
   #find(method: string, path: string) {
     const fixed = this.#fixed.get(path)?.map((entry) => ({ ...entry, parameters: {} }));
-    const fitting = fixed ?? this.#matches(path);
-    if (fitting.length === 0) throw refuse("noRoute", path);
-    const found = fitting.find((entry) => entry.route.method === method);
+    const candidates = fixed ?? this.#matches(path);
+    if (candidates.length === 0) throw refuse("noRoute", path);
+    const found = candidates.find((entry) => entry.route.method === method);
     if (!found) throw refuse("wrongMethod", method);
     return found;
   }
@@ -106,7 +101,7 @@ export class Dispatch {
     });
   }
 
-  async #inTime(answer: Promise<unknown>): Promise<unknown> {
+  async #withTimeout(answer: Promise<unknown>): Promise<unknown> {
     const options = { clock: this.#clock, what: "the answer", timeoutMs: this.#timeoutMs };
     try {
       return await withDeadline(options, () => answer);

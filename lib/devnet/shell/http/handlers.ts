@@ -1,6 +1,6 @@
 import type { LinkConditions } from "../../../chain/http/link-conditions.ts";
 import { HttpRefusal, refuse } from "../../../chain/http/refusal.ts";
-import type { BlobId, NotePublicKey, Share } from "../../../chain/types.ts";
+import type { BlobId, NotePublicKey } from "../../../chain/types.ts";
 import { renderExposition } from "../../../telemetry/exposition.ts";
 import type { Machine } from "../../machine/types.ts";
 import type { NodeConfig } from "../config.ts";
@@ -14,7 +14,7 @@ import { metricFamilies } from "./metric-families.ts";
 /** The parts of the node that the API's handlers use. */
 export interface NodeParts {
   readonly config: NodeConfig;
-  /** Owners of the genesis notes. The node knows the balance of these keys only. */
+  /** The owners of the genesis notes. The node only reports balances for these keys. */
   readonly knownKeys: ReadonlySet<NotePublicKey>;
   readonly machine: Machine;
   readonly driver: Pick<Driver, "handle" | "submit" | "disperse">;
@@ -26,13 +26,13 @@ export interface NodeParts {
   setLinks(links: Readonly<Record<string, LinkConditions>>): void;
   clockOffset(): number;
   setClockOffset(ms: number): void;
-  /** The number of answers so far, by HTTP status. */
+  /** The number of responses so far, by HTTP status. */
   readonly answered: ReadonlyMap<number, number>;
 }
 
-/** Creates the node's handlers for all routes. */
 export function createHandlers(node: NodeParts): Handlers {
   const { machine, driver, da, config } = node;
+  const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
   return {
     chainInfo: () => machine.info(),
     headers: ({ from, to }) => machine.headers(from, to),
@@ -74,31 +74,18 @@ export function createHandlers(node: NodeParts): Handlers {
       if (machine.share(share.blob, share.index)) return null;
       throw refuse("failed", `share ${share.index} of blob ${share.blob} is invalid or doesn't belong on this node`);
     },
-    commitments: ({ blob }) => commitmentsOf(machine, blob),
-    storedCommitments: ({ blob }) => commitmentsOf(machine, blob),
+    commitments,
+    storedCommitments: commitments,
     share: ({ blob, index }) => machine.share(blob, index),
     samplingShares: ({ blob, requested, filter, returnAvailable }) => {
       const wanted = (index: number) => requested.includes(index) || (returnAvailable && !filter.includes(index));
-      return async (send) =>
-        machine
-          .shares(blob)
-          .filter(({ index }) => wanted(index))
-          .forEach(send);
+      return async (send) => {
+        for (const share of machine.shares(blob)) if (wanted(share.index)) send(share);
+      };
     },
     balancerStats: () => balancerStats(config.da.members, node.connections().directions),
-    monitorStats: () => {
-      const rates = [...da.failureRates()].map(([peer, { dispersal, sampling }]) => [
-        peer,
-        {
-          dispersal_failure_rate: String(dispersal),
-          sampling_failure_rate: String(sampling),
-          // There is no replication: the disperser sends each share to all members of its subnetwork.
-          replication_failure_rate: "0",
-        },
-      ]);
-      return Object.fromEntries(rates);
-    },
-    blacklistedPeers: () => [...da.blocked()],
+    monitorStats: () => da.failureRates(),
+    blacklistedPeers: () => da.blocked(),
     blockPeer: (peer) => da.block(peer),
     unblockPeer: (peer) => da.unblock(peer),
 
@@ -136,10 +123,6 @@ function balancerStats(
     return [String(index), { inbound: count("inbound"), outbound: count("outbound") }] as const;
   });
   return Object.fromEntries(stats);
-}
-
-function commitmentsOf(machine: Machine, blob: BlobId): Share["commitments"] | null {
-  return machine.shares(blob)[0]?.commitments ?? null;
 }
 
 function addressOf({ host, port }: { host: string; port: number }): string {

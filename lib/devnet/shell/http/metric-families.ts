@@ -1,27 +1,18 @@
 import type { MetricFamily } from "../../../telemetry/exposition.ts";
 import type { NodeParts } from "./handlers.ts";
 
-/**
- * Returns everything that `/metrics` shows: the figures of the machine and of the shell, under the real node's names
- * where it has them.
- */
+/** Returns all metrics for `/metrics`. They use the real node's names where it has an equivalent. */
 export function metricFamilies(node: NodeParts): readonly MetricFamily[] {
   const { connections, pending } = node.connections();
   const answers = [...node.answered].sort(([a], [b]) => a - b);
-  const count = (counted: (status: number) => boolean) =>
-    answers.reduce((sum, [status, times]) => sum + (counted(status) ? times : 0), 0);
+  const countFrom = (lowest: number) =>
+    answers.reduce((sum, [status, count]) => sum + (status >= lowest ? count : 0), 0);
   return [
     ...Object.entries(node.machine.metrics()).map(([name, value]) => single(name, value)),
     single("network_connections", connections),
     single("network_connections_pending", pending),
-    single(
-      "http_requests_total",
-      count(() => true),
-    ),
-    single(
-      "http_requests_failed_total",
-      count((status) => status >= 400),
-    ),
+    single("http_requests_total", countFrom(0)),
+    single("http_requests_failed_total", countFrom(400)),
     {
       name: "http_responses_total",
       type: "counter",

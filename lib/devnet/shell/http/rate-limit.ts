@@ -1,27 +1,18 @@
 import type { Clock } from "../../../core/clock.ts";
 import type { NodeConfig } from "../config.ts";
 
-type RateLimitSettings = NonNullable<NodeConfig["http"]["rateLimit"]>;
-
-/** A token bucket for each client address. */
-export class RateLimit {
-  readonly #settings: RateLimitSettings;
-  readonly #clock: Clock;
-  readonly #buckets = new Map<string, { tokens: number; at: number }>();
-
-  constructor(settings: RateLimitSettings, clock: Clock) {
-    this.#settings = settings;
-    this.#clock = clock;
-  }
-
-  /** Takes one token and returns 0. If there is none, returns the number of seconds until the next one, rounded up. */
-  take(address: string): number {
-    const { burst, perSecond } = this.#settings;
-    const now = this.#clock.now();
-    const bucket = this.#buckets.get(address) ?? { tokens: burst, at: now };
+/**
+ * Creates a rate limiter with one token bucket per client address. A call takes a token and returns 0. If the bucket is
+ * empty, it returns the number of seconds until the next token, rounded up.
+ */
+export function createRateLimit({ burst, perSecond }: NonNullable<NodeConfig["http"]["rateLimit"]>, clock: Clock) {
+  const buckets = new Map<string, { tokens: number; at: number }>();
+  return (address: string): number => {
+    const now = clock.now();
+    const bucket = buckets.get(address) ?? { tokens: burst, at: now };
     const tokens = Math.min(burst, bucket.tokens + ((now - bucket.at) / 1000) * perSecond);
     const allowed = tokens >= 1;
-    this.#buckets.set(address, { tokens: allowed ? tokens - 1 : tokens, at: now });
+    buckets.set(address, { tokens: allowed ? tokens - 1 : tokens, at: now });
     return allowed ? 0 : Math.ceil((1 - tokens) / perSecond);
-  }
+  };
 }

@@ -1,4 +1,4 @@
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
+import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Duplex } from "node:stream";
 import { HttpRefusal, REFUSALS, refuse } from "../../../chain/http/refusal.ts";
 import { type Lines, TEXT_TYPE } from "../../../chain/http/route.ts";
@@ -7,100 +7,92 @@ import { errorText, systemCode } from "../../../core/errors.ts";
 import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
 import type { ApiAnswer, Dispatch } from "./dispatch.ts";
-import { RateLimit } from "./rate-limit.ts";
+import { createRateLimit } from "./rate-limit.ts";
 
-export interface HttpServerOptions {
+interface HttpServerOptions {
+  /** Names the server in error messages. */
+  readonly name: string;
   readonly http: NodeConfig["http"];
   /** One of the two ports in `http`. */
   readonly port: number;
   readonly dispatch: Dispatch;
   readonly clock: Clock;
-  /** Called for each answer, for the node's metrics. */
+  /** Called for each response, to update the node's metrics. */
   onAnswered(status: number): void;
-  /** Called when a request fails because of a fault in the node. */
+  /** Called when a request fails with an internal error. */
   onError(request: string, error: unknown): void;
 }
 
 /**
- * Not `import`: that would evaluate every export of the module, including WebSocket, which costs 60 ms and 6 MiB per
- * node (measured).
+ * An `import` would evaluate all of the module's exports, including WebSocket, which costs 60 ms and 6 MiB per node.
  */
 const { createServer, STATUS_CODES } = process.getBuiltinModule("node:http");
 
-/** Time limit for idle connections: longer than any client pauses between polls. */
+/** The idle timeout of connections. It is longer than any client's polling interval. */
 const KEEP_ALIVE_MS = 75_000;
 
-/** One of the node's two HTTP ports. */
-export class HttpServer {
-  readonly #options: HttpServerOptions;
-  readonly #server: Server;
-  readonly #rateLimit: RateLimit | null;
-
-  private constructor(options: HttpServerOptions) {
-    this.#options = options;
-    const { timeoutMs, rateLimit } = options.http;
-    this.#rateLimit = rateLimit ? new RateLimit(rateLimit, options.clock) : null;
-    this.#server = createServer({
-      keepAliveTimeout: KEEP_ALIVE_MS,
-      requestTimeout: timeoutMs,
-      headersTimeout: timeoutMs,
-      connectionsCheckingInterval: Math.min(timeoutMs, 5_000),
-    });
-    this.#server.on("clientError", answerBrokenRequest);
-    this.#server.on("request", (request, response) => void this.#serve(request, response));
-  }
-
-  /** @throws CodedError NR-NODE-PORT when the address isn't available */
-  static async start(options: HttpServerOptions, what: string): Promise<HttpServer> {
-    const server = new HttpServer(options);
-    await listen(server.#server, options.http.host, options.port, what);
-    return server;
-  }
-
-  /** Closes the server and all connections at once. */
-  async close(): Promise<void> {
-    const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
-    this.#server.closeAllConnections();
-    await closed;
-  }
-
-  async #serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    try {
-      const answer = await this.#answer(request);
-      if (answer === null || response.destroyed) return;
-      this.#options.onAnswered(answer.status);
-      response.writeHead(answer.status, { "content-type": answer.mediaType });
-      if (typeof answer.body === "string") response.end(answer.body);
-      else await stream(answer.body, response);
-    } catch (error) {
-      this.#options.onError(`${request.method} ${request.url}`, error);
-      response.destroy();
-    }
-  }
+/**
+ * Serves one of the node's two HTTP ports.
+ * @returns a function that closes the server and all its connections immediately
+ * @throws CodedError NR-NODE-PORT if the address isn't available
+ */
+export async function serveHttp(options: HttpServerOptions): Promise<() => Promise<void>> {
+  const { http, dispatch, onAnswered, onError } = options;
+  const rateLimit = http.rateLimit && createRateLimit(http.rateLimit, options.clock);
 
   /** Returns null if the client disconnected before its request was complete. */
-  async #answer(request: IncomingMessage): Promise<ApiAnswer | null> {
+  async function answerTo(request: IncomingMessage): Promise<ApiAnswer | null> {
+    const { method = "", url: target = "", headers, socket } = request;
     try {
-      const wait = this.#rateLimit?.take(request.socket.remoteAddress ?? "") ?? 0;
-      const body = await readBody(request, this.#options.http.maxBodyBytes);
-      if (body.type === "gone") return null;
+      const wait = rateLimit?.(socket.remoteAddress ?? "") ?? 0;
+      const body = await readBody(request, http.maxBodyBytes);
+      if (body === "disconnected") return null;
       if (wait > 0) throw refuse("tooMany", String(wait));
-      if (body.type === "too-large") throw refuse("tooLarge");
-      return await this.#options.dispatch.answer({
-        method: request.method ?? "",
-        target: request.url ?? "",
-        contentType: request.headers["content-type"],
-        body: body.text,
+      if (body === "too-large") throw refuse("tooLarge");
+      return await dispatch.answer({
+        method,
+        target,
+        contentType: headers["content-type"],
+        body: body.toString("utf8"),
       });
     } catch (error) {
-      if (!(error instanceof HttpRefusal)) this.#options.onError(`${request.method} ${request.url}`, error);
+      if (!(error instanceof HttpRefusal)) onError(`${method} ${target}`, error);
       const { status, message } = error instanceof HttpRefusal ? error : refuse("failed", errorText(error));
       return { status, mediaType: TEXT_TYPE, body: message };
     }
   }
+
+  async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    try {
+      const answer = await answerTo(request);
+      if (answer === null || response.destroyed) return;
+      onAnswered(answer.status);
+      response.writeHead(answer.status, { "content-type": answer.mediaType });
+      if (typeof answer.body === "string") response.end(answer.body);
+      else await stream(answer.body, response);
+    } catch (error) {
+      onError(`${request.method} ${request.url}`, error);
+      response.destroy();
+    }
+  }
+
+  const server = createServer({
+    keepAliveTimeout: KEEP_ALIVE_MS,
+    requestTimeout: http.timeoutMs,
+    headersTimeout: http.timeoutMs,
+    connectionsCheckingInterval: Math.min(http.timeoutMs, 5_000),
+  });
+  server.on("clientError", answerBrokenRequest);
+  server.on("request", (request, response) => void serve(request, response));
+  await listen(server, http.host, options.port, options.name);
+  return () =>
+    new Promise((resolve) => {
+      server.close(() => resolve());
+      server.closeAllConnections();
+    });
 }
 
-/** Answers a request that is incomplete after the timeout, or isn't HTTP. */
+/** Responds to a request that isn't valid HTTP, or is still incomplete when it times out. */
 function answerBrokenRequest(error: Error, socket: Duplex): void {
   if (!socket.writable) return;
   const { status, text } = systemCode(error) === "ERR_HTTP_REQUEST_TIMEOUT" ? REFUSALS.timeout : REFUSALS.badRequest;
@@ -110,10 +102,10 @@ function answerBrokenRequest(error: Error, socket: Duplex): void {
 }
 
 /**
- * Reads a request's body. A body over the limit is read to the end but not kept: the client would otherwise see a
- * broken connection instead of our answer.
+ * Reads a request's body. An oversized body is still read to the end and discarded, or the client would see a broken
+ * connection instead of the error response.
  */
-function readBody(request: IncomingMessage, limit: number): Promise<Body> {
+function readBody(request: IncomingMessage, limit: number): Promise<Buffer | "too-large" | "disconnected"> {
   return new Promise((resolve) => {
     const chunks: Buffer[] = [];
     let length = 0;
@@ -122,19 +114,10 @@ function readBody(request: IncomingMessage, limit: number): Promise<Body> {
       if (length > limit) chunks.length = 0;
       else chunks.push(chunk);
     });
-    request.on("end", () => {
-      if (length > limit) resolve({ type: "too-large" });
-      else resolve({ type: "whole", text: Buffer.concat(chunks).toString("utf8") });
-    });
-    request.on("close", () => resolve({ type: "gone" }));
+    request.on("end", () => resolve(length > limit ? "too-large" : Buffer.concat(chunks)));
+    request.on("close", () => resolve("disconnected"));
   });
 }
-
-type Body =
-  | { readonly type: "whole"; readonly text: string }
-  | { readonly type: "too-large" }
-  /** The client disconnected before its request was complete. */
-  | { readonly type: "gone" };
 
 /** Sends lines as they arrive, until they end or the client disconnects. */
 async function stream(lines: Lines<string>, response: ServerResponse): Promise<void> {

@@ -1,7 +1,7 @@
-/** Length of a frame's header: a u32 (little-endian) with the length of type and body, then a u8 with the type. */
+/** The size of a frame's header: a little-endian u32 with the length of the type and body, then a u8 with the type. */
 export const FRAME_HEAD = 5;
 
-/** The largest frame a peer may send, in bytes of type and body: several full blocks of 1,024 transactions. */
+/** The maximum size of a frame's type and body. It fits several full blocks of 1,024 transactions. */
 export const MAX_FRAME = 16 * 1024 * 1024;
 
 /** One message between peers. */
@@ -10,7 +10,6 @@ export interface Frame {
   readonly body: Uint8Array;
 }
 
-/** Encodes a frame. */
 export function writeFrame(frame: Frame): Uint8Array {
   const bytes = new Uint8Array(FRAME_HEAD + frame.body.length);
   new DataView(bytes.buffer).setUint32(0, 1 + frame.body.length, true);
@@ -20,17 +19,12 @@ export function writeFrame(frame: Frame): Uint8Array {
 }
 
 /**
- * Splits a byte stream into frames. Buffers at most one unfinished frame, and refuses an oversized one as soon as its
+ * Splits a byte stream into frames. Buffers at most one unfinished frame, and rejects an oversized one as soon as its
  * header arrives.
  */
 export class FrameReader {
-  readonly #limit: number;
   #chunks: Uint8Array[] = [];
-  #held = 0;
-
-  constructor(limit = MAX_FRAME) {
-    this.#limit = limit;
-  }
+  #buffered = 0;
 
   /**
    * Returns the frames that `chunk` completes, in order.
@@ -38,9 +32,13 @@ export class FrameReader {
    */
   push(chunk: Uint8Array): Frame[] {
     this.#chunks.push(chunk);
-    this.#held += chunk.length;
+    this.#buffered += chunk.length;
     const frames: Frame[] = [];
-    for (let length = this.#nextLength(); length !== null && this.#held >= 4 + length; length = this.#nextLength()) {
+    for (
+      let length = this.#nextLength();
+      length !== null && this.#buffered >= 4 + length;
+      length = this.#nextLength()
+    ) {
       const bytes = this.#take(4 + length);
       frames.push({ type: bytes[4] as number, body: bytes.subarray(FRAME_HEAD) });
     }
@@ -48,12 +46,12 @@ export class FrameReader {
   }
 
   #nextLength(): number | null {
-    if (this.#held < 4) return null;
+    if (this.#buffered < 4) return null;
     if ((this.#chunks[0] as Uint8Array).length < 4) this.#join();
     const first = this.#chunks[0] as Uint8Array;
     const length = new DataView(first.buffer, first.byteOffset, 4).getUint32(0, true);
-    if (length === 0 || length > this.#limit) {
-      throw new RangeError(`a frame must have 1 to ${this.#limit} bytes, not ${length}`);
+    if (length === 0 || length > MAX_FRAME) {
+      throw new RangeError(`a frame must have 1 to ${MAX_FRAME} bytes, not ${length}`);
     }
     return length;
   }
@@ -61,19 +59,13 @@ export class FrameReader {
   #take(count: number): Uint8Array {
     if ((this.#chunks[0] as Uint8Array).length < count) this.#join();
     const first = this.#chunks[0] as Uint8Array;
-    this.#held -= count;
+    this.#buffered -= count;
     if (first.length === count) this.#chunks.shift();
     else this.#chunks[0] = first.subarray(count);
     return first.subarray(0, count);
   }
 
   #join(): void {
-    const joined = new Uint8Array(this.#held);
-    let offset = 0;
-    for (const chunk of this.#chunks) {
-      joined.set(chunk, offset);
-      offset += chunk.length;
-    }
-    this.#chunks = [joined];
+    this.#chunks = [Buffer.concat(this.#chunks)];
   }
 }

@@ -3,12 +3,11 @@ import { Writer } from "../../../chain/encoding.ts";
 import type { HeaderId } from "../../../chain/types.ts";
 import type { Frame } from "./framing.ts";
 
-/** The transport's frame types. `message-codec.ts` has those of the machine's messages. */
+/** The transport's own frame types. Those of the state machine's messages are in `message-codec.ts`. */
 export const FRAME = { greeting: 0, refusal: 1, ping: 2, probe: 3, echo: 4 } as const;
 
 /**
- * Must change whenever a frame's layout does. Nodes with different protocols then refuse each other with a clear
- * message.
+ * Increment this whenever a frame's layout changes, so that incompatible nodes reject each other with a clear error.
  */
 const PROTOCOL = 1;
 
@@ -16,10 +15,7 @@ const PROTOCOL = 1;
 export interface Greeting {
   readonly name: string;
   readonly genesis: HeaderId;
-  /**
-   * A random id of the process (32 bytes in hex). It distinguishes a restarted peer from a second connection to the
-   * same one.
-   */
+  /** A random id for the process (32 bytes in hex). It distinguishes a restarted peer from a duplicate connection. */
   readonly instance: string;
 }
 
@@ -39,12 +35,12 @@ export function readGreeting(frame: Frame): Greeting {
   if (protocol !== PROTOCOL) throw reader.fault(`protocol ${protocol} instead of ${PROTOCOL}`);
   const genesis = reader.id();
   const instance = reader.id();
-  const name = decodeText(reader.bytes(reader.u8()));
+  const name = new TextDecoder("utf-8", { fatal: true }).decode(reader.bytes(reader.u8()));
   reader.end();
   return { name, genesis, instance };
 }
 
-/** Encodes a probe or its echo, with the number that identifies the probe. */
+/** Encodes a round-trip probe or its echo. `number` matches the echo to its probe. */
 export function writeProbe(type: typeof FRAME.probe | typeof FRAME.echo, number: number): Frame {
   return { type, body: new Writer().u32(number).finish() };
 }
@@ -57,15 +53,11 @@ export function readProbe(frame: Frame): number {
   return number;
 }
 
-/** Encodes the reason for refusing the other end. */
+/** Encodes the reason for rejecting a peer. */
 export function writeRefusal(reason: string): Frame {
   return { type: FRAME.refusal, body: text.encode(reason).subarray(0, 500) };
 }
 
 export function readRefusal(frame: Frame): string {
   return new TextDecoder().decode(frame.body.subarray(0, 500));
-}
-
-function decodeText(bytes: Uint8Array): string {
-  return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
 }

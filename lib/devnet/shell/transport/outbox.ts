@@ -3,10 +3,7 @@ import type { Clock } from "../../../core/clock.ts";
 import type { Random } from "../../../core/random.ts";
 import { pause } from "../../../core/wait.ts";
 
-/** The conditions of an undisturbed link. */
-export const CLEAR_LINK: LinkConditions = { delayMs: 0, jitterMs: 0, loss: 0, blocked: false };
-
-/** Sends frames to one peer. Delays and drops them according to the link's conditions, but keeps their order. */
+/** Sends frames to one peer in order, applying the link's simulated delay and packet loss. */
 export class Outbox {
   readonly #clock: Clock;
   readonly #random: Random;
@@ -14,7 +11,6 @@ export class Outbox {
   readonly #closed = new AbortController();
   readonly #held: { readonly at: number; readonly bytes: Uint8Array }[] = [];
   #heldBytes = 0;
-  #conditions = CLEAR_LINK;
 
   constructor(clock: Clock, random: Random, write: (bytes: Uint8Array) => void) {
     this.#clock = clock;
@@ -22,18 +18,12 @@ export class Outbox {
     this.#write = write;
   }
 
-  /** The number of bytes held back. */
+  /** The total size of the frames that are being delayed. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
 
-  /** Conditions for all frames from now on. */
-  set conditions(conditions: LinkConditions) {
-    this.#conditions = conditions;
-  }
-
-  send(bytes: Uint8Array): void {
-    const { delayMs, jitterMs, loss } = this.#conditions;
+  send(bytes: Uint8Array, { delayMs, jitterMs, loss }: LinkConditions): void {
     if (loss > 0 && this.#random.float() < loss) return;
     if (this.#held.length === 0 && delayMs === 0 && jitterMs === 0) {
       this.#write(bytes);
@@ -46,7 +36,7 @@ export class Outbox {
     if (this.#held.length === 1) void this.#pump();
   }
 
-  /** Drops all frames held back. */
+  /** Drops all delayed frames. */
   close(): void {
     this.#closed.abort();
     this.#held.length = 0;

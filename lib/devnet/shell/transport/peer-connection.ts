@@ -1,7 +1,7 @@
 import type { Socket } from "node:net";
 import type { LinkConditions } from "../../../chain/http/link-conditions.ts";
 import type { Clock } from "../../../core/clock.ts";
-import { errorText } from "../../../core/errors.ts";
+import { errorText, must } from "../../../core/errors.ts";
 import type { Random } from "../../../core/random.ts";
 import type { Message } from "../../machine/types.ts";
 import { readMessage } from "../message-codec.ts";
@@ -18,31 +18,30 @@ import {
 } from "./greeting.ts";
 import { Outbox } from "./outbox.ts";
 
-/** The number of bytes that may be queued for a peer before its connection is closed. */
+/** A connection is closed if more than this many bytes are queued for the peer. */
 export const MAX_QUEUED = 32 * 1024 * 1024;
 
 export interface ConnectionOptions {
   readonly clock: Clock;
   readonly random: Random;
-  /** True if this end dialled. */
+  /** True if this node initiated the connection. */
   readonly dialled: boolean;
   readonly greeting: Greeting;
-  /**
-   * Called with the other end's greeting.
-   * @returns the reason for refusing it, or null
-   */
+  /** Checks the peer's greeting. Returns the reason for rejecting the peer, or null to accept it. */
   admit(theirs: Greeting): string | null;
+  /** Returns the current conditions of the link to a peer. */
+  link(peer: string): LinkConditions;
   /** Called once greetings have been exchanged and accepted. */
-  onOpen(connection: PeerConnection): void;
-  onMessage(connection: PeerConnection, message: Message): void;
+  onOpen(connection: PeerConnection, theirs: Greeting): void;
+  onMessage(peer: string, message: Message): void;
   /** Called once with the reason, even if the connection never opened. */
   onClose(connection: PeerConnection, reason: string): void;
 }
 
-/** One TCP connection to a peer: greeting first, then frames, both ways. */
+/** A TCP connection to a peer. Both sides send a greeting first, and then exchange frames. */
 export class PeerConnection {
   readonly dialled: boolean;
-  /** The other end's greeting; null until it is accepted. */
+  /** The peer's greeting; null until it has been accepted. */
   theirs: Greeting | null = null;
   /** The time at which the connection was made. */
   readonly since: number;
@@ -73,29 +72,20 @@ export class PeerConnection {
     this.#write(writeFrame(writeGreeting(options.greeting)));
   }
 
-  /** The peer's name, once it is known. */
-  get peer(): string | null {
-    return this.theirs?.name ?? null;
-  }
-
   get remoteAddress(): string {
     return `${this.#socket.remoteAddress ?? "?"}:${this.#socket.remotePort ?? "?"}`;
-  }
-
-  set conditions(conditions: LinkConditions) {
-    this.#outbox.conditions = conditions;
   }
 
   /** Sends a frame's bytes, subject to the link's conditions. */
   send(bytes: Uint8Array): void {
     if (this.#reason !== null) return;
     this.usedAt = this.#options.clock.now();
-    this.#outbox.send(bytes);
+    this.#transmit(bytes);
     const queued = this.#outbox.heldBytes + this.#socket.writableLength;
     if (queued > MAX_QUEUED) this.destroy(`the peer isn't reading: ${queued} bytes are queued`);
   }
 
-  /** Keeps the connection alive; not subject to the link's conditions. */
+  /** Sends a heartbeat. The link's delay and loss don't apply to it. */
   ping(): void {
     if (this.#reason === null) this.#write(writeFrame({ type: FRAME.ping, body: new Uint8Array() }));
   }
@@ -115,22 +105,26 @@ export class PeerConnection {
       };
       this.#probes.set(number, () => done(clock.now() - began));
       signal.addEventListener("abort", () => done(null), { once: true });
-      if (this.#reason === null) this.#outbox.send(writeFrame(writeProbe(FRAME.probe, number)));
+      if (this.#reason === null) this.#transmit(writeFrame(writeProbe(FRAME.probe, number)));
     });
   }
 
-  /** Sends what is already in the socket's buffer, then closes. */
+  /** Flushes the socket's buffer, then closes the connection. */
   close(reason: string): void {
     this.#reason ??= reason;
     this.#outbox.close();
     this.#socket.end();
   }
 
-  /** Closes at once and drops queued data. */
+  /** Closes the connection immediately and drops queued data. */
   destroy(reason: string): void {
     this.#reason ??= reason;
     this.#outbox.close();
     this.#socket.destroy();
+  }
+
+  #transmit(bytes: Uint8Array): void {
+    this.#outbox.send(bytes, this.#options.link(must(this.theirs, "the peer's greeting").name));
   }
 
   #write(bytes: Uint8Array): void {
@@ -145,13 +139,13 @@ export class PeerConnection {
   #receive(chunk: Uint8Array): void {
     this.heardAt = this.#options.clock.now();
     for (const frame of this.#guarded(() => this.#reader.push(chunk)) ?? []) {
-      const turnedAway = this.#reason !== null && this.theirs === null;
-      if (this.#socket.destroyed || turnedAway) return;
+      const rejected = this.#reason !== null && this.theirs === null;
+      if (this.#socket.destroyed || rejected) return;
       this.#guarded(() => this.#read(frame))?.();
     }
   }
 
-  /** Decodes a frame and returns the action to take. Only the decoding can fail because of a bad frame. */
+  /** Decodes a frame and returns the action to take, so that only decoding errors are blamed on the peer. */
   #read(frame: Frame): () => void {
     if (frame.type === FRAME.ping) return () => undefined;
     if (frame.type === FRAME.refusal) {
@@ -164,17 +158,18 @@ export class PeerConnection {
     }
     if (frame.type === FRAME.probe) {
       const number = readProbe(frame);
-      return () => this.#outbox.send(writeFrame(writeProbe(FRAME.echo, number)));
+      return () => this.#transmit(writeFrame(writeProbe(FRAME.echo, number)));
     }
     if (frame.type === FRAME.echo) {
       const number = readProbe(frame);
       return () => this.#probes.get(number)?.();
     }
     const message = readMessage(frame);
-    return () => this.#options.onMessage(this, message);
+    const peer = this.theirs.name;
+    return () => this.#options.onMessage(peer, message);
   }
 
-  /** Calls `read`. If it throws, closes the connection. */
+  /** Calls `read`, and closes the connection if it throws. */
   #guarded<T>(read: () => T): T | undefined {
     try {
       return read();
@@ -192,6 +187,6 @@ export class PeerConnection {
       return;
     }
     this.theirs = theirs;
-    this.#options.onOpen(this);
+    this.#options.onOpen(this, theirs);
   }
 }

@@ -9,7 +9,6 @@ import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
 import { FRAME_HEAD, MAX_FRAME } from "./framing.ts";
 import type { Greeting } from "./greeting.ts";
-import { CLEAR_LINK } from "./outbox.ts";
 import { PeerConnection } from "./peer-connection.ts";
 import { Redial } from "./redial.ts";
 
@@ -17,10 +16,7 @@ export interface TransportOptions {
   readonly clock: Clock;
   readonly random: Random;
   readonly greeting: Greeting;
-  /**
-   * This node's address, those of all others, and its neighbours, to which it stays connected. Other nodes are dialled
-   * only to send them something.
-   */
+  /** The addresses of all nodes. The node stays connected to its neighbours, and dials other nodes on demand. */
   readonly peers: NodeConfig["peers"];
   readonly links: Readonly<Record<string, LinkConditions>>;
   onConnected(peer: string): void;
@@ -33,34 +29,31 @@ export interface TransportOptions {
 export interface ConnectionCounts {
   /** The number of connected neighbours. */
   readonly peers: number;
-  /** All connections, including those to other nodes than neighbours. */
+  /** All connections, including those to nodes that aren't neighbours. */
   readonly connections: number;
   readonly pending: number;
 }
 
-/** The time that a peer has to send its greeting. */
+const CLEAR_LINK: LinkConditions = { delayMs: 0, jitterMs: 0, loss: 0, blocked: false };
+/** A peer must send its greeting within this time. */
 const GREETING_MS = 5_000;
 /**
- * The interval between pings. A connection is closed after three intervals without a frame. A link that was silently
- * cut can then be dialled again soon after it is restored; TCP alone might wait as long again as the cut lasted.
+ * The interval between pings. A connection is closed after three silent intervals, so that it is redialled soon after a
+ * partition heals. TCP's own backoff could take as long as the partition lasted.
  */
 const HEARTBEAT_MS = 1_000;
-/** The longest time to dial, for the same reason. */
+/** The connect timeout. It is short for the same reason. */
 const DIAL_MS = 3_000;
-/** The time after which an unused direct connection is closed. */
+/** The idle timeout of on-demand connections. */
 const DIRECT_IDLE_MS = 30_000;
-/**
- * After a connection that lasted this long, a lost neighbour is dialled again at once. Otherwise there is a pause
- * first.
- */
+/** If a connection lasted this long, a lost neighbour is redialled immediately. Otherwise the backoff applies. */
 const STEADY_MS = 10_000;
-/** The most frames that may wait for a direct connection. The oldest are dropped first. */
+/** The maximum number of frames queued while an on-demand connection opens. The oldest are dropped first. */
 const MAX_WAITING = 256;
 
 /**
- * Connects the node to its peers, with one connection per pair. Both neighbours of a pair dial, so that they connect as
- * soon as the second one starts. If that makes two connections, the one dialled by the node with the smaller name
- * stays.
+ * Connects the node to its peers, with one connection per pair. Both neighbours dial, so they connect as soon as the
+ * second one starts. If both succeed, they keep the connection dialled by the node whose name sorts first.
  */
 export class PeerTransport {
   readonly #options: TransportOptions;
@@ -99,7 +92,10 @@ export class PeerTransport {
   /** Sends a frame over an open connection. A node that isn't a neighbour is dialled first if necessary. */
   send(to: string, bytes: Uint8Array): void {
     if (bytes.length > FRAME_HEAD - 1 + MAX_FRAME) {
-      this.#options.onLog("WARN", `not sending ${to} a frame of ${bytes.length} bytes: it is too large`);
+      this.#options.onLog(
+        "WARN",
+        `dropped a frame for ${to}: its ${bytes.length} bytes exceed the limit of ${MAX_FRAME}`,
+      );
       return;
     }
     const connection = this.#open.get(to);
@@ -120,17 +116,17 @@ export class PeerTransport {
     return new Map([...this.#open].map(([peer, { dialled }]) => [peer, dialled ? "outbound" : "inbound"] as const));
   }
 
-  /** Returns the conditions that were set. */
   links(): Readonly<Record<string, LinkConditions>> {
     return this.#links;
   }
 
-  /** Replaces all conditions at once. Closes connections over blocked links and dials neighbours over restored ones. */
+  /**
+   * Replaces the conditions of all links. Closes connections on blocked links, and redials neighbours on restored ones.
+   */
   setLinks(links: Readonly<Record<string, LinkConditions>>): void {
     this.#links = links;
     for (const [peer, connection] of this.#open) {
       if (this.#link(peer).blocked) connection.destroy("the link is blocked");
-      else connection.conditions = this.#link(peer);
     }
     for (const peer of this.#neighbours) this.#redial.now(peer);
   }
@@ -173,7 +169,7 @@ export class PeerTransport {
     };
     const late = new AbortController();
     void this.#options.clock.sleep(DIAL_MS, AbortSignal.any([late.signal, this.#closed.signal])).then(
-      () => failed(new Error(`no answer in ${DIAL_MS} ms`)),
+      () => failed(new Error(`timed out after ${DIAL_MS} ms`)),
       () => undefined, // The attempt had already ended.
     );
     socket.once("error", failed);
@@ -184,7 +180,7 @@ export class PeerTransport {
     });
   }
 
-  /** Handles an attempt to dial that didn't open a connection. */
+  /** Handles a failed connection attempt. */
   #dialEnded(peer: string, reason: string): void {
     this.#dialling.delete(peer);
     if (this.#open.has(peer)) return;
@@ -201,8 +197,9 @@ export class PeerTransport {
       dialled: dialled !== null,
       greeting: this.#options.greeting,
       admit: (theirs) => this.#admit(theirs, dialled),
-      onOpen: (opened) => this.#opened(opened),
-      onMessage: (from, message) => this.#options.onMessage(must(from.peer, "the name of an open peer"), message),
+      link: (peer) => this.#link(peer),
+      onOpen: (opened, theirs) => this.#opened(opened, theirs),
+      onMessage: this.#options.onMessage,
       onClose: (closed, reason) => this.#connectionClosed(closed, dialled, reason),
     });
     this.#all.add(connection);
@@ -217,18 +214,16 @@ export class PeerTransport {
     return null;
   }
 
-  #opened(connection: PeerConnection): void {
-    const peer = must(connection.peer, "the name of an open peer");
+  #opened(connection: PeerConnection, theirs: Greeting): void {
+    const peer = theirs.name;
     const old = this.#open.get(peer);
-    if (old && !this.#replaces(connection, old)) {
-      this.#dialling.delete(peer);
+    this.#dialling.delete(peer);
+    if (old && !this.#replaces(connection, theirs, old)) {
       connection.close("this peer already has another connection");
       return;
     }
     this.#open.set(peer, connection);
-    this.#dialling.delete(peer);
     this.#redial.succeeded(peer);
-    connection.conditions = this.#link(peer);
     if (old) {
       old.close("another connection to this peer replaced it");
       if (this.#neighbours.has(peer)) this.#options.onDisconnected(peer);
@@ -240,21 +235,20 @@ export class PeerTransport {
   }
 
   /**
-   * True if a new connection replaces the old one. Both ends must decide alike. In order of priority, they keep a
-   * restarted peer's connection, the newer of two from the same end (which must have lost the older), and the one
-   * dialled by the smaller name.
+   * Returns true if a new connection replaces the old one. Both ends must reach the same decision. The new one wins if
+   * the peer has restarted, or if the same end dialled both, since it must have lost the old one. Otherwise the winner
+   * is the one dialled by the node whose name sorts first.
    */
-  #replaces(connection: PeerConnection, old: PeerConnection): boolean {
-    const [theirs, before] = [must(connection.theirs, "greeting"), must(old.theirs, "greeting")];
-    if (theirs.instance !== before.instance || connection.dialled === old.dialled) return true;
+  #replaces(connection: PeerConnection, theirs: Greeting, old: PeerConnection): boolean {
+    if (theirs.instance !== old.theirs?.instance || connection.dialled === old.dialled) return true;
     const smallerDials = this.#options.greeting.name < theirs.name;
     return connection.dialled === smallerDials;
   }
 
   #connectionClosed(connection: PeerConnection, dialled: string | null, reason: string): void {
     this.#all.delete(connection);
-    const peer = connection.peer;
-    if (peer === null) {
+    const peer = connection.theirs?.name;
+    if (peer === undefined) {
       if (dialled !== null) return this.#dialEnded(dialled, reason);
       return this.#options.onLog("WARN", `closed a connection from ${connection.remoteAddress}: ${reason}`);
     }
@@ -267,7 +261,7 @@ export class PeerTransport {
     else this.#redial.failed(peer, true);
   }
 
-  /** Pings peers regularly, and closes dead connections and unused direct ones. */
+  /** Pings the peers, and closes dead connections and idle on-demand ones. */
   async #heartbeat(): Promise<void> {
     const { clock } = this.#options;
     const { signal } = this.#closed;
@@ -281,7 +275,7 @@ export class PeerTransport {
         } else if (silent > 3 * HEARTBEAT_MS) {
           connection.destroy(`received nothing from the peer for ${Math.round(silent / 1000)} s`);
         } else if (!this.#neighbours.has(connection.theirs.name) && unused > DIRECT_IDLE_MS) {
-          connection.close("unused");
+          connection.close("the connection was idle");
         } else {
           connection.ping();
         }
