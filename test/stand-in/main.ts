@@ -1,11 +1,11 @@
 /**
- * Behaves towards a test runner as the recordings say that `logos-blockchain-node` does. It shares no code with the
- * runner, so that a mistake there can't hide here. Tests have two variables of their own: STAND_IN_VERSION is the version
- * to report, and STAND_IN_PAUSE_FACTOR shortens the pauses after a restart or a cut.
+ * A fake `logos-blockchain-node` for tests, modelled on recordings of the real one. It shares no code with the runner,
+ * so that the same bug can't appear on both sides. Tests can set two variables: STAND_IN_VERSION is the version to
+ * report, and STAND_IN_PAUSE_FACTOR shortens the delays after a restart or partition.
  */
 import { begin } from "./command/begin.ts";
 
-// The real node ends at once with code 1, and says nothing.
+// The real node exits immediately with code 1, without any output.
 process.on("SIGINT", () => process.exit(1));
 
 const beginning = begin(process.argv.slice(2), process.env);
@@ -14,6 +14,6 @@ if ("code" in beginning) {
   print(beginning.output);
   process.exit(beginning.code);
 }
-// A check of the files is quicker without the rest of the program.
+// The rest is imported lazily, which makes `--check-config` faster.
 const { run } = await import("./node/run.ts");
 await run(beginning.user, beginning.deployment);

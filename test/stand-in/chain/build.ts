@@ -3,7 +3,10 @@ import type { Entry } from "./chain.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import type { Block, Transaction } from "./types.ts";
 
-/** Makes the block of a note that won the slot. Its proof is zero, and the rest differs from note to note. */
+/**
+ * Builds the block for a note that won the slot. The proof is all zeros; the other leadership fields depend on the
+ * note.
+ */
 export function buildBlock(parent: Entry, slot: number, note: string, transactions: Transaction[]): Block {
   const part = (name: string) => hash(text(name), fromHex(note), u64(slot));
   const header = {

@@ -5,7 +5,7 @@ import { stakeFor, totalStake } from "./lottery.ts";
 import type { Rules } from "./rules.ts";
 import type { Block, Transaction } from "./types.ts";
 
-/** A block of the tree with all that follows from it and its ancestors. */
+/** A block in the tree, with the state derived from it and its ancestors. */
 export interface Entry {
   block: Block;
   id: string;
@@ -15,7 +15,7 @@ export interface Entry {
   ledger: Ledger;
   epoch: number;
   storagePrice: number;
-  /** The notes that lead in this epoch, with their sum, and those of the next epoch. */
+  /** The notes that may lead in this epoch and their total value, and the notes for the next epoch. */
   aged: Ledger;
   stakeTotal: number;
   next: Ledger;
@@ -24,18 +24,18 @@ export interface Entry {
 interface Events {
   block: [entry: Entry];
   final: [entry: Entry];
-  /** The longest chain changed: it lost the first transactions and gained the second. */
+  /** Called when the longest chain changes, with the transactions that it lost and those that it gained. */
   switched: [lost: Transaction[], gained: Transaction[]];
 }
 
-/** The tree of blocks. The longest chain wins, and among equals the one seen first. */
+/** The block tree. The longest chain wins; on a tie, the one seen first does. */
 export class Chain extends EventEmitter<Events> {
   readonly rules: Rules;
   readonly entries = new Map<string, Entry>();
   readonly genesis: Entry;
   tip: Entry;
   final: Entry;
-  /** Nothing becomes final before the node is online. */
+  /** No block is finalised until the node is online. */
   online = false;
 
   constructor(genesis: Block, rules: Rules) {
@@ -51,7 +51,7 @@ export class Chain extends EventEmitter<Events> {
     this.final = this.genesis;
   }
 
-  /** The state for a block that follows `parent` in a slot, without any transaction of its own. */
+  /** Returns the state for a child of `parent` in this slot, before any of its transactions are applied. */
   private after(parent: Entry, slot: number) {
     const epoch = this.rules.epochOf(slot);
     const { storagePrice, aged, next, stakeTotal } = parent;
@@ -60,7 +60,7 @@ export class Chain extends EventEmitter<Events> {
     return { epoch, storagePrice: storagePrice + 1, aged: stake, next: parent.ledger, stakeTotal: total };
   }
 
-  /** Picks the waiting transactions that a block can hold, and those that no block will. */
+  /** Selects the pending transactions that fit into the next block, and those that can never be included. */
   choose(parent: Entry, slot: number, waiting: Iterable<Transaction>) {
     const { storagePrice } = this.after(parent, slot);
     const ledger = parent.ledger.copy();
@@ -77,7 +77,7 @@ export class Chain extends EventEmitter<Events> {
     return { chosen, removed: chosen.length === 1_024 ? [] : rest };
   }
 
-  /** Adds a block whose parent is here. Returns why it can't be, or null. */
+  /** Adds a block whose parent is known. Returns the reason if the block is invalid, otherwise null. */
   add(block: Block): string | null {
     const { header, transactions } = block;
     const parent = this.entries.get(header.parent_block);
@@ -140,7 +140,7 @@ export class Chain extends EventEmitter<Events> {
     if (target > this.final.height) this.finaliseUpTo(this.ancestor(this.tip, target));
   }
 
-  /** Makes a block and its ancestors final, the oldest first. */
+  /** Finalises a block and its ancestors, oldest first. */
   finaliseUpTo(target: Entry): void {
     const path: Entry[] = [];
     for (let at = target; at !== this.final; at = at.parent as Entry) path.unshift(at);
@@ -150,7 +150,7 @@ export class Chain extends EventEmitter<Events> {
     }
   }
 
-  /** The blocks from `entry` back to the one at `height`, the newest first. */
+  /** Yields the blocks from `entry` back to the one at `height`, newest first. */
   *back(entry: Entry, height = 0): Generator<Entry> {
     for (let at: Entry | null = entry; at && at.height >= height; at = at.parent) yield at;
   }

@@ -1,14 +1,14 @@
 import { transactionBytes } from "./hashes.ts";
 import type { Operation, Transaction } from "./types.ts";
 
-/** The gas that an operation needs, and the size of its proof in bytes. The recorded fees follow from these figures. */
+/** Each operation's gas and proof size in bytes. These figures reproduce the fees in the recordings. */
 const COSTS: Record<Operation["opcode"], { gas: number; proof: number }> = {
   0: { gas: 590, proof: 128 },
   17: { gas: 56, proof: 64 },
   32: { gas: 646, proof: 192 },
 };
 
-/** The least fee of a transaction. The price of a unit of execution stays 1. */
+/** Returns the minimum fee of a transaction. The price of execution gas is fixed at 1. */
 export function leastFee(ops: Operation[], storagePrice: number): number {
   const costs = ops.map(({ opcode }) => COSTS[opcode]);
   const gas = costs.reduce((sum, cost) => sum + cost.gas, 0);
@@ -16,7 +16,7 @@ export function leastFee(ops: Operation[], storagePrice: number): number {
   return gas + size * storagePrice;
 }
 
-/** Remembers the two parts of a fee, because each leader asks again for each waiting transaction. */
+/** Caches both parts of a fee, because the leader needs them for every pending transaction in every block. */
 const known = new WeakMap<Transaction, { base: number; size: number }>();
 
 export function leastFeeOf(transaction: Transaction, storagePrice: number): number {

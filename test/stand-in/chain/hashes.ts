@@ -13,7 +13,7 @@ function locatorBytes(locators: string[]): Buffer {
   ]);
 }
 
-/** The bytes that stand for an operation in all hashes, without its code. */
+/** Encodes an operation for hashing, without its opcode. */
 export function payloadBytes({ opcode, payload }: Operation): Buffer {
   switch (opcode) {
     case 0:
@@ -40,7 +40,7 @@ export const transactionBytes = (ops: Operation[]): Buffer =>
 
 export const transactionHash = (ops: Operation[]): string => hash(text("MANTLE_TXHASH_V1"), transactionBytes(ops));
 
-/** The root of the binary tree over the transactions. Zeros fill it up to a power of two. */
+/** Returns the Merkle root of the transactions, padded with zeros to a power of two. */
 function transactionRoot(hashes: string[]): string {
   if (hashes.length < 2) return hashes[0] ?? ZERO;
   const half = 2 ** Math.ceil(Math.log2(hashes.length) - 1);
@@ -49,14 +49,14 @@ function transactionRoot(hashes: string[]): string {
   return hash(fromHex(transactionRoot(hashes.slice(0, half)) + transactionRoot(right)));
 }
 
-/** The zero says that the block names no uncles. */
+/** The zero byte is the number of uncles. */
 export const bodyRoot = (transactions: { hash: string }[]): string =>
   hash(text("BODY_ROOT_V1"), u8(0), fromHex(transactionRoot(transactions.map((transaction) => transaction.hash))));
 
 export const declarationId = ({ payload }: Declaration): string =>
   hash(text("BN"), fromHex(payload.provider_id + payload.zk_id), locatorBytes(payload.locators));
 
-/** Up to 0.3.0, headers have a version, which their ids cover. */
+/** Up to release 0.3.0, headers have a version field, which is part of their id. */
 export function headerId(header: Omit<Header, "id">): string {
   const { voucher_cm, entropy_contribution, proof, leader_key } = header.proof_of_leadership;
   return hash(
@@ -70,7 +70,7 @@ export function headerId(header: Omit<Header, "id">): string {
 
 const NOTE_PREFIX = absorb(EMPTY, fromLittleEndian(text("NOTE_ID_V1")));
 
-/** The ids of the notes that a transfer makes. */
+/** Returns the ids of the notes that a transfer creates. */
 export function noteIds(transfer: Operation & { payload: { outputs: Output[] } }): string[] {
   const operation = fromHex(hash(text("OPERATION_ID_V1"), payloadBytes(transfer)));
   const common = absorb(NOTE_PREFIX, fromLittleEndian(operation) % FIELD);

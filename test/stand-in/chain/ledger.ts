@@ -5,7 +5,7 @@ import type { Operation, Output, Transaction } from "./types.ts";
 
 export interface Channel {
   key: string;
-  /** The message that the next inscription must name as its parent. */
+  /** The message that the next inscription must use as its parent. */
   message: string;
   slot: number;
   startingSlot: number;
@@ -13,7 +13,7 @@ export interface Channel {
 
 const notesOf = new WeakMap<Operation, string[]>();
 
-/** The ids of new notes take long to hash, so each transfer gets them once. */
+/** Note ids are slow to compute, so they are cached per transfer. */
 function newNotes(op: Operation & { opcode: 0 }): [string, Output][] {
   let ids = notesOf.get(op);
   if (!ids) {
@@ -42,7 +42,7 @@ export class Ledger {
     return new Ledger(new Map(this.notes), new Map(this.channels));
   }
 
-  /** Applies a transaction, or changes nothing and returns the reason. */
+  /** Applies a transaction. If it is invalid, returns the reason and leaves the ledger unchanged. */
   apply(transaction: Transaction, slot: number, storagePrice: number): string | null {
     const spent = new Set<string>();
     const made: [string, Output][] = [];

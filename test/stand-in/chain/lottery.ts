@@ -15,15 +15,15 @@ export function totalStake(stake: Ledger, faucet: string | null): number {
   return total;
 }
 
-/** The notes that take part in an epoch, and what counts as all stake. */
+/** The notes in an epoch's lottery, and the value used as the total stake. */
 export function stakeFor(parent: Entry, epoch: number, rules: Rules): { stake: Ledger; total: number } {
   if (epoch === parent.epoch) return { stake: parent.aged, total: parent.stakeTotal };
-  // The real node takes the whole stake for 1 after epochs without a block, and then wins each slot.
+  // After an epoch without blocks, the real node estimates the total stake as 1, and then wins every slot.
   if (epoch > parent.epoch + 1) return { stake: parent.ledger, total: 1 };
   return { stake: parent.next, total: totalStake(parent.next, rules.faucet) };
 }
 
-/** Returns the first note of these keys that wins the slot. */
+/** Returns the first note owned by these keys that wins the slot. */
 export function draw(parent: Entry, slot: number, keys: Set<string>, rules: Rules, seed: string): string | null {
   const { stake, total } = stakeFor(parent, rules.epochOf(slot), rules);
   for (const [id, { value, pk }] of stake.notes) {

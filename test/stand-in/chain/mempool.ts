@@ -1,11 +1,11 @@
 import type { Transaction } from "./types.ts";
 
-/** The transactions that wait for a block, in the order of their arrival. */
+/** The pending transactions, in order of arrival. */
 export class Mempool {
   readonly waiting = new Map<string, Transaction>();
   lastArrival = 0;
 
-  /** Returns false if the transaction is here already. */
+  /** Returns false if the transaction is already in the mempool. */
   add(transaction: Transaction): boolean {
     if (this.waiting.has(transaction.hash)) return false;
     this.waiting.set(transaction.hash, transaction);

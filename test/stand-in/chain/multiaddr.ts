@@ -4,7 +4,7 @@ import { text, u8 } from "../crypto/bytes.ts";
 export interface Address {
   host: string;
   port: number;
-  /** The name of the node that answers there, where the address has it. */
+  /** The peer id, if the address includes one. */
   peer: string | undefined;
 }
 

@@ -1,10 +1,10 @@
 import type { Deployment } from "../config/deployment.ts";
 import { genesisTime } from "../config/deployment.ts";
 
-/** The parameters of the chain, and what follows from the clock. */
+/** The chain's parameters, and the values derived from the current time. */
 export class Rules {
   readonly finalDepth: number;
-  /** The chance of a block in each slot if all stake runs. */
+  /** The probability that a slot has a block when all stake is online. */
   readonly chance: number;
   readonly slotMs: number;
   readonly startMs: number;

@@ -1,4 +1,4 @@
-/** Blocks and transactions in the form that the HTTP API gives and the deployment file has. */
+/** Blocks and transactions in the format of the HTTP API and the deployment file. */
 
 interface Transfer {
   opcode: 0;
@@ -52,5 +52,5 @@ export interface Block {
   transactions: Transaction[];
 }
 
-/** The stand-in makes and accepts proofs of zero bytes. */
+/** The stand-in creates and accepts proofs that are all zeros. */
 export const ZERO_PROOF: ZkSignature = { pi_a: "00".repeat(32), pi_b: "00".repeat(64), pi_c: "00".repeat(32) };

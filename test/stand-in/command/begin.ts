@@ -4,7 +4,7 @@ import { FileError, loadDeployment, loadUser } from "./load.ts";
 import { parseCommand, UsageError } from "./options.ts";
 import { versionText } from "./version.ts";
 
-/** The result of reading the command line: an end with a text, or a node to start. */
+/** The result of parsing the command line: either a message to exit with, or a node to start. */
 type Beginning = { code: number; output: string } | { user: UserConfig; deployment: Deployment };
 
 export function begin(args: string[], environment: NodeJS.ProcessEnv): Beginning {

@@ -5,7 +5,7 @@ import { decodeUser, type UserConfig } from "../config/user.ts";
 import { readYaml } from "../config/yaml.ts";
 import { type Command, override, redirectLog } from "./options.ts";
 
-/** A file that the real node refuses. */
+/** Thrown for a file that the real node would reject. */
 export class FileError extends Error {
   readonly report: string;
 
@@ -26,7 +26,9 @@ function load<T>(path: string, place: string, announced: boolean, decode: (value
   }
 }
 
-/** Reads the user's file. A start announces the end that an error brings, and a mere check doesn't. */
+/**
+ * Reads the user configuration. On an error, a real start also announces that it is exiting; `--check-config` doesn't.
+ */
 export function loadUser(path: string, command: Command, checks: boolean): UserConfig {
   const config = load(path, "60:14", !checks, (value) => decodeUser(override(value ?? {}, command)));
   redirectLog(config, command);

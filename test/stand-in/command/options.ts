@@ -1,6 +1,6 @@
 import type { UserConfig } from "../config/user.ts";
 
-/** An option of the command line, with the variable and the place in the user's file that it stands for. */
+/** A command-line option, with its environment variable and the setting that it overrides in the user configuration. */
 interface Option {
   flags: string[];
   variable?: string;
@@ -53,11 +53,11 @@ export const OPTIONS: Option[] = [
 
 export interface Command {
   config: string | undefined;
-  /** The values by the first name of their option. */
+  /** The option values, keyed by each option's first name. */
   values: Map<string, string[]>;
 }
 
-/** A command line that the program can't read. */
+/** Thrown for an invalid command line. */
 export class UsageError extends Error {}
 
 export function parseCommand(args: string[], environment: NodeJS.ProcessEnv): Command {
@@ -89,7 +89,7 @@ export function parseCommand(args: string[], environment: NodeJS.ProcessEnv): Co
   return command;
 }
 
-/** The recorded answers name a similar argument if there is one. */
+/** Like the real node, suggests a similar argument if one exists. */
 function unknownFlag(flag: string): string {
   const ending = flag.slice(flag.lastIndexOf("-"));
   const similar = OPTIONS.flatMap(({ flags }) => flags).find((known) => known !== flag && known.endsWith(ending));
@@ -100,7 +100,7 @@ function unknownFlag(flag: string): string {
   return `unexpected argument '${flag}' found\n\n  tip: ${tip}\n\nUsage: ${usage}`;
 }
 
-/** Writes the values of options and variables over those of the file. */
+/** Overrides the file's settings with those from options and environment variables. */
 export function override(config: unknown, { values }: Command): unknown {
   for (const { flags, path, kind } of OPTIONS) {
     const given = values.get(flags[0] as string);
@@ -113,7 +113,7 @@ export function override(config: unknown, { values }: Command): unknown {
   return config;
 }
 
-/** Moves the log to where the options say. */
+/** Applies the options that choose the log's destination. */
 export function redirectLog({ tracing }: UserConfig, { values }: Command): void {
   const backend = values.get("--log-backend")?.[0];
   if (!backend) return;

@@ -1,7 +1,7 @@
-/** Tests choose the version with STAND_IN_VERSION, to try old, new and unknown ones. */
+/** Tests set STAND_IN_VERSION to imitate old, new and unknown releases. */
 export const version = (): string => process.env["STAND_IN_VERSION"] || "0.3.0";
 
-/** Tells whether the program is this release or a later one. */
+/** Returns true if the stand-in imitates this release or a later one. */
 export const isSince = (release: string): boolean => version().localeCompare(release, "en", { numeric: true }) >= 0;
 
 export const versionText = (): string => `logos-blockchain-node ${version()}

@@ -5,7 +5,7 @@ import { fromLittleEndian } from "../crypto/keys.ts";
 import { FIELD } from "../crypto/poseidon2.ts";
 import { any, DecodeError, type Decoder, describe, or, parsed, struct, wrongType } from "./decode.ts";
 
-/** Seconds and nanoseconds, with a point between two integers: "1.5" is one second and five nanoseconds. */
+/** Seconds and nanoseconds as two integers joined by a dot, so "1.5" is one second plus five nanoseconds. */
 export const nanoseconds: Decoder<bigint> = (value, place) => {
   if (typeof value !== "string") return wrongType(value, "a `Duration`", place);
   const parts = /^(\d+)\.(\d+)$/.exec(value);
@@ -23,7 +23,7 @@ export const nanosecondsWithUnit: Decoder<bigint> = (value, place) => {
   throw new DecodeError(`invalid value: ${describe(value)}, expected a duration`, place.path);
 };
 
-/** A duration in the user's file. Later releases also read the form of earlier ones there. */
+/** A duration in the user configuration. Later releases still accept the older format there. */
 export const milliseconds: Decoder<number> = (value, place) => {
   const hasUnit = isSince("0.3.3") && typeof value === "string" && !value.includes(".");
   return Number((hasUnit ? nanosecondsWithUnit : nanoseconds)(value, place)) / 1e6;
@@ -49,7 +49,7 @@ export const hex = (length = 64): Decoder<string> =>
     return text.toLowerCase();
   });
 
-/** An element of the field. Its messages begin with a capital letter, unlike those for ids. */
+/** A field element. Unlike for ids, the real node capitalises these error messages. */
 export const fieldElement = parsed((text) => {
   const wrong = wrongHex(text, 64);
   if (wrong) throw new Error(wrong[0]?.toUpperCase() + wrong.slice(1));
@@ -58,6 +58,6 @@ export const fieldElement = parsed((text) => {
   return text.toLowerCase();
 });
 
-/** Settings that may be there and have no effect here. */
+/** Settings that the stand-in accepts but ignores. */
 export const ignored = (names: string) =>
   or(struct(Object.fromEntries(names.split(/\s+/).map((name) => [name, or(any, null)]))), {});

@@ -9,9 +9,9 @@ export class Tagged {
   }
 }
 
-/** A value that a file or a request must not have. The message is that of the real node. */
+/** Thrown for an invalid value in a file or request. The message matches the real node's. */
 export class DecodeError extends Error {
-  /** Where the value stands, for instance `[0]` or `mantle_tx.ops`. */
+  /** The path of the value, for example `[0]` or `mantle_tx.ops`. */
   readonly path: string;
 
   constructor(message: string, path = "") {
@@ -22,13 +22,13 @@ export class DecodeError extends Error {
 
 export interface Place {
   path: string;
-  /** Collects the paths of keys that nobody knows. */
+  /** Collects the paths of unknown keys. */
   unknown: string[];
 }
 export type Decoder<T> = (value: unknown, place: Place) => T;
 export type Decoded<D> = D extends Decoder<infer T> ? T : never;
 
-/** Names a value in the words of the messages. */
+/** Describes a value in the same words as the real node's error messages. */
 export function describe(value: unknown): string {
   if (value === null || value === undefined) return "unit value";
   if (Array.isArray(value)) return "sequence";
@@ -52,7 +52,7 @@ export const inside = (place: Place, key: string): Place => ({
   unknown: place.unknown,
 });
 
-/** Holds the keys of a map from a file as they are: a number, or a text such as "0". */
+/** Holds a map's keys with their YAML types, to distinguish the number 0 from the string "0". */
 export const KEYS = Symbol("keys");
 
 const isMap = (value: unknown): value is Record<string, unknown> & { [KEYS]?: unknown[] } => describe(value) === "map";
@@ -65,7 +65,7 @@ export const boolean: Decoder<boolean> = (value, place) =>
 export const float: Decoder<number> = (value, place) =>
   typeof value === "number" ? value : wrongType(value, "f64", place);
 
-/** An integer from `least` to the largest of the type that the messages name. */
+/** Decodes an integer between `least` and the maximum of the Rust type that error messages mention. */
 export const integer =
   (type: string, largest: number, least = 0): Decoder<number> =>
   (value, place) => {
@@ -90,7 +90,7 @@ export const list =
       ? value.map((item, index) => inner(item, inside(place, `[${index}]`)))
       : wrongType(value, "a sequence", place);
 
-/** A map whose keys are texts, unless another decoder reads them. */
+/** Decodes a map. Its keys are strings unless a key decoder is given. */
 export const record =
   <T>(inner: Decoder<T>, keys?: Decoder<unknown>): Decoder<Record<string, T>> =>
   (value, place) => {
@@ -99,7 +99,7 @@ export const record =
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, inner(item, inside(place, key))]));
   };
 
-/** A string that a function turns into a value. The function throws the message alone. */
+/** Decodes a string with a custom parser. The parser's errors contain only the message, without a path. */
 export const parsed =
   <T>(parse: (text: string) => T): Decoder<T> =>
   (value, place) => {
@@ -120,7 +120,7 @@ export const choice = (...names: [string, string, ...string[]]): Decoder<string>
 
 interface Field<T> {
   decode: Decoder<T>;
-  /** The value if the file lacks the field. A field without a default is required. */
+  /** The default value. A field without one is required. */
   otherwise?: unknown;
 }
 type Fields = Record<string, Decoder<unknown> | Field<unknown>>;
@@ -128,7 +128,7 @@ type Struct<F extends Fields> = {
   -readonly [K in keyof F]: F[K] extends Field<infer T> ? T : F[K] extends Decoder<infer T> ? T : never;
 };
 
-/** A field that may be missing. The decoder reads its default too. */
+/** An optional field. Its default value also goes through the decoder. */
 export const or = <T>(decode: Decoder<T>, otherwise: unknown): Field<T> => ({ decode, otherwise });
 
 export function struct<const F extends Fields>(fields: F, name = "struct"): Decoder<Struct<F>> {
@@ -149,7 +149,7 @@ export function struct<const F extends Fields>(fields: F, name = "struct"): Deco
   };
 }
 
-/** Decodes a whole file, which may have no unknown keys. */
+/** Decodes a complete file, and rejects unknown keys. */
 export function decodeFile<T>(decoder: Decoder<T>, value: unknown): T {
   const place: Place = { path: "", unknown: [] };
   const result = decoder(value ?? {}, place);

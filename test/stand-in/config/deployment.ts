@@ -57,7 +57,7 @@ const header = {
   }),
 };
 
-/** Reads a genesis block whose header a struct describes. */
+/** Decodes a genesis block, using the given struct for its header. */
 const genesisWith =
   (decodeHeader: Decoder<Omit<Header, "id">>): Decoder<Block> =>
   (value, place) => {
@@ -105,7 +105,7 @@ const scheduler = struct({
   delayer: struct({ maximum_release_delay_in_rounds: u64 }),
 });
 
-/** The file of releases up to 0.3.0. */
+/** The deployment file of releases up to 0.3.0. */
 const flat = struct({
   blend: struct({
     common: struct({
@@ -178,7 +178,7 @@ const era = struct({
   time: struct({ slot_duration: slotDuration }),
 });
 
-/** Reads a map from first epochs to eras. The releases that have it know a single era. */
+/** Decodes the map of eras, keyed by their first epoch. So far, releases support only one era. */
 const onlyEra: Decoder<Decoded<typeof era>> = (value, place) => {
   const eras = record(era, u32)(value, place);
   const [first, ...others] = Object.entries(eras);
@@ -190,7 +190,7 @@ const onlyEra: Decoder<Decoded<typeof era>> = (value, place) => {
 };
 const inEras = struct({ eras: onlyEra, genesis_block: genesisWith(struct(header)) });
 
-/** Reads the file of releases since 0.3.1 into the order of earlier ones. */
+/** Decodes the deployment file of releases since 0.3.1, and converts it to the older layout. */
 const sinceEras = (value: unknown, place: Place) => {
   const { eras, genesis_block } = inEras(value, place);
   return { ...eras, cryptarchia: { ...eras.cryptarchia, genesis_block } };
@@ -200,7 +200,7 @@ export type Deployment = Decoded<typeof flat> | Decoded<typeof sinceEras>;
 export const decodeDeployment = (value: unknown): Deployment =>
   isSince("0.3.1") ? decodeFile(sinceEras, value) : decodeFile(flat, value);
 
-/** Reads the time from the chain parameters, which the first inscription holds. */
+/** Reads the genesis time from the chain parameters in the first inscription. */
 export function genesisTime(block: Block): number {
   const inscription = block.transactions[0]?.ops.find((op) => op.opcode === 17);
   const bytes = Buffer.from(inscription?.payload.inscription ?? "", "hex");

@@ -37,7 +37,7 @@ const PROOFS: Record<string, Decoder<unknown>> = {
   ZkAndEd25519Sigs: struct({ zk_sig: zkSignature, ed25519_sig: hex(128) }),
 };
 
-/** A proof is a YAML value with a tag, or a JSON object with one member. */
+/** A proof is either a tagged YAML value or a JSON object with a single key. */
 export const proof: Decoder<Proof> = (value, place) => {
   const [kind, content] = value instanceof Tagged ? [value.tag, value.value] : (Object.entries(value ?? {})[0] ?? []);
   const decode = PROOFS[string(kind, place)];

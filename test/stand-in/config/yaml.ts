@@ -23,7 +23,7 @@ export function readYaml(source: string): unknown {
   return plain(document.contents);
 }
 
-/** A key stays as it is written, because one of digits only would lose its zeros as a number. */
+/** Keys keep their source text, because a key made of digits would lose its leading zeros as a number. */
 const keyText = (key: unknown): string => (isScalar(key) ? (key.source ?? String(key.value)) : String(key));
 
 const small = (value: unknown): unknown =>

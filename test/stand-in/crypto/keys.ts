@@ -2,18 +2,18 @@ import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 
 import { fromHex, text } from "./bytes.ts";
 import { FIELD, permute } from "./poseidon2.ts";
 
-/** Reads a number whose lowest byte comes first. */
+/** Reads a little-endian number. */
 export const fromLittleEndian = (bytes: Uint8Array): bigint =>
   BigInt(`0x${Buffer.from(bytes).reverse().toString("hex") || "0"}`);
 
 export const toLittleEndianHex = (value: bigint): string =>
   fromHex(value.toString(16).padStart(64, "0")).reverse().toString("hex");
 
-/** The public key of a note's owner. */
+/** Derives the public key of a note's owner. */
 export const zkPublicKey = (secret: string): string =>
   toLittleEndianHex(permute([fromLittleEndian(text("KDF")), fromLittleEndian(fromHex(secret)) % FIELD, 0n])[0]);
 
-/** The bytes before the 32 of an Ed25519 key in its DER form. */
+/** The DER prefix that precedes the 32 bytes of an Ed25519 key. */
 const SECRET_PREFIX = fromHex("302e020100300506032b657004220420");
 const PUBLIC_PREFIX = fromHex("302a300506032b6570032100");
 
@@ -35,7 +35,7 @@ export function ed25519Verify(publicKey: string, message: string, signature: str
   return verify(null, fromHex(message), key, fromHex(signature));
 }
 
-/** The libp2p name of a node, which follows from its public key. */
+/** Derives a node's libp2p peer id from its public key. */
 export function peerId(publicKey: string): string {
   const digits = "123456789ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
   let name = "";

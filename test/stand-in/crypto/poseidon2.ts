@@ -2,7 +2,7 @@
 export const FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 type State = [bigint, bigint, bigint];
 
-/** The generator of the Poseidon papers makes the round constants. */
+/** Generates the round constants as described in the Poseidon papers. */
 function* constants(): Generator<bigint, never> {
   const register: number[] = [];
   const push = (value: number, length: number) => {
@@ -69,7 +69,7 @@ export function permute(input: State): State {
   return state;
 }
 
-/** Takes in one element at a time, so that hashes with a common beginning can share it. */
+/** Absorbs one element at a time, so that hashes with a common prefix can share the work. */
 export const absorb = (state: State, element: bigint): State =>
   permute([(state[0] + element) % FIELD, state[1], state[2]]);
 

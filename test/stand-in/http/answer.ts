@@ -4,11 +4,11 @@ export interface Answer {
   status: number;
   type?: string;
   headers?: Record<string, string>;
-  /** A text, or a source of lines that goes on until the client leaves. */
+  /** A string, or a stream of lines that continues until the client disconnects. */
   body: string | Feed;
 }
 
-/** Begins to write lines, and returns what ends that. */
+/** Starts writing lines, and returns a function that stops. */
 type Feed = (write: (value: unknown) => void) => () => void;
 
 const JSON_TYPE = "application/json";
@@ -21,7 +21,7 @@ export const json = (value: unknown, status = 200): Answer => ({
   body: JSON.stringify(value),
 });
 export const text = (status: number, body: string): Answer => ({ status, type: TEXT_TYPE, body });
-/** Some routes of the real node send JSON and call it plain text. */
+/** Some routes of the real node send JSON with a plain-text content type. */
 export const mislabelled = (value: unknown, status = 200): Answer => text(status, JSON.stringify(value));
 export const empty = (status: number, headers: Record<string, string> = {}): Answer => ({ status, headers, body: "" });
 export const stream = (body: Feed): Answer => ({ status: 200, type: LINES_TYPE, body });
@@ -31,7 +31,7 @@ export const lines = (values: unknown[]): Answer => ({
   body: values.map((value) => `${JSON.stringify(value)}\n`).join(""),
 });
 
-/** Ends the handling of a request with an answer. */
+/** Thrown to abort a handler and send this response. */
 export class Refusal extends Error {
   readonly answer: Answer;
 

@@ -30,7 +30,7 @@ const RANGE = struct({
   block_filter: maybe(choice("all", "immutable_only")),
 });
 const MOST_HEADERS = 512;
-/** A stream that begins this soon after the tip came still gets it. */
+/** A stream that opens within this time of a new tip still receives that tip. */
 const REPEAT_MS = 1_000;
 
 const showTransaction = ({ hash, ops, proofs }: Transaction) => ({ mantle_tx: { hash, ops }, ops_proofs: proofs });
@@ -83,7 +83,7 @@ function range({ chain }: Node, request: Request) {
   const { slot_from, slot_to, order, blocks_limit, block_filter } = readQuery(request, RANGE);
   const start = block_filter === "immutable_only" ? chain.final : chain.tip;
   const ascending = order === "ascending";
-  // Without a first slot, the ascending order begins where the descending one does: at the tip.
+  // Without a start slot, ascending order begins at the tip, just like descending order.
   const from = slot_from ?? (ascending ? start.slot : 0);
   const to = slot_to ?? Math.max(start.slot, from);
   checkOrder(from, to);
@@ -95,7 +95,7 @@ function range({ chain }: Node, request: Request) {
 function transaction({ chain }: Node, request: Request): never {
   const wanted = readId(request, hex());
   for (const { block } of chain.back(chain.tip, 1)) {
-    // The real node finds the transaction and can't show it.
+    // The real node finds the transaction, but fails to serialise it.
     if (block.transactions.some(({ hash }) => hash === wanted)) throw failure(500, "Internal server error");
   }
   throw failure(404, "Not found");
@@ -130,7 +130,7 @@ export const chainRoutes: Routes = {
   "GET /cryptarchia/blocks_range": range,
   "GET /cryptarchia/blocks/:id": ({ chain }, request) => {
     const entry = chain.entries.get(readId(request, hex()));
-    // The real node doesn't show the genesis.
+    // The real node doesn't return the genesis block.
     if (!entry?.parent) throw failure(404, "Not found");
     return json(showEntry(entry));
   },

@@ -3,7 +3,7 @@ import { DecodeError, type Decoder } from "../config/decode.ts";
 import { Refusal, text } from "./answer.ts";
 
 export interface Request {
-  /** The part of the path at `:id`. */
+  /** The path segment that matched `:id`. */
   id: string;
   query: Record<string, string>;
   body: string;
@@ -57,7 +57,9 @@ function parseJson(body: string): unknown {
   }
 }
 
-/** The real node names the column at which it noticed the error: the end of the value, or of what encloses an id. */
+/**
+ * The real node reports the column where it noticed the error: the end of the value or, for an id, of its container.
+ */
 function columnOf(body: string, path: string, message: string): number {
   if (message.startsWith("invalid type: map, expected a sequence")) return 0;
   const keys = path.split(/[.[\]]+/).filter(Boolean);

@@ -10,7 +10,7 @@ import { empty, failure, json, mislabelled } from "./answer.ts";
 import { readBody } from "./input.ts";
 import type { Routes } from "./server.ts";
 
-/** The Blend providers that the first block declares. */
+/** Returns the Blend providers declared in the genesis block. */
 function declarations({ chain }: Node) {
   const ops = chain.genesis.block.transactions.flatMap((transaction) => transaction.ops);
   return ops.filter((op): op is Declaration => op.opcode === 32);

@@ -7,7 +7,7 @@ import { networkRoutes } from "./network-routes.ts";
 import { transactionRoutes } from "./transaction-routes.ts";
 import { walletRoutes } from "./wallet-routes.ts";
 
-/** Handlers by method and path. A path can have one part `:id`. */
+/** Handlers by method and path. A path may contain one `:id` segment. */
 export type Routes = Record<string, (node: Node, request: Request) => Answer | Promise<Answer>>;
 
 const ROUTES: Routes = {
@@ -33,12 +33,12 @@ const COMMON_HEADERS = {
   "access-control-allow-origin": "*",
 };
 
-/** Answers until the process ends. If the port is taken, the node goes on without an API, as the real one does. */
+/** Serves the API until the process exits. If the port is taken, the node runs without an API, like the real one. */
 export async function serve(node: Node): Promise<void> {
   const { host, port } = node.user.api.backend.listen_address;
   const { promise, resolve } = Promise.withResolvers<void>();
   const server = createServer((request, response) => void respond(node, request, response));
-  // Clients keep connections for later requests, which would fail if the server closed them meanwhile.
+  // Clients reuse connections, and their next request would fail if the server had closed an idle one.
   server.keepAliveTimeout = 0;
   server.on("error", (error: NodeJS.ErrnoException) => {
     const reason = error.code === "EADDRINUSE" ? "Address already in use (os error 98)" : error.message;
@@ -52,7 +52,7 @@ export async function serve(node: Node): Promise<void> {
 }
 
 async function respond(node: Node, incoming: IncomingMessage, response: ServerResponse): Promise<void> {
-  // The request lets go of its connection when its reading ends early.
+  // Save the socket now: the request drops its reference to it if reading is aborted.
   const { socket } = incoming;
   try {
     const answer = await find(node, incoming);
@@ -70,7 +70,7 @@ async function find(node: Node, incoming: IncomingMessage): Promise<Answer | nul
   const url = new URL(incoming.url ?? "/", "http://node");
   const method = incoming.method === "HEAD" ? "GET" : incoming.method;
   const matching = TABLE.filter(({ pattern }) => pattern.test(url.pathname));
-  // A fixed path comes before one with an id.
+  // An exact path takes precedence over one with an id.
   const exact = matching.filter(({ path }) => path === url.pathname);
   const candidates = exact.length ? exact : matching;
   if (!candidates.length) return empty(404);

@@ -10,7 +10,7 @@ import type { Routes } from "./server.ts";
 const refuse = (reason: string) =>
   new Refusal(text(422, `Failed to deserialize the JSON body into the target type: ${reason}`));
 
-/** Checks what the real node checks at the door. Fees and parents are the leader's business. */
+/** Runs the checks that the real node does on submission. Fees and parents are only checked by the leader. */
 function checkProofs({ hash, ops, proofs }: Transaction): void {
   if (proofs.length !== ops.length) {
     throw refuse(`The number of proofs (${proofs.length}) does not match the number of operations (${ops.length})`);
@@ -36,7 +36,7 @@ export const transactionRoutes: Routes = {
   "GET /mantle/metrics": ({ mempool }) =>
     json({ pending_items: mempool.waiting.size, last_item_timestamp: mempool.lastArrival }),
   "POST /mantle/status": ({ mempool }, request) => {
-    // The real node forgets a transaction as soon as a block has it.
+    // The real node forgets a transaction as soon as it is included in a block.
     const hashes = readBody(request, list(hex()));
     return json(hashes.map((hash) => (mempool.waiting.has(hash) ? "Pending" : "Unknown")));
   },

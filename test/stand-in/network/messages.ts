@@ -6,16 +6,16 @@ export interface Tip {
 }
 
 export type Content =
-  /** Asks for a connection, or answers that request. */
+  /** A connection request, or the reply to one. */
   | { type: "hello"; answers: boolean; peer: string; tip: Tip }
   | { type: "ping" }
   | { type: "block"; block: Block }
   | { type: "transaction"; transaction: Transaction }
   | { type: "ask-tip" }
   | { type: "tip"; tip: Tip }
-  /** Asks for the blocks that lead to `wanted`, from the first that isn't known. */
+  /** Requests the blocks leading up to `wanted`, starting with the first unknown one. */
   | { type: "ask-blocks"; wanted: string; known: string[] }
   | { type: "blocks"; wanted: string; blocks: Block[]; more: boolean };
 
-/** Each start makes a new instance of a node. It ignores messages for an earlier one. */
+/** A node gets a new instance id on every start, and ignores messages addressed to an earlier one. */
 export type Message = Content & { from: string; to: string | null };

@@ -8,7 +8,7 @@ export interface Peer extends Remote {
   name: string;
   instance: string;
   lastHeard: number;
-  /** Until then, nobody takes blocks and transactions from this peer, because it restarted. */
+  /** Blocks and transactions from a restarted peer are ignored until this time. */
   muteUntil: number;
 }
 
@@ -18,17 +18,17 @@ const DIAL_MS = 5_000;
 const RETRY_AFTER_MS = [5_000, 25_000, 125_000];
 const TARGET = "logos_blockchain::network_service::backends::libp2p";
 
-/** Tests shorten the long pauses of the real node with this factor. */
+/** Tests use this factor to shorten the real node's long delays. */
 const PAUSE_FACTOR = Number(process.env["STAND_IN_PAUSE_FACTOR"] || 1);
-/** How long others ignore a node that was down only briefly, or longer. */
+/** How long peers ignore a restarted node, after a short and after a long downtime. */
 const muteMs = (downMs: number): number => (downMs < 10_000 ? 45_000 : 15_000) * PAUSE_FACTOR;
-/** A healed network is whole again after about this time. */
+/** A network takes about this long to reconnect after a partition heals. */
 const REVIVE_MS = 15_000 * PAUSE_FACTOR;
 
-/** The connections to other nodes. Only the start and a request make new ones. */
+/** The connections to other nodes. New ones are only opened at startup or on an API request. */
 export class Peers {
   readonly connected = new Map<string, Peer>();
-  /** Peers that fell silent. The same instance can come back, but a restarted node must dial. */
+  /** Peers that stopped responding. The same instance can come back, but a restarted node has to dial again. */
   private readonly lost = new Map<string, Peer & { retryAt: number }>();
   private readonly instance = randomUUID();
   private readonly wire = new Wire();
@@ -93,7 +93,7 @@ export class Peers {
     for (const peer of this.connected.values()) if (peer.name !== except?.name) this.send(peer, content);
   }
 
-  /** Tries to reach peers that fell silent. One that restarted meanwhile ignores this. */
+  /** Retries peers that stopped responding. A peer that has restarted since ignores this. */
   revive(): void {
     for (const peer of this.lost.values()) {
       if (Date.now() < peer.retryAt) continue;
@@ -102,7 +102,7 @@ export class Peers {
     }
   }
 
-  /** Connects to an address and returns the name of the node there, or null after a while. */
+  /** Connects to an address. Returns the peer id of the node there, or null on timeout. */
   async dial(address: string, patienceMs = DIAL_MS): Promise<string | null> {
     const remote = await resolve(address);
     if (!remote) return null;
@@ -121,7 +121,7 @@ export class Peers {
     return peer;
   }
 
-  /** Dials as a start does: once, and three more times if nobody is there. */
+  /** Dials like the real node at startup: one attempt and up to three retries. */
   async dialAtStart(address: string): Promise<void> {
     for (const pause of [...RETRY_AFTER_MS, null]) {
       if (await this.dial(address)) return;

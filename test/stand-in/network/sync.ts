@@ -7,12 +7,12 @@ const BATCH_BLOCKS = 50;
 const BATCH_BYTES = 300_000;
 const ASK_AGAIN_MS = 2_000;
 
-/** Exchanges blocks with peers: new ones as they come, and missing ones on request. */
+/** Exchanges blocks with peers: it gossips new blocks and sends missing ones on request. */
 export class Sync {
   private readonly chain: Chain;
   private readonly peers: Peers;
   private readonly asked = new Map<string, number>();
-  /** Blocks of chains that split off below the last final block. Their successors are refused too. */
+  /** Blocks on forks that branched off below the last final block. Their descendants are rejected too. */
   private readonly refused = new Set<string>();
   private readonly early = new Set<string>();
 
@@ -21,7 +21,7 @@ export class Sync {
     this.peers = peers;
   }
 
-  /** Handles what concerns blocks. */
+  /** Handles the block-related messages. */
   receive(content: Content, peer: Peer): void {
     if (content.type === "block") this.take(content.block, peer, true);
     else if (content.type === "tip") this.consider(content.tip, peer);
@@ -33,7 +33,7 @@ export class Sync {
       this.asked.delete(content.wanted);
       const last = content.blocks.at(-1);
       if (content.more && last) this.ask(content.wanted, peer, [last.header.id]);
-      // Others may wait for this block too, because it was missing here when it was new.
+      // Other peers may be missing this block too, because this node couldn't relay it when it was new.
       else if (last && last.header.id === this.chain.tip.id) this.peers.broadcast({ type: "block", block: last }, peer);
     }
   }
@@ -53,7 +53,7 @@ export class Sync {
     else if (fresh) this.peers.broadcast({ type: "block", block }, peer);
   }
 
-  /** The clocks of two nodes differ a little, so a block can come just before its slot. */
+  /** Clocks differ slightly between nodes, so a block can arrive just before its slot. */
   private waitForSlot(block: Block, peer: Peer, fresh: boolean): void {
     const { id, slot } = block.header;
     const { startMs, slotMs } = this.chain.rules;
@@ -74,7 +74,7 @@ export class Sync {
     this.peers.send(peer, { type: "ask-blocks", wanted, known: [...received, ...this.known()] });
   }
 
-  /** Names blocks at growing distances from the tip, so that a peer finds the last common one. */
+  /** Lists block ids at increasing distances from the tip, so that a peer can find the latest common block. */
   private known(): string[] {
     const ids: string[] = [];
     let entry: Entry = this.chain.tip;
@@ -92,7 +92,7 @@ export class Sync {
     const path: Block[] = [];
     for (const { id, height, block } of this.chain.back(entry)) {
       if (shared.has(id)) break;
-      // Another genesis means another chain, which can't be joined to this one.
+      // A different genesis means a different chain, which can't be merged with this one.
       if (height === 0) return;
       path.unshift(block);
     }
@@ -106,7 +106,7 @@ export class Sync {
     this.peers.send(peer, { type: "blocks", wanted, blocks, more: path.length > 0 });
   }
 
-  /** Looks for a longer chain. The real node does so when its tip is old. */
+  /** Asks peers for a longer chain, as the real node does when its tip is stale. */
   poll(): void {
     this.peers.revive();
     this.peers.broadcast({ type: "ask-tip" });

@@ -11,13 +11,13 @@ export interface Remote {
 const MAGIC = 0x6c62_7331;
 const HEAD = 14;
 const PART_BYTES = 8_000;
-/** A receiver loses parts if more than this arrive at once. */
+/** The receiver drops fragments if more than this arrives in one burst. */
 const BURST_PARTS = 8;
 const PATIENCE_MS = 5_000;
-/** A value in parts goes out again after these pauses, unless the receiver confirms it. */
+/** A fragmented value is resent after each of these delays until the receiver acknowledges it. */
 const REPEAT_AFTER_MS = [100, 400, 1_600];
 
-/** Sends values over UDP. A large one goes out in parts. */
+/** Sends values over UDP, splitting large ones into fragments. */
 export class Wire {
   private readonly socket: Socket = createSocket({ type: "udp4", recvBufferSize: 2 ** 22 });
   private readonly unconfirmed = new Set<string>();
@@ -30,7 +30,7 @@ export class Wire {
     this.socket.bind({ address: host, port, exclusive: true }, resolve);
     await promise;
     this.socket.off("error", reject);
-    // A peer that isn't there makes errors on some systems. The next message may find it.
+    // On some systems, sending to a peer that is down raises an error. Ignore it: the peer may come back.
     this.socket.on("error", () => {});
     this.socket.on("message", (datagram, from) => {
       const message = this.join(datagram, from);

@@ -2,14 +2,14 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { LEVELS, type UserConfig } from "../config/user.ts";
 
-/** Writes lines in the format of the real node to where its configuration says. */
+/** Writes log lines in the real node's format to the configured destination. */
 export class Log {
   private readonly level: number;
   private readonly outputs: ((line: string) => void)[] = [];
 
   constructor({ level, logger }: UserConfig["tracing"]) {
     this.level = level;
-    // A reader that went away must not end the node.
+    // A closed pipe must not crash the node.
     for (const stream of [process.stdout, process.stderr]) stream.on("error", () => {});
     if (logger.stdout) this.outputs.push((line) => process.stdout.write(line));
     if (logger.stderr) this.outputs.push((line) => process.stderr.write(line));
@@ -42,7 +42,7 @@ export class Log {
     this.write(3, target, message);
   }
 
-  /** Ends the process as an error in the program of the real node does. */
+  /** Exits the way the real node does on a fatal error. */
   panic(payload: string, location: string): never {
     const note = "run with RUST_BACKTRACE=1 environment variable to display a backtrace";
     const rest = `panic_backtrace="disabled backtrace" panic_note="${note}"`;

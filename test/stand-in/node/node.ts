@@ -33,7 +33,7 @@ export class Node {
   readonly sync: Sync;
   phase: Phase = "AwaitingGenesisTime";
   lastBlockAt = 0;
-  /** A transaction can arrive after the block that holds it, and must not wait for another one. */
+  /** A transaction can arrive after the block that includes it. It must not go back into the mempool then. */
   private readonly seen = new Set<string>();
 
   constructor({ user, deployment, chain, peers, log, name }: Parts) {
@@ -58,7 +58,7 @@ export class Node {
     this.log.info("chain::service", `entering ${phase} phase`);
   }
 
-  /** Takes in a transaction and passes it on. */
+  /** Adds a transaction to the mempool and relays it. */
   submit(transaction: Transaction, from?: Peer): void {
     if (from && this.seen.has(transaction.hash)) return;
     this.seen.add(transaction.hash);

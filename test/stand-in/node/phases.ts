@@ -4,11 +4,11 @@ import type { Node } from "./node.ts";
 
 const IBD = "logos_blockchain_chain_network_service::bootstrap::ibd";
 const SERVICE = "logos_blockchain_chain_network_service";
-/** The recorded nodes took this long for a download without peers, and gave up on absent ones after six seconds. */
+/** In the recordings, the initial download took this long without peers, and gave up on unreachable peers after 6 s. */
 const EMPTY_DOWNLOAD_MS = 600;
 const DOWNLOAD_PATIENCE_MS = 6_000;
 
-/** Passes through the phases of a start. The node leads from the last one on. */
+/** Goes through the startup phases. The node only proposes blocks once it reaches the last one. */
 export async function passPhases(node: Node, offlineMs: number): Promise<void> {
   const { chain, log, user } = node;
   const { bootstrap } = user.cryptarchia.service;

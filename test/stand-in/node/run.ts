@@ -10,7 +10,7 @@ import { Node } from "./node.ts";
 import { passPhases } from "./phases.ts";
 import { Storage, StorageError } from "./storage.ts";
 
-/** Runs the node until a signal ends it. */
+/** Runs the node until it receives a signal. */
 export async function run(user: UserConfig, deployment: Deployment): Promise<void> {
   const rules = new Rules(deployment);
   if (rules.chance >= 1) {
@@ -32,7 +32,7 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   const chain = storage.load(deployment.cryptarchia.genesis_block, rules);
   const node = new Node({ user, deployment, chain, peers, log, name });
   warnOfSkippedEpochs(node);
-  // The real node says nothing if the port is taken.
+  // The real node logs nothing if the port is taken.
   await peers.open(swarm.host, swarm.port, (content, peer) => node.receive(content, peer)).catch(() => process.exit(1));
   log.info("logos_blockchain::libp2p", `libp2p peer_id:${name}`);
   await serve(node);

@@ -16,13 +16,13 @@ import type { Rules } from "../chain/rules.ts";
 import type { Block } from "../chain/types.ts";
 import type { UserConfig } from "../config/user.ts";
 
-/** The reason why the node can't use its folder. */
+/** Thrown if the node can't use its state folder. */
 export class StorageError extends Error {}
 
 /** A block, or the id of one that became final. */
 type Line = { block: Block } | { final: string };
 
-/** Keeps blocks in a file that only grows, so that a kill loses at most the last line. */
+/** Stores blocks in an append-only file, so that a kill loses at most the last line. */
 export class Storage {
   private readonly folder: string;
   private readonly file: string;
@@ -30,7 +30,7 @@ export class Storage {
   readonly lastWrite: number;
 
   constructor({ state, storage }: UserConfig) {
-    // The real node writes the path in this way, also in its messages.
+    // The real node spells the path this way, including in its messages.
     this.folder = `${state.base_folder}/${storage.backend.folder_name}`;
     this.file = join(this.folder, "blocks.ndjson");
     if (existsSync(this.folder) && !statSync(this.folder).isDirectory()) {
@@ -41,13 +41,13 @@ export class Storage {
     this.lastWrite = existsSync(this.file) ? statSync(this.file).mtimeMs : 0;
   }
 
-  /** Holds a lock that ends with the process, however it ends. */
+  /** Takes a lock that is released when the process exits, even if it is killed. */
   async lock(): Promise<void> {
     const path = `${this.folder}/LOCK`;
     writeFileSync(path, "");
     const name = createHash("sha256").update(realpathSync(path)).digest("hex");
     const { promise, resolve, reject } = Promise.withResolvers<void>();
-    // Linux frees such a name, which is no file, as soon as the process is gone.
+    // An abstract socket name isn't a file, so Linux frees it as soon as the process exits.
     const server = createServer().once("error", reject).listen(`\0stand-in-${name}`, resolve);
     server.unref();
     await promise.catch(() => {
@@ -55,7 +55,7 @@ export class Storage {
     });
   }
 
-  /** Goes on with the stored chain, even if it has another genesis, or begins with this genesis. */
+  /** Resumes the stored chain, even if its genesis differs. If nothing is stored, starts from this genesis. */
   load(genesis: Block, rules: Rules): Chain {
     const lines = this.read();
     const [first, ...rest] = lines;

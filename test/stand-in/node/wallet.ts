@@ -4,7 +4,7 @@ import { transactionHash } from "../chain/hashes.ts";
 import type { Operation, Output } from "../chain/types.ts";
 import type { UserConfig } from "../config/user.ts";
 
-/** A request that the wallet refuses. */
+/** Thrown for a request that the wallet rejects. */
 export class WalletError extends Error {}
 
 interface Payment {
@@ -16,12 +16,12 @@ interface Payment {
   priorityPercent: number;
 }
 
-/** Picks notes of this node's keys and pays with them. */
+/** Selects notes owned by this node's keys and pays with them. */
 export class Wallet {
   readonly keys: Set<string>;
   private readonly chain: Chain;
   private readonly patience: number;
-  /** Notes that a transaction uses already, with the height at which they are free again. */
+  /** Notes reserved by a pending transaction, with the height at which each reservation expires. */
   private readonly reserved = new Map<string, number>();
 
   constructor({ wallet }: UserConfig, chain: Chain) {
@@ -34,7 +34,9 @@ export class Wallet {
     return [...at.ledger.notes].filter(([, { pk }]) => pk === key);
   }
 
-  /** Adds a transfer that pays the outputs and the fee. A note serves one transaction until a block has it. */
+  /**
+   * Adds a transfer that pays for the outputs and the fee. Its notes are reserved until the transaction is in a block.
+   */
   pay(payment: Payment, at: Entry): { ops: Operation[]; hash: string } {
     const { height } = this.chain.tip;
     const keys = new Set(payment.from.filter((key) => this.keys.has(key)));

@@ -5,7 +5,7 @@ import { ed25519PublicKey, ed25519Sign, fromLittleEndian } from "../crypto/keys.
 import { proofOf } from "./proof.ts";
 import { type Blob, hashOf, littleEndianBytes, numberOf, signedText, type Transaction } from "./transaction.ts";
 
-/** Bytes of data in each element of the field. */
+/** The number of data bytes in each field element. */
 const CHUNK = 31;
 const { Point } = bls12_381.G1;
 
@@ -15,7 +15,7 @@ export interface Dispersal {
   data: number[];
 }
 
-/** The blobs that a node holds, by their ids. Every node holds both shares of each. */
+/** The blobs that a node stores, by id. Every node stores both shares of each blob. */
 export class Blobs {
   readonly data = new Map<string, number[]>();
   readonly #kzgFile: string;
@@ -24,7 +24,7 @@ export class Blobs {
     this.#kzgFile = kzgFile;
   }
 
-  /** Stores a blob. @returns the transaction that announces it, signed with the key of 32 zero bytes */
+  /** Stores a blob, and returns the transaction that announces it, signed with the all-zero key. */
   disperse({ channel_id: channel, parent_msg_id: parent, data }: Dispersal): Transaction {
     const blob = this.#idOf(data);
     this.data.set(blob, data);
@@ -48,7 +48,7 @@ export class Blobs {
     return { mantle_tx, ops_proofs: [{ Ed25519Sig: signature }], ledger_tx_proof: { pi_a } };
   }
 
-  /** Returns a share in the form of the node's JSON: the first has the data, and the second zeros. */
+  /** Returns a share in the node's JSON format. The first share contains the data, and the second only zeros. */
   share(blob: string, index: number): unknown {
     const data = this.data.get(blob);
     if (!data || index > 1) return null;
@@ -56,7 +56,7 @@ export class Blobs {
     return { share_idx: index, column, combined_column_proof: [] };
   }
 
-  /** Hashes the commitments to the polynomials that are a chunk at 1, and zero at -1. */
+  /** Hashes one commitment per chunk: that of the polynomial which equals the chunk at 1 and zero at -1. */
   #idOf(data: number[]): string {
     const file = readFileSync(this.#kzgFile);
     const [one, x] = [8, 104].map((at) => Point.fromBytes(file.subarray(at, at + 96)));

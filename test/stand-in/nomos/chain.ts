@@ -2,7 +2,7 @@ import { fromHex, hash, text, u8, u64, ZERO } from "../crypto/bytes.ts";
 import { Ledger } from "./ledger.ts";
 import { hashOf, type Transaction } from "./transaction.ts";
 
-/** All nodes sign with the key of 32 zero bytes. */
+/** All nodes sign with the all-zero key. */
 const LEADER = "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29";
 const zeros = (length: number): number[] => Array.from({ length }, () => 0);
 
@@ -34,7 +34,7 @@ export interface Block {
   txs: Transaction[];
 }
 
-/** One node's view of the chain. It keeps the longest one that it has seen, and of equal ones the first. */
+/** One node's view of the chain. The longest chain wins; on a tie, the one seen first does. */
 export class Chain {
   readonly blocks = new Map<string, Block>();
   readonly mempool = new Map<string, Transaction>();
@@ -50,7 +50,7 @@ export class Chain {
     this.#k = k;
   }
 
-  /** Returns the blocks from the tip down to the first one. */
+  /** Returns the blocks from the tip back to the first one. */
   path(): Block[] {
     const path: Block[] = [];
     for (let block: Block | undefined = this.tip; block; block = this.blocks.get(block.parent)) path.push(block);
@@ -68,7 +68,7 @@ export class Chain {
     for (const tx of block.txs) this.mempool.delete(hashOf(tx));
   }
 
-  /** Makes a block of all transactions that fit. Others leave the mempool without a word. */
+  /** Builds a block from all valid transactions. Invalid ones are silently dropped from the mempool. */
   propose(slot: number): void {
     const ledger = new Ledger(this.#genesis);
     for (const { txs } of this.path().reverse()) for (const tx of txs) ledger.apply(tx);
@@ -85,7 +85,7 @@ export class Chain {
   }
 }
 
-/** Returns a block in the form of the node's JSON, which doesn't contain its id. */
+/** Returns a block in the node's JSON format, which doesn't include its id. */
 export function blockJson({ parent, slot, txs }: Block): unknown {
   const proof_of_leadership = { proof: zeros(128), entropy_contribution: ZERO, leader_key: LEADER, voucher_cm: ZERO };
   const block_root = merkleRoot(txs.map(hashOf));

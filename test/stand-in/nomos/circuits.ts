@@ -1,4 +1,4 @@
-/** Stands in for the programs `zksign/witness_generator` and `prover`. Its proofs convince only the stand-in's nodes. */
+/** A fake of the programs `zksign/witness_generator` and `prover`. Only stand-in nodes accept its proofs. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { proofOf, publicKey } from "./proof.ts";
 

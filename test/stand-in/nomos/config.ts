@@ -6,7 +6,7 @@ interface Server {
   backend_settings: { address: string };
 }
 
-/** The settings that have an effect here. */
+/** The settings that the stand-in uses. */
 export interface Config {
   network: { backend: { swarm: { host: string; port: number }; initial_peers: string[] } };
   deployment: {
@@ -31,7 +31,10 @@ const SECTIONS =
 const customTags = ["Genesis", "ZkAndEd25519Sigs"].map((tag) => ({ tag: `!${tag}`, collection: "map" as const }));
 const textTags = ["Zk", "Ed25519"].map((tag) => ({ tag: `!${tag}`, resolve: (value: string) => value }));
 
-/** @throws Error with the message of the real node, which looks only at the names of sections here */
+/**
+ * Only checks the names of the sections.
+ * @throws Error with the real node's message
+ */
 export function readConfig(path: string, program: string): Config {
   const config = parse(readFileSync(path, "utf8"), { customTags: [...customTags, ...textTags] });
   const wanted = [...SECTIONS.split(" "), ...(program === "nomos-executor" ? ["da_dispersal"] : [])];

@@ -3,7 +3,7 @@ import { isProven, messageId, type Note, notesOf, type Transaction } from "./tra
 
 const sum = (notes: Iterable<Note>): number => [...notes].reduce((total, { value }) => total + value, 0);
 
-/** The notes and the last message of each channel after some transactions. */
+/** The unspent notes, and the latest message of each channel. */
 export class Ledger {
   readonly #notes: Map<string, Note>;
   readonly #last = new Map<string, string>();

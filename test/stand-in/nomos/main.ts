@@ -1,6 +1,6 @@
 /**
- * Behaves towards a test runner as the recordings say that `nomos-node` and `nomos-executor` do. It shares
- * no code with the runner, so that a mistake there can't hide here. Nodes take turns in making blocks.
+ * A fake `nomos-node` and `nomos-executor` for tests, modelled on recordings of the real ones. It shares no code with
+ * the runner, so that the same bug can't appear on both sides. Nodes take turns producing blocks.
  */
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -28,7 +28,7 @@ try {
 }
 if (flags.includes("--check-config")) end(0, "Config file is valid! ✅");
 
-/** The process of a real node lives on after a panic, but does nothing. */
+/** After a panic, a real node's process keeps running but does nothing. */
 async function panic(why: string): Promise<never> {
   console.log(`A panic occurred: ${why}`);
   for (;;) await sleep(60_000);
@@ -76,8 +76,8 @@ async function learnFrom(peer: string): Promise<void> {
 }
 
 const [year = 0, day = 0, hour, minute, second] = config.time.chain_start_time;
-/** A late node that isn't told to fetch the chain from peers begins one of its own. */
-/** Blocks that the others may have made while this node started. */
+/** A node that starts late begins its own chain unless it is configured to download one from its peers. */
+/** The number of blocks that the other nodes may have produced while this one was starting. */
 const LATE = 5;
 const isTold = config.cryptarchia.network.bootstrap.ibd.peers.length > 0;
 await Promise.all(peers.map(learnFrom));

@@ -57,14 +57,14 @@ export function serveNode(address: string, { chain, blobs, disperses, peers }: N
       chain.mempool.set(hashOf(tx), tx);
       return [200, null];
     },
-    // The stand-in's nodes learn from each other by HTTP.
+    // Stand-in nodes sync with each other over HTTP.
     "GET /stand-in/chain": () => {
       return [200, { path: chain.path(), pending: [...chain.mempool.values()], blobs: [...blobs.data] }];
     },
   });
 }
 
-/** Serves the testing API, which tells who holds blobs. */
+/** Serves the testing API, which reports which nodes store blobs. */
 export function serveMembership(address: string, genesis: Transaction): void {
   const holders = genesis.mantle_tx.ops.flatMap((op) =>
     op.opcode === 32 && op.payload.service_type === "DA" ? [peerId(op.payload.provider_id)] : [],
@@ -73,7 +73,7 @@ export function serveMembership(address: string, genesis: Transaction): void {
   serve(address, { "POST /test/da/membership": () => [200, { assignations, addressbook: {} }] });
 }
 
-/** Answers as recorded: JSON for success, and plain text for errors. */
+/** Like the real node, responds with JSON on success and with plain text on errors. */
 function serve(address: string, routes: Routes): void {
   const respond = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     let body = "";

@@ -84,7 +84,7 @@ function ledgerBytes({ inputs, outputs }: Transaction["mantle_tx"]["ledger_tx"])
   return Buffer.concat([u8(inputs.length), fromHex(inputs.join("")), u8(outputs.length), ...notes]);
 }
 
-/** Nodes see each transaction many times, and this hash takes long. */
+/** This hash is slow and nodes see each transaction many times, so it is cached. */
 const digests = new Map<string, bigint>();
 
 function digest(tag: string, bytes: Buffer): bigint {
@@ -130,7 +130,7 @@ export function notesOf({ ledger_tx }: Transaction["mantle_tx"]): Map<string, No
   return new Map(ledger_tx.outputs.map((note, index) => [noteId(ledger, index, note), note]));
 }
 
-/** Returns the index of the first operation whose Ed25519 signature is wrong; -1 if all are right. */
+/** Returns the index of the first operation with an invalid Ed25519 signature; -1 if all are valid. */
 export function badSignature(tx: Transaction): number {
   const message = signedText(hashOf(tx));
   return tx.mantle_tx.ops.findIndex((op, index) => {
@@ -140,7 +140,7 @@ export function badSignature(tx: Transaction): number {
   });
 }
 
-/** Tells whether the owners of all spent notes have signed. Without any, a transaction needs a proof too. */
+/** Returns true if the owners of all inputs have signed. A transaction without inputs still needs a proof. */
 export const isProven = (tx: Transaction, spent: Note[]): boolean =>
   isProof(
     tx.ledger_tx_proof,
@@ -148,7 +148,7 @@ export const isProven = (tx: Transaction, spent: Note[]): boolean =>
     numberOf(hashOf(tx)),
   );
 
-/** Returns what is wrong with the first transaction of a chain; null if nodes accept it. */
+/** Validates the genesis transaction. Returns the problem, or null if nodes would accept it. */
 export function genesisFault(tx: Transaction): string | null {
   const { ops } = tx.mantle_tx;
   const hash = hashOf(tx);

@@ -32,7 +32,7 @@ const message: fc.Arbitrary<Message> = fc.oneof(
   record({ type: fc.constant("sample-reply" as const), blob: id, index: u16, share: fc.option(share) }),
 );
 
-test("every message decodes to what was encoded", () => {
+test("every message survives an encode and decode round trip", () => {
   fc.assert(
     fc.property(message, (sent) => {
       const [frame, ...rest] = new FrameReader().push(writeFrame(writeMessage(sent)));
@@ -43,7 +43,7 @@ test("every message decodes to what was encoded", () => {
   );
 });
 
-test("refuses a message that is cut short or followed by more bytes", () => {
+test("rejects a message that is truncated or has trailing bytes", () => {
   fc.assert(
     fc.property(message, fc.nat(), (sent, at) => {
       const { type, body } = writeMessage(sent);
@@ -56,7 +56,7 @@ test("refuses a message that is cut short or followed by more bytes", () => {
   );
 });
 
-test("reads frames whole and in order, however the stream is split", () => {
+test("reassembles frames in order, however the stream is split into chunks", () => {
   const frame = fc.record({ type: fc.integer({ min: 0, max: 255 }), body: fc.uint8Array({ maxLength: 40 }) });
   fc.assert(
     fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (frames, sizes) => {
@@ -74,13 +74,13 @@ test("reads frames whole and in order, however the stream is split", () => {
   );
 });
 
-test("refuses a frame over the limit before its body arrives", () => {
+test("rejects an oversized frame before its body arrives", () => {
   const head = new Uint8Array(5);
   new DataView(head.buffer).setUint32(0, MAX_FRAME + 1, true);
   assert.throws(() => new FrameReader().push(head), RangeError);
 });
 
-test("writes metrics in the format that Prometheus reads", () => {
+test("writes metrics in the Prometheus text format", () => {
   const text = renderExposition([
     { name: "up", type: "gauge", help: "one\\two\nthree", samples: [{ value: 1 }] },
     {

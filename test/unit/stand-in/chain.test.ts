@@ -22,7 +22,7 @@ function chainWith(k: number, chance: [number, number]): Chain {
   return chain;
 }
 
-/** Adds a block and returns its entry. Blocks of different notes differ. */
+/** Adds a block and returns its entry. Different notes produce different blocks. */
 function extend(chain: Chain, parent: Entry, slot: number, note = NOTE, transactions: Transaction[] = []): Entry {
   const block = buildBlock(parent, slot, note, transactions);
   assert.equal(chain.add(block), null);
@@ -33,21 +33,21 @@ function transactionOf(ops: Operation[]): Transaction {
   return { hash: transactionHash(ops), ops, proofs: [] };
 }
 
-/** Spends a note of the genesis and leaves the rest as a fee. */
+/** Spends a genesis note. Whatever the outputs don't use is the fee. */
 function payment(chain: Chain, index: number, fee: number): Operation {
   const notes = [...chain.genesis.ledger.notes].filter(([, { pk }]) => pk === keysOf("a").fee.public);
   const [id, { value, pk }] = notes[index] as (typeof notes)[number];
   return { opcode: 0, payload: { inputs: [id], outputs: [{ value: value - fee, pk }] } };
 }
 
-test("fees are those that the real node took", () => {
+test("computes the same fees as the real node charged", () => {
   const [transfer, inscription] = recorded.block.transactions.map(({ mantle_tx }) => mantle_tx.ops as Operation[]);
   assert.equal(leastFee(transfer as Operation[], 1), 834);
-  // The client asked for 12 % more than the least fee.
+  // The client offered 12 % more than the minimum fee.
   assert.equal(Math.ceil(leastFee(inscription as Operation[], 1) * 1.12), 1_160);
 });
 
-test("the longest chain wins, and the block seen first among equals", () => {
+test("the longest chain wins, and ties go to the block seen first", () => {
   const chain = chainWith(10, [1, 2]);
   const first = extend(chain, chain.genesis, 1);
   const second = extend(chain, chain.genesis, 1, "cd".repeat(32));
@@ -56,7 +56,7 @@ test("the longest chain wins, and the block seen first among equals", () => {
   assert.equal(chain.tip, longer);
 });
 
-test("a block is final when k blocks follow it, and no fork below it counts any more", () => {
+test("a block is final after k more blocks, and forks below it are then ignored", () => {
   const chain = chainWith(2, [1, 2]);
   const blocks = [chain.genesis];
   for (let slot = 1; slot <= 5; slot++) blocks.push(extend(chain, blocks.at(-1) as Entry, slot));
@@ -64,7 +64,7 @@ test("a block is final when k blocks follow it, and no fork below it counts any 
   assert.equal(chain.add(buildBlock(blocks[2] as Entry, 9, NOTE, [])), "ForkBelowFinalBlock");
 });
 
-test("a leader leaves out transactions without a sufficient fee or with a wrong parent", () => {
+test("a leader skips transactions with too low a fee or the wrong parent", () => {
   const chain = chainWith(10, [1, 2]);
   const inscription = (parent: string): Operation => ({
     opcode: 17,
@@ -89,7 +89,7 @@ test("the storage price rises by 1 with each epoch", () => {
   assert.deepEqual(prices, [1, 1, 2, 2, 3]);
 });
 
-test("a node with half of the stake wins its share of the slots", () => {
+test("a node with half of the stake wins the expected fraction of slots", () => {
   const chain = chainWith(1_000, [1, 2]);
   const keys = new Set([keysOf("a").stake.public]);
   let won = 0;

@@ -65,10 +65,10 @@ function applyChange(files: Files, { file, path, value, removed }: NonNullable<V
   else target[last] = value;
 }
 
-/** The number of the thread differs from run to run. */
+/** The thread number differs from run to run. */
 const stable = (output: string) => output.replace(/'main' \(\d+\)/, "'main'").trim();
 
-test("--check-config ends as recorded for each variant of the files", async (t) => {
+test("--check-config gives the recorded result for each variant of the configuration", async (t) => {
   const folder = scratch(t);
   const user = userFile("a", { peer: 3000, api: 8080 }, [3001]);
   const deployment = deploymentFile("test", genesisBlock(notesFor(["a"]), "test", 1_800_000_000));

@@ -39,7 +39,7 @@ function inEras(): FileValue {
   return { eras: { 0: { blend: { common, core }, cryptarchia: consensus, time } }, genesis_block };
 }
 
-/** Returns why a release refuses a file; null if it accepts it. Keys that are numbers lose their quotes. */
+/** Returns a release's reason for rejecting a file, or null if it accepts it. Numeric keys are written unquoted. */
 function refusal(release: string, change: (file: FileValue) => void): string | null {
   const file = inEras();
   change(file);

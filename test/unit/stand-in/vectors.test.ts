@@ -10,7 +10,7 @@ import { genesisBlock } from "./support/files.ts";
 const SECRET = `6c645cd4636d9c4c36a37a9aeabcaa33${"00".repeat(16)}`;
 const PUBLIC = "2e03b2eff5a45478e7e79668d2a146cf2c5c7925bce927f2b1c67f2ab4fc0d26";
 
-test("Poseidon2 gives the published values", () => {
+test("Poseidon2 matches the published test vectors", () => {
   const expected: [bigint[], bigint][] = [
     [[0n], 14440562208246903332530876912784724937356723424375796042690034647976142142243n],
     [[1n], 13955187255749411516377601857453481686854514827536340092448578824571923228920n],
@@ -19,11 +19,11 @@ test("Poseidon2 gives the published values", () => {
   for (const [elements, value] of expected) assert.equal(sponge(elements), value);
 });
 
-test("a Zk secret gives its documented public key", () => {
+test("derives the documented public key from a Zk secret", () => {
   assert.equal(zkPublicKey(SECRET), PUBLIC);
 });
 
-test("a node key gives the peer id that the real node printed", () => {
+test("derives the same peer id from a node key as the real node", () => {
   const key = ed25519PublicKey("326553dc1717aefb583407c081370e930bcc55ef637d6d630ff6e5bb0088fa9f");
   assert.equal(peerId(key), "12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf");
 });
@@ -36,7 +36,7 @@ test("the documented genesis has the documented hashes", () => {
   assert.deepEqual(noteIds(ops[0]), ["3e7e71995351f0dd8ffa65241ba463c2e9090f6da92ffd05d894beb4fe8eab2f"]);
 });
 
-test("a recorded block has the hashes and signatures that the stand-in computes", () => {
+test("the stand-in computes the same hashes and signatures as in a recorded block", () => {
   const { header, transactions } = recorded.block as never as ReturnType<typeof genesisBlock>;
   assert.equal(headerId(header), header.id);
   assert.equal(bodyRoot(transactions.map((transaction: typeof header) => transaction.mantle_tx)), header.body_root);

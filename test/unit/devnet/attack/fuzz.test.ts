@@ -46,7 +46,7 @@ const CORPUS: readonly Message[] = [
   { type: "sample-reply", blob, index: 1, share: null },
 ];
 
-test("survives any bytes from a peer, refused either as bytes or as a message", () => {
+test("random bytes from a peer never crash the decoder or the state machine", () => {
   const random = randomStream("fuzz");
   const frames = CORPUS.map(writeMessage);
   const machine = createMachine({ ...world.config(VICTIM), neighbours: ["mallory"] }, null, slotTime(3), world.memo);

@@ -19,8 +19,8 @@ const U64_MAX = 2n ** 64n - 1n;
 const NOTHING = { inputs: [], outputs: [] };
 
 /**
- * Applies a block of transactions as a node does: verifies each alone, then applies them in order. Returns the new
- * state or the reason for refusal.
+ * Applies a block's transactions as a node does: it verifies each one, then applies them in order. Returns the new
+ * state, or the reason for rejecting them.
  */
 function judge(state: LedgerState, ...txs: SignedTx[]): Applied {
   for (const signed of txs) {
@@ -56,7 +56,7 @@ function priced(change: Partial<MantleTx>): SignedTx {
   };
 }
 
-test("no transaction creates value from nothing, by overflow, through an operation or with a negative price", () => {
+test("a transaction can't create value through overflow, an operation or a negative price", () => {
   const note = net.note(0);
   const to = (value: bigint): Note => ({ value, pk: anna.pk });
   const op = inscribe("aa".repeat(32));
@@ -90,7 +90,7 @@ test("no transaction creates value from nothing, by overflow, through an operati
   assert.throws(() => priced({ executionGasPrice: -1n }), { code: "NR-CHAIN-ENCODE" });
 });
 
-test("two transactions with the same ledger part create their notes only once", () => {
+test("two transactions with the same inputs and outputs create their notes only once", () => {
   const ledger = { inputs: [net.note(0)], outputs: [{ value: WALLET_VALUE, pk: bob.pk }] };
   const plain = priced({ ledger });
   const dressed = priced({ ledger, ops: [inscribe("aa".repeat(32))] });
@@ -101,7 +101,7 @@ test("two transactions with the same ledger part create their notes only once", 
   assertRefused(judge(stateAfter(judge(net.state, dressed)), plain), "one after the other");
 });
 
-test("refuses every transaction that is already on the chain, even after its outputs returned to their owner", () => {
+test("rejects a replayed transaction, even after its outputs have returned to the sender", () => {
   const there = signTransfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: bob.pk }]);
   const back = signTransfer(bob, [outputNotes(there.tx.ledger)[0]?.id ?? ""], [{ value: WALLET_VALUE, pk: anna.pk }]);
   const inscription = signInscription({ channel: "aa".repeat(32), inscription: Uint8Array.of(1), parent: ZERO_ID });
@@ -112,7 +112,7 @@ test("refuses every transaction that is already on the chain, even after its out
   assert.ok(once.length >= 3);
 });
 
-test("a leader can't spend its stake but can spend other notes it receives", () => {
+test("a leader can't spend its stake, but can spend other notes that it receives", () => {
   const [leader] = net.leaders;
   const [stake] = net.genesis.leaders;
   assert.ok(leader && stake);
@@ -126,7 +126,7 @@ test("a leader can't spend its stake but can spend other notes it receives", () 
   stateAfter(judge(state, spend([given], WALLET_VALUE)));
 });
 
-test("refuses an empty transaction, which could be included again and again", () => {
+test("rejects an empty transaction, because it could be replayed indefinitely", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const block = new Forge(world).block(name, 1, world.genesis.id, [priced({}), priced({})]);
@@ -139,7 +139,7 @@ test("refuses an empty transaction, which could be included again and again", ()
   assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /empty transaction/);
 });
 
-test("refuses an operation with an integer too large for JSON, since its block couldn't be read over HTTP", () => {
+test("rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const op: Op = {

@@ -25,7 +25,7 @@ function statuses(nodes: Mesh, tx: SignedTx): string[] {
   return nodes.machines().map((machine) => machine.txStatus([txHash(tx.tx)])[0]?.type ?? "");
 }
 
-test("a stolen transfer sent before its input exists doesn't block the owner's with the same hash", () => {
+test("a forged transfer sent before its input exists doesn't block the genuine one with the same hash", () => {
   const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
   const stolen = provedBy(mallory, second);
   assert.equal(txHash(stolen.tx), txHash(second.tx));
@@ -40,7 +40,7 @@ test("a stolen transfer sent before its input exists doesn't block the owner's w
   }
 });
 
-test("reports a repeated transaction as already there, even with other signatures", () => {
+test("reports a resubmitted transaction as a duplicate, even with different signatures", () => {
   const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
   const [name] = world.names as [string];
   const submit = (tx: SignedTx) => {
@@ -51,13 +51,13 @@ test("reports a repeated transaction as already there, even with other signature
   assert.equal(submit(second), undefined);
   assert.equal(submit({ ...second }), "Item already in mempool");
   assert.equal(submit(inscription), undefined);
-  // Without inputs, anyone's ledger proof is valid, so another proof is not another claim.
+  // Without inputs, anyone's ledger proof is valid, so a different proof doesn't make it a different transaction.
   const other = { ...inscription, ledgerProof: signTransfer(mallory, [], []).ledgerProof };
   assert.match(submit(other) ?? "", /Item already in mempool|not a valid signature/);
   assert.equal(nodes.machine(name).mempoolMetrics().pendingItems, 2);
 });
 
-test("refuses an invalid copy of a transaction before and after the valid one, which it keeps", () => {
+test("keeps a valid transaction and rejects an invalid copy, whichever arrives first", () => {
   const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
   gossip(nodes, provedBy(mallory, first));
   assert.deepEqual(statuses(nodes, first), ["unknown", "unknown", "unknown"]);

@@ -15,7 +15,7 @@ function nonsense(i: number): HeaderId {
   return bytesToHex(deriveBytes("nonsense", i));
 }
 
-/** Creates a chain by {@link OTHER}, which never runs as a machine. */
+/** Creates a chain led by {@link OTHER}, which isn't one of the running nodes. */
 function chain(length: number): Block[] {
   const blocks: Block[] = [];
   for (let slot = 1; slot <= length; slot++) blocks.push(forge.block(OTHER, slot, blocks.at(-1)?.id));
@@ -23,7 +23,7 @@ function chain(length: number): Block[] {
 }
 
 /**
- * Claims a tip that no node has. Answers every request with the next blocks and "there is more". Returns the number of
+ * Claims a tip that no node has, and answers every request with more blocks and `more: true`. Returns the number of
  * requests.
  */
 function feedForEver(nodes: Mesh, blocks: (round: number) => readonly Block[]): number {
@@ -40,7 +40,7 @@ function feedForEver(nodes: Mesh, blocks: (round: number) => readonly Block[]): 
   return rounds;
 }
 
-test("soon stops asking a neighbour that always has more blocks but no valid ones", () => {
+test("quickly stops syncing from a neighbour that keeps sending invalid blocks", () => {
   const [real] = chain(1) as [Block];
   const known = chain(2);
   const kinds: Record<string, (round: number) => readonly Block[]> = {
@@ -56,7 +56,7 @@ test("soon stops asking a neighbour that always has more blocks but no valid one
   }
 });
 
-test("catches up and proposes although neighbours claim tips that they never deliver", () => {
+test("catches up and proposes even if neighbours claim tips that they never deliver", () => {
   const now = slotTime(40);
   const nodes = new Mesh(world, [HONEST], ["mallory"], now);
   for (const block of chain(30)) nodes.say("mallory", HONEST, { type: "block", block });
@@ -87,7 +87,7 @@ test("catches up and proposes although neighbours claim tips that they never del
   assert.ok(slot <= 52, `Online after ${slot - 40} slots`);
 });
 
-test("goes Online and proposes although its only neighbour claims a new tip every slot", () => {
+test("goes online and proposes even if its only neighbour claims a new tip every slot", () => {
   const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
   let slot = 40;
   for (; slot < 80 && nodes.machine(VICTIM).info().mode !== "Online"; slot++) {
@@ -100,7 +100,7 @@ test("goes Online and proposes although its only neighbour claims a new tip ever
   assert.ok(nodes.machine(VICTIM).info().height > 0, "proposes");
 });
 
-test("answers requests with invalid locators with no blocks", () => {
+test("returns no blocks for a sync request with invalid locators", () => {
   const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
   const blocks = chain(30);
   for (const block of blocks) nodes.say("mallory", VICTIM, { type: "block", block });

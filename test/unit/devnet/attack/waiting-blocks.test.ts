@@ -11,8 +11,8 @@ import { Mesh } from "./support/mesh.ts";
 import { withStolenProofs } from "./support/proofs.ts";
 
 /*
- * A block's id doesn't cover its transactions' proofs, and only the parent's state shows whether a proof is by the
- * owner of the inputs. So a block that waits for its parent may turn out to be a forged body under a valid id.
+ * A block's id doesn't cover its transactions' proofs, and a proof can only be checked against the parent's state. So a
+ * block that is waiting for its parent may turn out to be a forgery with a valid id.
  */
 const world = createWorld({ nodes: 3, wallets: 2, consensus: { f: 1 } });
 const forge = new Forge(world);
@@ -42,14 +42,14 @@ function assertGood(nodes: Mesh): void {
   assert.equal(nodes.machine(VICTIM).totalValue(), 3_000n + 2n * WALLET_VALUE);
 }
 
-test("accepts an orphan's original body after a forged one", () => {
+test("accepts the genuine version of an orphan block after a forged one", () => {
   const nodes = ambush(slotTime(5), []);
   nodes.say(HONEST, VICTIM, { type: "block", block: first });
   nodes.settle();
   assertGood(nodes);
 });
 
-test("accepts the original of an early block after a forged one", () => {
+test("accepts the genuine version of an early block after a forged one", () => {
   const nodes = ambush(slotTime(1), [first]);
   nodes.tick(HONEST, slotTime(2));
   nodes.drop();
@@ -57,7 +57,7 @@ test("accepts the original of an early block after a forged one", () => {
   assertGood(nodes);
 });
 
-test("a shared state belongs to a block's content, not only to its id", () => {
+test("the shared cache of ledger states is keyed by a block's content, not just its id", () => {
   const memo = createSharedMemo();
   const see = (name: string, blocks: readonly Block[]) => {
     const machine = createMachine({ ...world.config(name), neighbours: ["mallory"] }, null, slotTime(5), memo);

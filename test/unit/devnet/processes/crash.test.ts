@@ -14,11 +14,11 @@ import { boot, layOut, reaches, type TestNode } from "./network.ts";
 const KILLS = 50;
 
 /**
- * Kills a node with short slots, every second time at the first sign of a write, otherwise at random. Its store must be
- * intact every time, its finality must never revert, and it must never make two blocks in a slot, not even one that
- * only its peer received.
+ * Repeatedly kills a node with short slots, alternately during a write and at a random time. Its store must stay
+ * intact, its finality must never revert, and it must never produce two blocks in one slot, even if only its peer saw
+ * the first.
  */
-test(`a node killed ${KILLS} times with kill -9 while writing keeps its store and finality, even when cut off`, async (t) => {
+test(`a node killed ${KILLS} times with SIGKILL during writes keeps its store and finality, even when partitioned`, async (t) => {
   const network = await layOut(t, { validators: 2, slotMs: 150, k: 5 });
   const [victim, witness] = network.nodes as [TestNode, TestNode];
   await boot(network);
@@ -31,7 +31,7 @@ test(`a node killed ${KILLS} times with kill -9 while writing keeps its store an
     await victim.end("SIGKILL");
     final = finalAfter(victim, final);
     victim.start();
-    // Most kills hit a node that makes blocks, some a node that is still starting.
+    // Most kills hit a node that is producing blocks; some hit it during startup.
     if (kill % 10 !== 9) await victim.answers();
   }
   await victim.end("SIGKILL");
@@ -60,7 +60,7 @@ interface FinalBlock {
   readonly height: number;
 }
 
-/** Resolves when the kernel reports a write to the log. This is seldom the transaction's last write. */
+/** Resolves when the kernel reports a write to the WAL. That is rarely the last write of the transaction. */
 async function nextWrite(node: TestNode): Promise<void> {
   for await (const { filename } of watch(dirname(node.store))) {
     if (filename?.endsWith("-wal")) return;

@@ -24,7 +24,7 @@ async function links(node: TestNode): Promise<unknown> {
   return JSON.parse((await raw({ url: `${node.testing}/test/links` })).text);
 }
 
-/** Sends a wallet's transfer to one node. Returns the ms until it is in another node's mempool. */
+/** Sends a transfer to one node, and returns how many ms it takes to reach another node's mempool. */
 async function travelTime(
   network: TestNetwork,
   from: TestNode,
@@ -47,7 +47,7 @@ async function travelTime(
   return performance.now() - start;
 }
 
-test("a blocked link is cut at once, stays cut after a restart, and heals", async (t) => {
+test("a blocked link disconnects immediately, stays blocked after a restart, and reconnects when unblocked", async (t) => {
   const network = await layOut(t, { validators: 2 });
   await boot(network);
   const [a, b] = network.nodes as [TestNode, TestNode];
@@ -78,7 +78,7 @@ test("a blocked link is cut at once, stays cut after a restart, and heals", asyn
   });
 });
 
-test("delays frames in one direction only, also after a restart", async (t) => {
+test("a link delay applies in one direction only, and survives a restart", async (t) => {
   const network = await layOut(t, { validators: 2, wallets: 40, chainStartsIn: 3_600_000 });
   await boot(network);
   const [a, b] = network.nodes as [TestNode, TestNode];
@@ -100,14 +100,14 @@ test("delays frames in one direction only, also after a restart", async (t) => {
   assert.ok(again >= 600, `${Math.round(again)} ms after the restart`);
 });
 
-test("drops the configured share of messages", async (t) => {
+test("a lossy link drops the configured fraction of messages", async (t) => {
   const network = await layOut(t, { validators: 2, wallets: 20, chainStartsIn: 3_600_000 });
   await boot(network);
   const [a, b] = network.nodes as [TestNode, TestNode];
   await setLinks(a, { "validator-1": { loss: 1 } });
   await assert.rejects(travelTime(network, a, b, 0, 1_000), /gave up waiting for its arrival/);
   await hasPeers(a, 1);
-  // A node that stands still for seconds is disconnected with or without losses.
+  // A node that stalls for a few seconds gets disconnected, with or without packet loss.
   assert.doesNotMatch(a.out, /disconnected from validator-1: (?!received nothing)/, "the connection stays open");
   await setLinks(a, {});
   await takesLessThan(1_000, (attempt) => travelTime(network, a, b, 1 + attempt));

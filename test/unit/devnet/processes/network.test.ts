@@ -15,12 +15,12 @@ import {
 import { must } from "../../../../lib/core/errors.ts";
 import { boot, layOut, reaches, type TestNode, until } from "./network.ts";
 
-test("two nodes connected by sockets make one chain and include a transaction and a blob", async (t) => {
+test("two node processes build one chain that includes a transaction and a blob", async (t) => {
   const network = await layOut(t, { validators: 1, executors: 1 });
   await boot(network);
   const [validator, executor] = network.nodes as [TestNode, TestNode];
 
-  await t.test("make one chain", async () => {
+  await t.test("the nodes agree on one chain", async () => {
     await reaches(validator, 3);
     await until("equal tips", async () => {
       const tips = await Promise.all([validator, executor].map(async (node) => (await node.client.info()).tip));
@@ -33,7 +33,7 @@ test("two nodes connected by sockets make one chain and include a transaction an
     assert.equal(headers.length >= info.height, true);
   });
 
-  await t.test("include a transaction sent to the other node", async () => {
+  await t.test("one node includes a transaction that was sent to the other", async () => {
     const wallet = walletOf(walletSecret(network.plan.seed, 0));
     const { id, note } = must(genesisNoteOf(network.genesis, wallet.pk), "a genesis note");
     const transfer = signSelfTransfer(wallet, id, note.value);
@@ -51,7 +51,7 @@ test("two nodes connected by sockets make one chain and include a transaction an
     assert.equal(await validator.client.balance(ZERO_ID), null);
   });
 
-  await t.test("disperse a blob and read it back from its shares", async () => {
+  await t.test("a dispersed blob can be read back from its shares", async () => {
     const channel = "ab".repeat(32);
     const opened = signInscription({ channel, inscription: new Uint8Array([1]), parent: ZERO_ID });
     assert.equal((await executor.client.submit(opened)).accepted, true);
@@ -84,7 +84,7 @@ test("two nodes connected by sockets make one chain and include a transaction an
   });
 });
 
-test("sends data directly to members that aren't neighbours, and doesn't count them as peers", async (t) => {
+test("sends shares directly to subnetwork members that aren't neighbours, without counting them as peers", async (t) => {
   const network = await layOut(t, { validators: 2, executors: 1 });
   await boot(network);
   const [hub, spoke, executor] = network.nodes as [TestNode, TestNode, TestNode];

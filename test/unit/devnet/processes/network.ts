@@ -26,7 +26,7 @@ export interface NetworkOptions {
   readonly slotMs?: number;
   readonly k?: number;
   readonly configPatch?: Json;
-  /** Time from creating the network to slot 0, in ms. With a long one, the chain doesn't advance. */
+  /** The time from creating the network until slot 0, in ms. Use a large value to keep the chain from advancing. */
   readonly chainStartsIn?: number;
 }
 
@@ -36,7 +36,7 @@ export interface ProcessEnd {
   readonly signal: string | null;
 }
 
-/** A node of a test network, with its addresses, its files and, while it runs, its process. */
+/** A node of a test network: its addresses, its files, and its process while it is running. */
 export class TestNode {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
@@ -45,7 +45,7 @@ export class TestNode {
   readonly #args: readonly string[];
   #process: ChildProcess | null = null;
   #ended: Promise<ProcessEnd> = Promise.resolve({ code: null, signal: null });
-  /** Its output over all starts. */
+  /** The node's output, accumulated across restarts. */
   out = "";
   err = "";
 
@@ -120,7 +120,7 @@ export class TestNode {
     });
   }
 
-  /** Changes its configuration file for the next start. */
+  /** Edits the node's configuration file for its next start. */
   async configure(change: (config: Record<string, unknown>) => unknown): Promise<void> {
     const path = join(this.folder, "node.json");
     await writeFile(path, JSON.stringify(change(JSON.parse(await readFile(path, "utf8")))));
@@ -133,7 +133,7 @@ export interface TestNetwork {
   readonly nodes: readonly TestNode[];
 }
 
-/** Gives nodes six times as long to answer, since a busy machine may delay them. */
+/** Multiplies the timeouts by six, because nodes may be slow on a busy machine. */
 export function patient(transport: Transport): Transport {
   return {
     request: (request) => transport.request({ ...request, timeoutMs: 6 * request.timeoutMs }),
@@ -221,7 +221,7 @@ function planOf({ validators = 2, executors = 0, layout = "star", ...options }: 
     nodeKind: "reference",
     durationMs: 1_000,
     timeScale: 1,
-    // With this k, nodes can agree again however long a slow machine keeps them apart.
+    // This k is large enough for nodes to converge, however long a slow machine delays them.
     consensus: { slotMs: options.slotMs ?? 250, k: options.k ?? 1_000, f: 0.9, tieBreak: "smaller-id" },
     topology: {
       layout,

@@ -6,7 +6,7 @@ import test from "node:test";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
 import { boot, hasPeers, layOut, reaches, type TestNode, until } from "./network.ts";
 
-test("SIGTERM ends a busy or idle node cleanly within a second", async (t) => {
+test("a busy or idle node shuts down cleanly within a second of SIGTERM", async (t) => {
   const network = await layOut(t, { validators: 2 });
   await boot(network);
   const [node, other] = network.nodes as [TestNode, TestNode];
@@ -42,7 +42,7 @@ test("logs one line per event, in the format of tracing-subscriber", async (t) =
   assert.ok(lines.some((line) => / INFO cryptarchia::service: proposed block with id 0x[0-9a-f]{64} /.test(line)));
 });
 
-test("exits with 3 and names the port if it is taken", async (t) => {
+test("exits with code 3 and names the port if it is in use", async (t) => {
   for (const [port, what] of [
     ["apiPort", "HTTP API"],
     ["testingPort", "testing API"],
@@ -62,7 +62,7 @@ test("exits with 3 and names the port if it is taken", async (t) => {
   }
 });
 
-test("exits with 64 and names the invalid field of its configuration", async (t) => {
+test("exits with code 64 and names the field if its configuration is invalid", async (t) => {
   const network = await layOut(t, { validators: 2 });
   const [node] = network.nodes as [TestNode];
   const spoil = async (change: (config: Record<string, unknown>) => unknown, said: string | RegExp) => {
@@ -102,7 +102,7 @@ test("exits with 64 and names the invalid field of its configuration", async (t)
   assert.match(node.err, /^NR-NODE-CONFIG node\.json: invalid JSON: /);
 });
 
-test("exits with 70 and changes nothing if the state belongs to another node", async (t) => {
+test("exits with code 70 and leaves the store untouched if it belongs to another node", async (t) => {
   const network = await layOut(t, { validators: 2 });
   const [node, other] = network.nodes as [TestNode, TestNode];
   node.start();
@@ -143,7 +143,7 @@ test("exits with 70 and changes nothing if the state belongs to another node", a
   await node.answers();
 });
 
-test("reports its own internal error when it ends", async (t) => {
+test("prints an internal error before it exits", async (t) => {
   const network = await layOut(t, { validators: 1 });
   const [node] = network.nodes as [TestNode];
   node.start();
@@ -156,7 +156,7 @@ test("reports its own internal error when it ends", async (t) => {
   assert.match(node.err, /no such table: .*blocks/);
 });
 
-test("tells the time of the wall clock plus its offset", async (t) => {
+test("the node's time is the wall-clock time plus its offset", async (t) => {
   const network = await layOut(t, { validators: 2, chainStartsIn: 3_600_000 });
   const [early, late] = network.nodes as [TestNode, TestNode];
   await early.configure((config) => ({ ...config, clockOffsetMs: 3_600_000 }));

@@ -7,7 +7,7 @@ import { FRAME, type Greeting, writeGreeting } from "../../../../lib/devnet/shel
 import { takesLessThan } from "../../../support/takes-less-than.ts";
 import { boot, hasPeers, layOut, type TestNetwork, type TestNode, until } from "./network.ts";
 
-/** A peer that sends whatever a test wants. */
+/** A fake peer that sends whatever bytes the test gives it. */
 class Stranger {
   readonly #socket: Socket;
   readonly #reader = new FrameReader();
@@ -22,7 +22,7 @@ class Stranger {
         this.frames.push({ type, text: Buffer.from(body).toString("utf8") });
       }
     });
-    // A reset is one way in which the node closes a connection; `close` follows.
+    // The node may close the connection with a reset. A `close` event still follows.
     this.#socket.on("error", () => undefined);
     this.closed = new Promise((resolve) => this.#socket.on("close", () => resolve()));
     void this.closed.then(() => clearInterval(this.#pings));
@@ -33,7 +33,7 @@ class Stranger {
     return this;
   }
 
-  /** Greets the node, and from then on sends pings, since the node disconnects silent peers. */
+  /** Sends a greeting, and then keeps pinging because the node disconnects silent peers. */
   greet(greeting: Greeting): this {
     this.#pings = setInterval(() => this.send(writeFrame({ type: FRAME.ping, body: new Uint8Array() })), 500);
     return this.send(writeFrame(writeGreeting(greeting)));
@@ -63,7 +63,7 @@ function logs(node: TestNode, line: string): Promise<void> {
   );
 }
 
-test("logs a bad frame and closes only its connection", async (t) => {
+test("logs a malformed frame and closes only the connection that sent it", async (t) => {
   const { node, greeting, network } = await alone(t);
   const cases: { what: string; greet: boolean; bytes: Uint8Array; says: string }[] = [
     {
@@ -132,7 +132,7 @@ test("logs a bad frame and closes only its connection", async (t) => {
   assert.equal(node.err, "");
 });
 
-test("tells a peer that doesn't belong to the network why, and disconnects it", async (t) => {
+test("disconnects a peer that doesn't belong to the network, and sends it the reason", async (t) => {
   const { node, greeting } = await alone(t);
   const cases: [string, Greeting, string][] = [
     [
@@ -154,7 +154,7 @@ test("tells a peer that doesn't belong to the network why, and disconnects it", 
   }
 });
 
-test("keeps one connection per pair: a newer one from the same end replaces the older", async (t) => {
+test("a second connection from the same peer replaces the first", async (t) => {
   const { node, greeting } = await alone(t);
   const first = new Stranger(node).greet(greeting);
   await hasPeers(node, 1);
@@ -182,15 +182,15 @@ test("two nodes that dial each other at the same time keep one connection", asyn
   }
 });
 
-test("with long timeouts", { concurrency: true }, async (t) => {
+test("connections time out", { concurrency: true }, async (t) => {
   await Promise.all([
-    t.test("closes a connection without a greeting", async (t) => {
+    t.test("closes a connection that never sends a greeting", async (t) => {
       const { node } = await alone(t);
       const stranger = new Stranger(node);
       await stranger.closed;
       await logs(node, "the peer sent no greeting");
     }),
-    t.test("drops a peer that is paused, and reconnects when it resumes", async (t) => {
+    t.test("disconnects a paused peer, and reconnects when it resumes", async (t) => {
       const network = await layOut(t, { validators: 2, chainStartsIn: 3_600_000 });
       await boot(network);
       const [a, b] = network.nodes as [TestNode, TestNode];

@@ -25,10 +25,10 @@ interface Recorded {
   error?: string;
 }
 
-/** Ids as keys differ from chain to chain. */
+/** Keys that are ids differ between chains. */
 const isRecord = (value: object) => Object.keys(value).some((key) => /^[0-9a-f]{64}$/.test(key));
 
-/** Compares types and names only. Lists and maps are compared by one item, if both have any. */
+/** Compares only types and field names. For non-empty lists and maps, it compares one item. */
 function sameShape(actual: unknown, expected: unknown, path = "answer"): void {
   const kind = (value: unknown) => (value === null ? "null" : Array.isArray(value) ? "list" : typeof value);
   assert.equal(kind(actual), kind(expected), path);
@@ -42,7 +42,7 @@ function sameShape(actual: unknown, expected: unknown, path = "answer"): void {
 
 const withoutFigures = (text: string) => text.replace(/\d+/g, "0");
 
-/** Writes JSON with the spaces that the recorded requests had, because messages name columns. */
+/** Formats JSON with the same whitespace as the recorded requests, because error messages include column numbers. */
 const spaced = (value: unknown): string => {
   if (Array.isArray(value)) return `[${value.map(spaced).join(", ")}]`;
   if (typeof value !== "object" || value === null) return JSON.stringify(value);
@@ -99,9 +99,9 @@ function compare(reply: Reply, entry: Recorded): void {
   if (message) assert.equal(withoutFigures(answer.message), withoutFigures(message));
 }
 
-test("the API answers each recorded request as the real node did", async (t) => {
+test("the API responds to each recorded request like the real node", async (t) => {
   const change = (user: FileValue) => {
-    // How long it waits for an absent peer.
+    // The time that the node waits for an unreachable peer.
     user.api.backend.timeout = 5;
   };
   const nodes = await network(t, resolve(scratch(t)), { names: ["a", "b"], k: 2, chance: [4, 5], change });

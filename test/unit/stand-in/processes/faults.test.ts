@@ -16,14 +16,14 @@ async function alone(t: TestContext, change?: (user: FileValue, deployment: File
   return node as RunningNode;
 }
 
-test("the version is the one that STAND_IN_VERSION names", async (t) => {
+test("reports the version set in STAND_IN_VERSION", async (t) => {
   const env = { NODE_BINARY: process.execPath, STAND_IN_VERSION: "0.4.1" };
   const { code, stdout } = await nomosRun(t, ["--version"], { cwd: scratch(t), program: [STAND_IN], env });
   assert.equal(code, 0);
   assert.match(stdout, /^logos-blockchain-node 0\.4\.1\ncommit: /);
 });
 
-test("SIGINT ends the node with code 1, and SIGTERM by the signal", async (t) => {
+test("the node exits with code 1 on SIGINT, and is killed by SIGTERM", async (t) => {
   const node = await alone(t);
   await takesLessThan(1_000, async () => {
     await node.start().ready();
@@ -33,7 +33,7 @@ test("SIGINT ends the node with code 1, and SIGTERM by the signal", async (t) =>
   assert.equal((await node.end("SIGTERM")).signal, "SIGTERM");
 });
 
-test("a node whose API port is taken lives on without an API", async (t) => {
+test("a node keeps running without an API if its API port is in use", async (t) => {
   const node = await alone(t);
   const taken = createServer().listen(node.ports.api, "127.0.0.1");
   await once(taken, "listening");
@@ -47,7 +47,7 @@ test("a node whose API port is taken lives on without an API", async (t) => {
   assert.equal(node.started.child.exitCode, null);
 });
 
-test("a node whose P2P port is taken ends without a word", async (t) => {
+test("a node exits silently if its P2P port is in use", async (t) => {
   const node = await alone(t);
   const taken = createSocket("udp4").bind(node.ports.peer, "127.0.0.1");
   await once(taken, "listening");
@@ -67,7 +67,7 @@ test("a second node can't use the state folder of a running one", async (t) => {
   assert.match(stderr, /Error: IO error: While lock file: .*\/\.\/db\/LOCK: Resource temporarily unavailable/);
 });
 
-test("a file in place of the database ends the node", async (t) => {
+test("the node exits if its database path is a regular file", async (t) => {
   const node = await alone(t);
   mkdirSync(join(node.folder, "state"));
   writeFileSync(join(node.folder, "state/db"), "");
@@ -76,7 +76,7 @@ test("a file in place of the database ends the node", async (t) => {
   assert.match(stderr, /Failed to create RocksDB directory: `Os \{ code: 17, kind: AlreadyExists/);
 });
 
-test("a start fails where the check of the configuration notices nothing", async (t) => {
+test("some configurations pass --check-config but fail at startup", async (t) => {
   const withoutKeys = await alone(t, (user) => {
     user.kms.backend.keys = {};
   });
@@ -91,7 +91,7 @@ test("a start fails where the check of the configuration notices nothing", async
   assert.match(stderr, /panicked at zk\/proofs\/pol\/src\/lottery\.rs:111:14:/);
 });
 
-test("a killed node keeps its chain, and continues it even with another genesis", async (t) => {
+test("a killed node resumes its stored chain, even with a different genesis", async (t) => {
   const node = await alone(t);
   await node.start().ready();
   const before = await until("a final block", async () => {
@@ -107,7 +107,7 @@ test("a killed node keeps its chain, and continues it even with another genesis"
   assert.equal((await node.get(`/cryptarchia/blocks/${before.lib}`)).header.id, before.lib);
 });
 
-test("a node gives up if the only peer to download from is absent", async (t) => {
+test("a node exits if its only download peer is unreachable", async (t) => {
   const node = await alone(t, (user) => {
     const peers = ["12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf"];
     user.cryptarchia.network = { bootstrap: { ibd: { peers } } };
@@ -117,7 +117,7 @@ test("a node gives up if the only peer to download from is absent", async (t) =>
   assert.match(stdout, /Initial Block Download failed: AllPeersFailed/);
 });
 
-test("HTTP_HOST moves the API", async (t) => {
+test("HTTP_HOST overrides the API's listen address", async (t) => {
   const node = await alone(t);
   const { api } = (await alone(t)).ports;
   node.start({ HTTP_HOST: `127.0.0.1:${api}` });

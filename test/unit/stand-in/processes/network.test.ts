@@ -17,7 +17,7 @@ async function transfer(node: RunningNode, amount = 5): Promise<string> {
   return (await node.post("/wallet/transactions/transfer-funds", body)).hash;
 }
 
-/** Publishes a text in the way that clients of the real node do. */
+/** Publishes an inscription the way that the real node's clients do. */
 async function inscribe(node: RunningNode, text: string): Promise<string> {
   const { fee } = keysOf(node.name);
   const author = signingKey("author");
@@ -70,7 +70,7 @@ test("a transfer and an inscription become final on all three nodes", async (t) 
   assert.deepEqual(await first.post("/mantle/status", hashes), ["Unknown", "Unknown"]);
 });
 
-test("a node that starts late, and a restarted one, catch up with the others", async (t) => {
+test("late and restarted nodes catch up with the others", async (t) => {
   const nodes = await network(t, scratch(t), { names: ["a", "b"], chance: [4, 5], k: 10 });
   const [early, late] = nodes as [RunningNode, RunningNode];
   await early.start().ready();
@@ -86,8 +86,8 @@ test("a node that starts late, and a restarted one, catch up with the others", a
   await until("a common tip after the restart", caughtUp);
 });
 
-test("others ignore what a restarted node sends for a while", async (t) => {
-  // Nobody wins a slot, so that transactions keep waiting.
+test("peers ignore a restarted node's messages for a while", async (t) => {
+  // No node wins a slot, so transactions stay pending.
   const nodes = await network(t, scratch(t), { names: ["a", "b"], chance: [1, 1_000_000] });
   const quick = { STAND_IN_PAUSE_FACTOR: "0.2" };
   const [staying, restarting] = nodes.map((node) => node.start(quick)) as [RunningNode, RunningNode];
@@ -101,14 +101,14 @@ test("others ignore what a restarted node sends for a while", async (t) => {
   const lost = await transfer(restarting, 2);
   const forth = await transfer(staying, 3);
   await until("the transfer to the restarted node", () => waits(restarting, forth));
-  // The longest pause is 9 s.
+  // The longest delay is 9 s.
   await sleep(9_500);
   const heard = await transfer(restarting, 4);
   await until("the transfer after the pause", () => waits(staying, heard));
   assert.equal(await waits(staying, lost), false);
 });
 
-test("nobody dials the hub of a star again after its restart", async (t) => {
+test("no node reconnects to the hub of a star after it restarts", async (t) => {
   const dials = (name: string) => (name === "hub" ? [] : ["hub"]);
   const nodes = await network(t, scratch(t), { names: ["hub", "b", "c"], dials, chance: [1, 1_000_000] });
   const [hub, leaf, other] = nodes.map((node) => node.start()) as [RunningNode, RunningNode, RunningNode];

@@ -6,7 +6,7 @@ import { text, u8, u32, ZERO } from "../../../stand-in/crypto/bytes.ts";
 import { ed25519PublicKey, fromLittleEndian, toLittleEndianHex, zkPublicKey } from "../../../stand-in/crypto/keys.ts";
 import { FIELD } from "../../../stand-in/crypto/poseidon2.ts";
 
-/** A value for a file. A member that begins with `!` becomes a YAML tag. */
+/** The content of a configuration file. A key that starts with `!` becomes a YAML tag. */
 // oxlint-disable-next-line typescript/no-explicit-any -- tests change single values of these files
 export type FileValue = any;
 
@@ -38,7 +38,7 @@ export function signingKey(name: string): Key {
   return { secret, public: ed25519PublicKey(secret) };
 }
 
-/** The keys of a node, which follow from its name. */
+/** Derives a node's keys from its name. */
 export const keysOf = (name: string) => ({
   p2p: signingKey(`${name}/p2p`),
   signing: signingKey(`${name}/signing`),
@@ -156,7 +156,7 @@ export function userFile(name: string, ports: Ports, peers: number[]): FileValue
   };
 }
 
-/** One large note that leads and many small ones that pay, for each node. */
+/** Gives each node one large note for its stake, and many small ones for payments. */
 export function notesFor(names: string[]): Output[] {
   const keys = names.map(keysOf);
   const stakes = keys.map(({ stake }) => ({ value: 1e12, pk: stake.public }));

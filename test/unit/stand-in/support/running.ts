@@ -19,7 +19,7 @@ interface Options {
   method?: string;
   headers?: Record<string, string>;
   body?: string;
-  /** True for a stream: the answer is complete after this many milliseconds or the first line. */
+  /** For streams: the response counts as complete after the first line, or after this many milliseconds. */
   streamMs?: number;
 }
 
@@ -42,7 +42,7 @@ export function send(port: number, path: string, { method = "GET", headers, body
   return promise;
 }
 
-/** A stand-in that a test has started, and may start again. */
+/** A stand-in node that a test has started and may restart. */
 export class RunningNode {
   readonly name: string;
   readonly ports: Ports;
@@ -93,7 +93,7 @@ export class RunningNode {
   }
 }
 
-/** Looks again and again until there is something to see. */
+/** Polls until the function returns a value. */
 export async function until<T>(what: string, look: () => Promise<T | null | false>, patienceMs = 60_000): Promise<T> {
   const end = Date.now() + patienceMs;
   for (;;) {
@@ -106,7 +106,7 @@ export async function until<T>(what: string, look: () => Promise<T | null | fals
 
 interface Network {
   names: string[];
-  /** Security parameter, and the chance of a block in a slot as a fraction. */
+  /** The security parameter, and the probability of a block per slot as a fraction. */
   k?: number;
   chance?: [number, number];
   /** Which nodes each one dials. All others by default. */
@@ -114,7 +114,7 @@ interface Network {
   change?: (user: FileValue, deployment: FileValue) => void;
 }
 
-/** Writes the files of a network with one genesis. Nothing runs yet. */
+/** Writes the files for a network with a shared genesis, without starting any node. */
 export async function network(t: TestContext, folder: string, options: Network): Promise<RunningNode[]> {
   const { names, k = 5, chance = [1, 2], dials = (name) => names.filter((other) => other !== name) } = options;
   const chainId = `test-${process.pid}`;

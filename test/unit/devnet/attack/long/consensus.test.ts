@@ -31,7 +31,7 @@ const good = forge.block(winner, slot, world.genesis.id, [transfer]);
 const { Point } = ed25519;
 const ORDER = Point.Fn.ORDER;
 
-/** Creates a block as a dishonest leader could: with a changed header, but otherwise valid, including the signature. */
+/** Creates a block with a modified header and a valid signature, as a dishonest leader could. */
 function resealed(change: Partial<Header>, by: Leader = leader): Block {
   const header = { ...good.header, ...change };
   const id = headerId(header);
@@ -51,7 +51,7 @@ function littleEndian(bytes: Uint8Array): bigint {
   return BigInt(`0x${bytesToHex(Uint8Array.from(bytes).reverse())}`);
 }
 
-test("refuses a leader's altered proof even if the leader signed the block", () => {
+test("rejects a block with a tampered leadership proof, even if the leader signed it", () => {
   assert.equal(reasonAgainst(good), "");
   const { proof } = good.header.leadership;
   for (let at = 0; at < 128; at++) {
@@ -73,7 +73,7 @@ test("refuses a leader's altered proof even if the leader signed the block", () 
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
 });
 
-test("keys of small order never lead, whatever the proof", () => {
+test("small-order keys never win a slot, whatever the proof", () => {
   const torsion = ["01", "ec", "00"].map(
     (first) => first + (first === "ec" ? `${"ff".repeat(30)}7f` : "00".repeat(31)),
   );
@@ -85,7 +85,7 @@ test("keys of small order never lead, whatever the proof", () => {
   }
 });
 
-test("refuses a block with an invalid slot and keeps working", () => {
+test("rejects a block with an invalid slot and keeps running", () => {
   for (const bad of [0, -1, -0, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, Number.MAX_SAFE_INTEGER]) {
     const block: Block = { ...good, header: { ...good.header, slot: bad } };
     const machine = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
@@ -97,7 +97,7 @@ test("refuses a block with an invalid slot and keeps working", () => {
   }
 });
 
-/** Hashes to a point as RFC 9381 does. Written again here because a cheating prover needs it. */
+/** Hashes to a curve point as in RFC 9381. It is reimplemented here because the cheating prover needs it. */
 function hashToPoint(alpha: Uint8Array) {
   for (let counter = 0; ; counter++) {
     const head = Uint8Array.of(3, 1);
@@ -110,7 +110,7 @@ function hashToPoint(alpha: Uint8Array) {
   }
 }
 
-test("all proofs that a leader can make for a slot give the same ticket", () => {
+test("every valid proof that a leader can create for a slot yields the same lottery ticket", () => {
   const alpha = lotteryInput(electorate.nonce, slot);
   const honest = vrfEvaluate(leader.vrf, alpha);
   const hashed = hashToPoint(alpha);
@@ -132,7 +132,7 @@ test("all proofs that a leader can make for a slot give the same ticket", () => 
   assert.ok(shown > 1, `${shown} proofs`);
 });
 
-test("refuses a signature with a response beyond the order or a key in another encoding", () => {
+test("rejects a signature with an out-of-range scalar or a non-canonical key encoding", () => {
   const beyond = (signature: Uint8Array) => {
     const s = littleEndian(signature.subarray(32)) + ORDER;
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => Number((s >> BigInt(8 * i)) & 0xffn));
@@ -167,7 +167,7 @@ function faultOf(bytes: Uint8Array): string {
   return reason || (fault && !fault.ok ? fault.reason : "");
 }
 
-test("refuses a block with any bit changed, added or removed", () => {
+test("rejects a block with any bit changed, added or removed", () => {
   const bytes = encodeBlock(good);
   assert.equal(faultOf(bytes), "");
   for (let at = 0; at < bytes.length; at++) {

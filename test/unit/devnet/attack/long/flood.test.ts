@@ -35,7 +35,10 @@ function bytesOf(index: number): Uint8Array {
   return Uint8Array.of(index & 255, index >> 8);
 }
 
-/** Returns the processor time in ms to choose a block's transactions while 8,000 wait, each for the parent that `parentOf` returns. */
+/**
+ * Returns the CPU time in ms to select a block's transactions from 8,000 pending ones, whose parents come from
+ * `parentOf`.
+ */
 function timeToChoose(parentOf: (index: number) => string): number {
   const memo = createSharedMemo();
   const mempool = new Mempool(new Verifier(genesis, CONSENSUS, memo));
@@ -48,7 +51,7 @@ function timeToChoose(parentOf: (index: number) => string): number {
   return timed(() => assert.deepEqual(mempool.select(state, () => true).txs, []));
 }
 
-/** Returns the processor time that the work takes, in ms. Unlike real time, it doesn't pass while others work. */
+/** Returns the CPU time of the work, in ms. Unlike wall-clock time, it isn't affected by other processes. */
 function timed(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
@@ -64,13 +67,13 @@ const BLOB_OP = {
   storageGasPrice: 0n,
 } as const;
 
-test("thousands of transactions waiting for one parent don't delay a proposal more than with one parent each", () => {
+test("proposing is no slower when thousands of transactions wait for the same parent than for different ones", () => {
   const own = timeToChoose((index) => index.toString(16).padStart(64, "e"));
   const common = timeToChoose(() => "e".repeat(64));
   assert.ok(common < 5 * own, `${common.toFixed(0)} ms against ${own.toFixed(0)} ms`);
 });
 
-test("verifying a block takes time for its signatures, not for the square of its missing blobs", () => {
+test("block verification time is dominated by signatures, and isn't quadratic in the number of missing blobs", () => {
   const da: DaParams = { shares: 1, needed: 1, members: [["absent"]], samples: 1 };
   const world = createWorld({ nodes: 2, consensus: { f: 1 }, da });
   const [victim, leader] = world.names as [string, string];
@@ -96,7 +99,7 @@ test("verifying a block takes time for its signatures, not for the square of its
   assert.ok(waited < 0.2 * took, `${took.toFixed(0)} ms to verify, ${waited.toFixed(0)} ms to keep waiting`);
 });
 
-test("transactions whose parent never arrives leave room for valid ones", () => {
+test("transactions whose parent never arrives don't crowd out valid ones", () => {
   const memo = createSharedMemo();
   const mempool = new Mempool(new Verifier(genesis, CONSENSUS, memo));
   const add = (signed: SignedTx) => {
@@ -113,7 +116,7 @@ test("transactions whose parent never arrives leave room for valid ones", () => 
   );
 });
 
-test("hundreds of signed blocks with unknown parents fill only the room for orphans", () => {
+test("a flood of signed blocks with unknown parents fills only the orphan pool", () => {
   const world = createWorld({ nodes: 2, consensus: { f: 1 } });
   const [victim, name] = world.names as [string, string];
   const forge = new Forge(world);

@@ -4,7 +4,7 @@ import type { VirtualNetwork } from "../../../../../lib/deployers/simulation/vir
 import { FinalityWatch } from "../../machine/support/finality.ts";
 import { createNetwork, createWorld, slotTime, type WorldOptions } from "../../machine/support/network.ts";
 
-/** The time within a slot by which its blocks have reached every node. */
+/** The offset into a slot by which its blocks have reached every node. */
 const MID_SLOT = 900;
 
 interface Trouble {
@@ -15,8 +15,8 @@ interface Trouble {
 }
 
 /**
- * Returns the slots from the end of the trouble until all tips are equal, or -1 after 20 slots. Asserts that no two
- * nodes ever differ in what is final.
+ * Returns the number of slots from the end of the fault until all tips agree, or -1 if they don't within 20 slots.
+ * Asserts that nodes never finalise conflicting blocks.
  */
 function slotsToHeal(options: WorldOptions, seed: string, trouble: Trouble): number {
   const world = createWorld(options);
@@ -55,7 +55,7 @@ const LOSSY: readonly [string, WorldOptions][] = [
 ];
 
 for (const [title, options] of LOSSY) {
-  test(`${title} agree at the LIB while half of all messages are lost for 30 slots, and at the tip two slots later`, () => {
+  test(`${title} agree on the LIB during 30 slots of 50 % message loss, and on the tip two slots later`, () => {
     const healed = slotsToHeal(options, "lossy", HALF_LOST);
     assert.ok(healed >= 0 && healed <= 2, `healed after ${healed} slots`);
   });
@@ -78,7 +78,7 @@ for (const { k, slots } of DEAD_HUB) {
   });
 }
 
-test("a single node without neighbours makes and finalises blocks", () => {
+test("a single node without neighbours produces and finalises blocks", () => {
   const healed = slotsToHeal({ nodes: 1 }, "one", { from: 15, slots: 1, begin: () => undefined, end: () => undefined });
   assert.equal(healed, 0);
 });

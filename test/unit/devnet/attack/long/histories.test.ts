@@ -22,8 +22,8 @@ function worldOf(tieBreak: ConsensusParams["tieBreak"]): { world: World; forge: 
 }
 
 /**
- * Creates a tree of valid blocks with many forks, in an order in which blocks may precede their parents and some come
- * twice.
+ * Creates a tree of valid blocks with many forks. The blocks are shuffled, so some precede their parents, and some are
+ * duplicated.
  */
 function wildTree(forge: Forge, world: World, random: Random): Block[] {
   const blocks: Block[] = [];
@@ -66,9 +66,7 @@ class Subject {
     return machine;
   }
 
-  /**
-   * Sends it a block. Of the records that it wants to write, only the first `records` reach the disk before it crashes.
-   */
+  /** Sends the node a block. It crashes after writing only the first `records` records to disk. */
   show(block: Block, records: number): void {
     const message: Message = { type: "block", block };
     const { outputs } = this.#machine.handle({ type: "message", from: "peer", message }, NOW);
@@ -108,7 +106,7 @@ function bestHeight(machine: Machine, blocks: readonly Block[], genesis: HeaderI
 }
 
 for (const tieBreak of ["smaller-id", "first-seen"] as const) {
-  test(`keeps its LIB and picks the best tip for any order of blocks and crashes (${tieBreak})`, () => {
+  test(`never reverts its LIB and picks the best tip, for any order of blocks and crashes (${tieBreak})`, () => {
     let restarts = 0;
     for (let seed = 0; seed < 6; seed++) {
       const { world, forge } = worldOf(tieBreak);
@@ -167,7 +165,7 @@ test("ignores a long branch that forks below the LIB, and stops fetching it", ()
   assert.equal(branch.slice(5).filter(({ id }) => machine.block(id)).length, 0, "none of it is stored");
 });
 
-test("a node restarted after any write has the state that it had before", () => {
+test("a node restarted after any write recovers its previous state", () => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-attack-"));
   try {
     const { world, forge } = worldOf("smaller-id");

@@ -41,12 +41,12 @@ function submit(machine: Machine, tx: SignedTx): string | null {
 }
 
 /**
- * The largest inscription that fits the HTTP limit of 10 MiB, at 3.57 bytes of JSON per byte. Six don't fit a frame.
+ * The largest inscription within the HTTP limit of 10 MiB, at 3.57 bytes of JSON per byte. Six of them exceed a frame.
  */
 const LARGE = 2_900_000;
 const large = [0, 1, 2, 3, 4, 5].map((index) => inscription(index, LARGE));
 
-test("whatever clients send, every block fits a frame and the mempool fits a connection's queue", () => {
+test("even with the largest transactions, a block fits into a frame and the mempool fits into a send queue", () => {
   const machine = lonely();
   const taken = large.filter((tx) => submit(machine, tx) === null);
   assert.equal(taken.length, 5);
@@ -66,7 +66,7 @@ test("whatever clients send, every block fits a frame and the mempool fits a con
   assert.ok(machine.txStatus(taken.map(({ tx }) => txHash(tx))).every(({ type }) => type === "in-block"));
 });
 
-test("refuses a block over the maximum size, and a transaction too large for any block", () => {
+test("rejects an oversized block, and a transaction too large for any block", () => {
   const machine = lonely();
   const block = new Forge(world).block(NAME, 1, world.genesis.id, large.slice(0, 2));
   const { outputs } = machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(1));

@@ -8,7 +8,7 @@ const world = createWorld({ nodes: 4 });
 const [ODD, ...OTHERS] = world.names as [string, string, string, string];
 const { slotMs } = CONSENSUS;
 
-/** Nodes that have already built a chain together, and the blocks that each calls final from then on. */
+/** A network that has already built a chain. It records the blocks that each node finalises from then on. */
 class Run {
   readonly nodes = new Mesh(world, world.names, [], slotTime(0), world.memo);
   readonly #final = new Map<number, HeaderId>();
@@ -19,7 +19,7 @@ class Run {
     return this.#slot;
   }
 
-  /** Runs some slots. Asserts that no node reverts or contradicts what is final. */
+  /** Runs some slots, and asserts that no finalised block is reverted or contradicted. */
   pass(slots: number): void {
     for (const end = this.#slot + slots; this.#slot < end; ) {
       this.nodes.at(slotTime(++this.#slot));
@@ -100,7 +100,7 @@ test("a node recovers after its clock jumps 30 s forward and back", () => {
   assertNeverTwice(run, ODD);
 });
 
-test("a node whose clock jumps 30 s back falls behind alone, then catches up", () => {
+test("a node whose clock jumps back 30 s falls behind without affecting the others, then catches up", () => {
   const run = new Run();
   run.pass(5);
   run.nodes.setClock(ODD, -30 * slotMs);

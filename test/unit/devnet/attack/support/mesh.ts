@@ -4,7 +4,7 @@ import { createSharedMemo, type SharedMemo } from "../../../../../lib/devnet/mac
 import type { Input, Machine, Message, Output, PersistRecord } from "../../../../../lib/devnet/machine/types.ts";
 import type { World } from "../../machine/support/network.ts";
 
-/** The most messages before a network that should fall silent counts as a message storm. */
+/** If a network that should go quiet sends more messages than this, it is in a message storm. */
 const STORM = 5_000;
 
 interface Letter {
@@ -14,8 +14,9 @@ interface Letter {
 }
 
 /**
- * Fully connected honest machines and attackers. Each machine has a separate memo unless one is given. Messages arrive
- * at once and in order; only {@link at} advances time. Messages to attackers are kept for the test to inspect.
+ * A full mesh of honest state machines and attackers. Each machine has its own memo unless a shared one is given.
+ * Messages arrive immediately and in order, and only {@link at} advances time. Messages to attackers are kept for the
+ * test to inspect.
  */
 export class Mesh {
   readonly #world: World;
@@ -82,17 +83,17 @@ export class Mesh {
     return [...this.#machines.values()];
   }
 
-  /** Sets a node's clock off by `offsetMs` from the next input on. */
+  /** Offsets a node's clock by `offsetMs`, starting with its next input. */
   setClock(name: string, offsetMs: number): void {
     this.#offsets.set(name, offsetMs);
   }
 
-  /** Pauses a node like SIGSTOP: messages to it wait. */
+  /** Pauses a node like SIGSTOP. Messages to it are queued. */
   pause(name: string): void {
     this.#backlogs.set(name, []);
   }
 
-  /** Resumes a node, which receives all waiting messages at once. */
+  /** Resumes a node and delivers its queued messages. */
   resume(name: string): void {
     const backlog = this.#backlogs.get(name) ?? [];
     this.#backlogs.delete(name);

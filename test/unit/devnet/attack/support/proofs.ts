@@ -8,7 +8,7 @@ export function provedBy(thief: Wallet, signed: SignedTx): SignedTx {
   return { ...signed, ledgerProof };
 }
 
-/** Returns a block with the same id and signature, and with each transfer proved by the thief. */
+/** Returns a block with the same id and signature, in which the thief has replaced each transfer's proof. */
 export function withStolenProofs(thief: Wallet, block: Block): Block {
   return { ...block, txs: block.txs.map((signed) => provedBy(thief, signed)) };
 }

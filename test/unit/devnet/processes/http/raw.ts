@@ -14,7 +14,7 @@ export interface RawRequest {
   readonly type?: string;
 }
 
-/** Sends one HTTP request without adding anything. Allows bodies on GET, wrong types and wrong methods. */
+/** Sends a raw HTTP request. Unlike fetch, it allows a body on GET, and wrong content types and methods. */
 export function raw({ method = "GET", url, body, type = "application/json" }: RawRequest): Promise<RawAnswer> {
   return new Promise((resolve, reject) => {
     const headers = body === undefined ? {} : { "content-type": type, "content-length": Buffer.byteLength(body) };

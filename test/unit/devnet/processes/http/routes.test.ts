@@ -22,11 +22,8 @@ import { createUndiciTransport } from "../../../../../lib/nodes/client/undici-tr
 import { boot, layOut, patient, reaches, type TestNode, until } from "../network.ts";
 import { raw } from "./raw.ts";
 
-/**
- * Calls every route of the contract on real server processes. Checks the exact JSON, and the result of the typed
- * client.
- */
-test("serves every route of the HTTP contract", async (t) => {
+/** Calls every API route on real node processes, and checks both the exact JSON and the typed client's result. */
+test("serves every route of the HTTP API", async (t) => {
   const network = await layOut(t, { validators: 1, executors: 1, k: 3 });
   await boot(network);
   const [validator, executor] = network.nodes as [TestNode, TestNode];
@@ -38,7 +35,7 @@ test("serves every route of the HTTP contract", async (t) => {
     t.after(() => transport.close());
     callers.set(node, new Caller(node.name, transport));
   }
-  /** Calls a route with the client's own code, and marks it as covered. */
+  /** Calls a route through the real client code, and marks it as covered. */
   function call<Q, A>(node: TestNode, route: Route<Q, A>, request: Q): Promise<A> {
     called.add(`${route.method} ${route.path}`);
     return must(callers.get(node), "a caller").call(route, request);
@@ -53,11 +50,11 @@ test("serves every route of the HTTP contract", async (t) => {
     return JSON.parse(answer.text);
   };
 
-  await t.test("chain", async () => {
+  await t.test("serves chain info, headers and blocks", async () => {
     const info = await json(validator, "/cryptarchia/info");
     assert.deepEqual(Object.keys(info), ["lib", "tip", "slot", "height", "mode"]);
     assert.equal(info.mode, "Online");
-    // A node knows nothing of a block that it has yet to receive, or whose depth has passed k.
+    // A node may not know a block yet, or may have pruned it once it is more than k deep.
     const { tip, ids, range } = await until("the same headers at both nodes", async () => {
       const { tip } = await validator.client.info();
       const ids = await call(executor, ROUTES.headers, { from: tip });
@@ -79,7 +76,7 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal(await json(validator, "/storage/block", `0x${"ab".repeat(32)}`), null);
   });
 
-  await t.test("stream of final blocks", async () => {
+  await t.test("streams finalised blocks", async () => {
     called.add("GET /cryptarchia/lib-stream");
     const { contentType, lines } = await firstLines(`${validator.api}/cryptarchia/lib-stream`, 2);
     assert.equal(contentType, NDJSON_TYPE);
@@ -90,8 +87,8 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal(block?.header.parent, first.header_id);
   });
 
-  await t.test("network", async () => {
-    // Both nodes dial, so the second attempt may still be under way.
+  await t.test("reports its connections", async () => {
+    // Both nodes dial, so the second attempt may still be in flight.
     await until("the end of all attempts to connect", async () => {
       const { pendingConnections } = await validator.client.networkInfo();
       return pendingConnections === 0
@@ -107,7 +104,7 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal((await call(executor, ROUTES.networkInfo, null)).peers, 1);
   });
 
-  await t.test("mempool and wallets", async () => {
+  await t.test("accepts transactions, and reports the mempool and balances", async () => {
     const wallet = walletOf(walletSecret(network.plan.seed, 0));
     const { id, note } = must(genesisNoteOf(network.genesis, wallet.pk), "a genesis note");
     const transfer = signSelfTransfer(wallet, id, note.value);
@@ -134,9 +131,9 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.deepEqual([old.status, old.text], [500, `Ledger state of block ${network.genesis.id} not found`]);
   });
 
-  await t.test("data availability", () => dataAvailability({ validator, executor, call, json }));
+  await t.test("disperses blobs and serves their shares", () => dataAvailability({ validator, executor, call, json }));
 
-  await t.test("peers", async () => {
+  await t.test("reports peer statistics, and blocks and unblocks peers", async () => {
     assert.equal(await json(validator, "/da/block-peer", "executor-0"), true);
     assert.equal(await call(validator, ROUTES.blockPeer, "executor-0"), false);
     assert.deepEqual(await call(validator, ROUTES.blacklistedPeers, null), ["executor-0"]);
@@ -153,14 +150,14 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal(await json(validator, "/test/links", {}), null);
   });
 
-  await t.test("branches", async () => {
+  await t.test("lists the tips of its branches", async () => {
     const tips = await call(validator, ROUTES.branches, null);
     assert.ok(tips.length > 0 && tips.every((id) => /^[0-9a-f]{64}$/.test(id)), String(tips));
     assert.equal((await raw({ url: `${validator.api}/test/branches` })).status, 404);
     assert.ok(Array.isArray(await json(validator, "/test/branches")));
   });
 
-  await t.test("round trips", async () => {
+  await t.test("measures the round trip to its peers", async () => {
     const trips = await call(validator, ROUTES.roundTrips, { timeout_ms: 20_000 });
     assert.deepEqual(Object.keys(trips), ["executor-0"]);
     assert.ok((trips["executor-0"] ?? -1) >= 0);
@@ -169,14 +166,14 @@ test("serves every route of the HTTP contract", async (t) => {
     ]);
   });
 
-  await t.test("clock", async () => {
+  await t.test("lets a test offset its clock", async () => {
     assert.deepEqual(await call(validator, ROUTES.clock, null), { offset_ms: 0 });
     assert.equal(await json(validator, "/test/clock", { offset_ms: 250 }), null);
     assert.deepEqual(await json(validator, "/test/clock"), { offset_ms: 250 });
     await call(validator, ROUTES.setClock, { offset_ms: 0 });
   });
 
-  await t.test("metrics", async () => {
+  await t.test("serves Prometheus metrics", async () => {
     const { headers, text } = await raw({ url: `${validator.api}/metrics` });
     assert.equal(headers["content-type"], "text/plain; version=0.0.4; charset=utf-8");
     assert.match(text, /^# TYPE consensus_tip_height gauge\nconsensus_tip_height \d+$/m);
@@ -186,7 +183,7 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal(typeof (await call(executor, ROUTES.metrics, null)), "string");
   });
 
-  await t.test("404 for routes of other roles and ports", async () => {
+  await t.test("returns 404 for routes that belong to another role or port", async () => {
     const wallet = await raw({ url: `${executor.api}/wallet/${ZERO_ID}/balance` });
     assert.deepEqual([wallet.status, wallet.text], [404, `Not Found: /wallet/${ZERO_ID}/balance`]);
     const stream = await raw({ url: `${executor.api}/cryptarchia/lib-stream` });
@@ -199,7 +196,7 @@ test("serves every route of the HTTP contract", async (t) => {
     assert.equal(info.status, 404);
   });
 
-  await t.test("covers every route", () => {
+  await t.test("the tests above cover every route", () => {
     const all = Object.values(ROUTES).map(({ method, path }) => `${method} ${path}`);
     assert.deepEqual([...called].sort(), all.sort());
   });
@@ -280,7 +277,7 @@ async function dataAvailability({ validator, executor, call, json }: DaTools): P
   assert.equal(monitor["validator-0"]?.dispersal_failure_rate, "0");
 }
 
-/** Returns the first lines of a response that doesn't end. */
+/** Returns the first lines of an endless response. */
 function firstLines(url: string, count: number): Promise<{ contentType: string | undefined; lines: string[] }> {
   return new Promise((resolve, reject) => {
     const sent = request(url, { agent: false }, (response) => {
