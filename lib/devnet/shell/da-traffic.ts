@@ -47,7 +47,7 @@ export class DaTraffic {
     return this.#blocked.delete(peer);
   }
 
-  /** Returns the failure rates per peer for `/da/monitor-stats`. Requests that are still in flight count as failures. */
+  /** Returns the failure rates per peer for `/da/monitor-stats`. Requests still in flight count as failures. */
   failureRates() {
     const rates = [...this.#tallies].map(([peer, tally]) => [
       peer,

@@ -7,7 +7,7 @@ export const UNITS_PER_TOKEN = 100_000;
 export const UNITS_PER_STAKE = 1_000_000_000;
 /** The maximum number of notes in a genesis block. */
 export const MAX_NOTES = 255;
-/** Networks with fewer declared Blend providers than this spread blocks by plain gossip, which needs no extra proofs. */
+/** With fewer declared Blend providers than this, blocks spread by plain gossip, which needs no extra proofs. */
 export const BLEND_FROM = 30;
 
 /** Creates an objection to a part of the plan that the node kind doesn't support. */

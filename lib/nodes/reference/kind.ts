@@ -27,7 +27,7 @@ export const METRIC_NAMES: readonly string[] = [
 
 /**
  * Fifty nodes may share a machine. A small young generation and a single helper thread cut each node's private memory
- * from 29 to 23 MiB without slowing it down. The old-generation limit kills a leaking node before it starves the others.
+ * from 29 to 23 MiB without slowing it down. The heap limit kills a leaking node before it starves the others.
  */
 const SMALL_HEAP = ["--max-semi-space-size=2", "--max-old-space-size=1024"];
 const SMALL_PROCESS = {
