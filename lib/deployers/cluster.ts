@@ -11,8 +11,8 @@ import type {
 import type { EventSink } from "../model/events.ts";
 
 /**
- * The common part of the clusters of all backends. Everything that custom code may call is a property instead of a
- * method, so that it works without the cluster too: `const { node, running } = ctx.cluster`.
+ * The base class of every backend's cluster. Everything that custom code may call is a property instead of a method, so
+ * that it can be destructured: `const { node, running } = ctx.cluster`.
  */
 export abstract class BackendCluster<Member extends { view(): Node }> implements Cluster, Controlled {
   readonly control: NodeControl;
@@ -37,7 +37,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     return () => this.#listeners.delete(listener);
   };
 
-  /** Returns the backend's own view of every node, validators first. */
+  /** Returns the backend's internal object for each node, validators first. */
   members(): readonly Member[] {
     return [...this.#members.values()];
   }
@@ -55,14 +55,14 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     this.#members.set(name, member);
   }
 
-  /** Records the end of a node and calls the listeners. */
+  /** Records that a node has exited and notifies the listeners. */
   protected ended(end: NodeEnd): void {
     this.#events.emit("node.ended", { ...end });
     for (const listener of this.#listeners) listener(end);
   }
 }
 
-/** An action of a backend on one node. {@link NodeControl} describes each act. */
+/** An action on one node. {@link NodeControl} describes each of them. */
 export type NodeAct =
   | "restart"
   | "stop"
@@ -73,7 +73,7 @@ export type NodeAct =
   | "wipe"
   | { readonly clockOffsetMs: number };
 
-/** The nodes and links of a backend, as far as they can be controlled. */
+/** The operations that a backend must provide for {@link controlOf}. */
 export interface Controlled {
   nodes(): readonly Node[];
   act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void>;
@@ -81,8 +81,8 @@ export interface Controlled {
 }
 
 /**
- * Returns the control that workloads have. It records every change of links, clocks and pauses, because judgements must
- * know the network's conditions.
+ * Creates the node control for workloads. It records every pause and every change to links and clocks, because
+ * expectations must know the network's conditions.
  */
 export function controlOf(backend: Controlled, events: EventSink): NodeControl {
   const paused = new Set<string>();
@@ -90,7 +90,7 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
   let linked = false;
 
   const perform = async (name: string, act: NodeAct, signal?: AbortSignal): Promise<void> => {
-    // A call that fails may have shifted the clock all the same.
+    // Even a failed call may have shifted the clock.
     if (typeof act === "object") shifted.add(name);
     await backend.act(name, act, signal);
     if (typeof act === "object") {
@@ -102,7 +102,7 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
     } else if (paused.delete(name)) events.emit("node.paused", { node: name, paused: false });
   };
   const setLinks = async (conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> => {
-    // New conditions may hold as soon as the call begins, so record them before it.
+    // New conditions may take effect as soon as the call begins, so record them first.
     if (conditions.length > 0) events.emit("links.set", { conditions: [...conditions] });
     linked ||= conditions.length > 0;
     await backend.setLinks(conditions, signal);
@@ -129,7 +129,12 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
   };
 }
 
-/** Creates the error for an act that the node's state doesn't allow. */
+/** @param process null if the node isn't running */
+export function observationOf(process: Omit<ProcessObservation, "alive"> | null): ProcessObservation {
+  return { alive: process !== null, paused: process?.paused ?? false, identity: process?.identity ?? null };
+}
+
+/** Creates the error for an action that the node's state doesn't allow. */
 export function wrongState(act: string, name: string, state: string): CodedError {
   return new CodedError("NR-NODE-STATE", `can't ${act} ${name}: ${state}`);
 }

@@ -3,13 +3,13 @@ import type { Node, RunningNode } from "../model/cluster.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { type NodeAct, wrongState } from "./cluster.ts";
 
-/** The common part of all nodes that a run controls. Each is started at most once at a time. */
+/** The base class of every node that a run controls. A node has at most one process at a time. */
 export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "start" | "handle">> {
   protected readonly planned: PlannedNode;
   protected readonly bound: BoundNode;
-  /** The present start; null while the node isn't running. */
+  /** The current process; null while the node isn't running. */
   protected life: Life | null = null;
-  /** Why the last start ended. */
+  /** The reason why the last process exited. */
   protected why: string | undefined;
   #lastAct: Promise<unknown> = Promise.resolve();
 
@@ -18,7 +18,6 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
     this.bound = bound;
   }
 
-  /** Returns the node's current state. */
   view(): Node {
     const { planned, bound, life, why } = this;
     if (!life) return { state: "stopped", planned, bound, ...(why === undefined ? {} : { why }) };
@@ -34,7 +33,7 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
     await this.inTurn(() => this.#perform(act, signal), signal);
   }
 
-  /** Resolves when all actions that have begun so far are over, even if they failed. */
+  /** Resolves when all actions queued so far have finished or failed. */
   async idle(): Promise<void> {
     await this.#lastAct;
   }

@@ -14,9 +14,9 @@ const [programs = "", own = "", socket = ""] = execFileSync(
 ).split("\n");
 
 export const KUBECONFIG = process.env["KUBECONFIG"] || own;
-/** False if the tests use somebody's cluster, whose programs they can't touch. */
+/** False if the tests run against an existing cluster, whose components they must not touch. */
 export const IS_TEST_CLUSTER = KUBECONFIG === own;
-/** The variables with which a program finds the cluster, kubectl and helm. */
+/** The environment that a program needs to find the cluster, kubectl and helm. */
 export const CLUSTER_ENV = { KUBECONFIG, PATH: `${programs}:${process.env["PATH"]}`, HOME: process.env["HOME"] ?? "/" };
 
 export function hasCluster(): boolean {
@@ -28,7 +28,7 @@ export async function clusterScript(name: string, ...args: string[]): Promise<st
   return (await promisify(execFile)(script(name), args, { timeout: 300_000 })).stdout;
 }
 
-/** Loads an image as a user would. For a given cluster, the task finds kind, k3d or minikube. */
+/** Loads an image as a user would. For an existing cluster, the task detects kind, k3d or minikube. */
 export async function loadImage(...options: string[]): Promise<void> {
   const target = IS_TEST_CLUSTER ? ["to=containerd", `address=${socket}`] : [];
   const cwd = mkdtempSync(join(tmpdir(), "nomos-run-load-"));
@@ -37,7 +37,7 @@ export async function loadImage(...options: string[]): Promise<void> {
   );
 }
 
-/** Does work with a cluster that has this program's image. Unless one is given, starts one and removes it afterwards. */
+/** Runs `work` against a cluster that has the nomos-run image. Starts a temporary cluster unless one is provided. */
 export async function withCluster(work: () => Promise<void>): Promise<void> {
   const isOwn = !process.env["KUBECONFIG"];
   const down = () => void (isOwn && execFileSync(script("down"), { timeout: 60_000 }));

@@ -5,27 +5,27 @@ import type { DeployContext, Deployer, Deployment, FoundChain } from "../../mode
 import type { NodeClient, Transport } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { otherKind } from "../../nodes/other-kind.ts";
-import { AttachedCluster, type OwnRun } from "./cluster.ts";
+import { AttachedCluster, type AttachedNode, type OwnRun } from "./cluster.ts";
 import { type FoundNode, findChainStart, findRoot, unspentOf } from "./found-chain.ts";
 
 export const ATTACHED = "attached";
 
-/** The network to attach to and the run's permissions in it. */
+/** The network to attach to, and what the run may do to it. */
 export interface AttachOptions {
   /** The address of each planned node. */
   readonly nodes: readonly BoundNode[];
-  /** The run on this machine that deployed the network, with its chain's start; null for any other network. */
+  /** The local run that deployed the network, with the chain's start time; null for any other network. */
   readonly own: (OwnRun & { readonly chainStartMs: number }) | null;
   readonly allowWrites: boolean;
   /**
-   * Wallets that the run may use. For a network of this machine they are those of its genesis, and their current notes
-   * are looked up.
+   * Wallets that the run may use. For a network that a local run deployed, these are the genesis wallets, and their
+   * current notes are looked up.
    */
   readonly wallets: readonly Wallet[];
   openTransport(node: BoundNode): Transport;
 }
 
-/** Time limit for a node's first answer. */
+/** Timeout for a node's first response. */
 const PROBE_TIMEOUT_MS = 5_000;
 
 /** Creates the backend for existing nodes. It never starts, stops or removes them. */
@@ -40,7 +40,7 @@ export function createAttachedDeployer(options: AttachOptions): Deployer {
 }
 
 function open(context: DeployContext, options: AttachOptions): Deployment {
-  const { runId, plan, nodeKind, genesis, clock, events } = context;
+  const { runId, plan, nodeKind, genesis, clock } = context;
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(
       options.nodes.find(({ name }) => name === planned.name),
@@ -53,7 +53,6 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   const found: FoundNode[] = nodes.map(({ planned, client }) => ({ name: planned.name, client }));
   const over = new AbortController();
   let chain: FoundChain | undefined;
-  let cluster: AttachedCluster | undefined;
   let watching: Promise<void> | undefined;
 
   return {
@@ -74,7 +73,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
     found: () => must(chain, "the chain that was found"),
 
     async deploy() {
-      cluster = new AttachedCluster({ nodes, clock, events, own: options.own });
+      const cluster = new AttachedCluster(context, nodes, options.own);
       watching = cluster.watch(over.signal);
       return cluster;
     },
@@ -82,21 +81,16 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
     async sweep() {
       over.abort();
       await watching;
-      if (cluster) await cluster.close();
-      else await Promise.all(nodes.map(({ client }) => client.close()));
+      await Promise.all(nodes.map(({ client }) => client.close()));
       return [];
     },
   };
 }
 
-interface Address {
-  readonly bound: BoundNode;
-  readonly transport: Transport;
-  readonly client: NodeClient;
-}
+type ProbedNode = AttachedNode & { readonly transport: Transport };
 
-/** Asks every node for its chain, and reports all addresses that don't answer as a node of the plan's kind. */
-async function probe(nodes: readonly Address[], kind: string, signal: AbortSignal): Promise<void> {
+/** Queries every node, and throws one error for all addresses that don't respond like a node of the plan's kind. */
+async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSignal): Promise<void> {
   const others = new Set<string>();
   const answers = await Promise.all(
     nodes.map(async ({ bound, transport, client }) => {
@@ -125,16 +119,13 @@ async function probe(nodes: readonly Address[], kind: string, signal: AbortSigna
   if (wrong.length === 0) return;
   const verb = wrong.length === 1 ? "doesn't" : "don't";
   const [other] = others;
-  throw new CodedError(
-    "NR-ATTACH-NODE",
-    `${wrong.length} of ${nodes.length} addresses ${verb} answer as a node${other === undefined ? "" : ` of the kind ${kind}`}: ${wrong.join("; ")}`,
-    {
-      hint:
-        other === undefined
-          ? "Use the address of each node's HTTP API, as printed by `nomos-run up`."
-          : `Add --node-kind ${other}.`,
-    },
-  );
+  const expected = other === undefined ? "a node" : `a node of the kind ${kind}`;
+  const message = `${wrong.length} of ${nodes.length} addresses ${verb} answer as ${expected}: ${wrong.join("; ")}`;
+  const hint =
+    other === undefined
+      ? "Use the address of each node's HTTP API, as printed by `nomos-run up`."
+      : `Add --node-kind ${other}.`;
+  throw new CodedError("NR-ATTACH-NODE", message, { hint });
 }
 
 /** Wraps a client to refuse calls that change the network unless writes are allowed. */

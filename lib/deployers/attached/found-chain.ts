@@ -9,14 +9,13 @@ import type { SeenBlock } from "../../model/feed.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 
-/** A node to attach to. */
 export interface FoundNode {
   readonly name: string;
   readonly client: NodeClient;
 }
 
-/** Most blocks to follow from a tip down to the last irreversible block; a network that finalises needs fewer. */
-const MOST_STEPS = 10_000;
+/** Maximum number of blocks between the tip and the last irreversible block. A healthy network has far fewer. */
+const MAX_STEPS = 10_000;
 
 /**
  * Finds the newest block that is final for every node, with its height.
@@ -40,7 +39,7 @@ async function finalBlock(node: FoundNode, signal: AbortSignal): Promise<{ node:
   let steps = 0;
   for (let id = tip; id !== lib; steps++) {
     const block = await node.client.outline(id, { signal });
-    if (!block || steps > MOST_STEPS) {
+    if (!block || steps > MAX_STEPS) {
       const message = `the chain of ${node.name} is broken between its tip ${tip} and its final block ${lib}: after ${steps} blocks, block ${id} is missing`;
       throw new CodedError("NR-ATTACH-CHAIN", message);
     }
@@ -52,7 +51,7 @@ async function finalBlock(node: FoundNode, signal: AbortSignal): Promise<{ node:
   return { node, root: { id: lib, ...place, height: height - steps, txs: [], messages: [] } };
 }
 
-/** Returns true if this node's chain leads from its final block down to `root`. */
+/** Returns true if `root` is the node's final block or one of its ancestors. */
 async function leadsTo({ client }: FoundNode, own: SeenBlock, root: SeenBlock, signal: AbortSignal): Promise<boolean> {
   let id: HeaderId = own.id;
   for (let height = own.height; height > root.height; height--) {
@@ -63,18 +62,18 @@ async function leadsTo({ client }: FoundNode, own: SeenBlock, root: SeenBlock, s
   return id === root.id;
 }
 
-/** Number of new tips from which the chain's start is calculated; with fewer, all might be late. */
+/** Number of new tips needed to estimate the chain's start time. With fewer, all of them might have arrived late. */
 const TIPS = 3;
-/** Least number of slots between the first and last tip, so polling delays hardly affect the result. */
-const LEAST_SLOTS = 4;
-/** Time limit for chain growth, in slots. If every other slot has a block, one gap in 10^12 is longer. */
-const STILL_SLOTS = 40;
-/** Largest factor between measured and planned slot length. */
+/** Minimum number of slots between the first and last tip, so that polling delays hardly affect the result. */
+const MIN_SLOTS = 4;
+/** Timeout for the chain to grow, in slots. If half of all slots have a block, only one gap in 10^12 is longer. */
+const GROWTH_TIMEOUT_SLOTS = 40;
+/** The measured slot duration may differ from the planned one by up to this factor. */
 const TOLERANCE = 1.5;
 
 /**
- * Finds out when slot 0 of a chain began. If the node can't tell, watches the chain grow: no block appears before its slot
- * begins, so the result is the earliest time that fits all tips.
+ * Finds out when slot 0 began. If the node doesn't report it, estimates it from the arrival of new blocks: none can
+ * appear before its slot begins, so the earliest estimate is the best.
  * @returns wall time in ms since 1970
  * @throws CodedError NR-ATTACH-CHAIN if the chain doesn't grow, NR-ATTACH-SLOTS if its slots have another length
  */
@@ -85,17 +84,17 @@ export async function findChainStart(
   wallNow: () => number,
   signal: AbortSignal,
 ): Promise<number> {
-  const told = await client.slots?.({ signal });
-  if (told) {
-    if (told.slotMs !== slotMs) throw otherSlots(formatDuration(told.slotMs), slotMs);
-    return told.chainStartMs;
+  const reported = await client.slots?.({ signal });
+  if (reported) {
+    if (reported.slotMs !== slotMs) throw otherSlots(formatDuration(reported.slotMs), slotMs);
+    return reported.chainStartMs;
   }
   const seen: { readonly slot: number; readonly at: number }[] = [];
   let last = (await client.info({ signal })).slot;
   await waitFor({
     clock,
     what: `the chain of ${name} to grow`,
-    timeoutMs: STILL_SLOTS * slotMs,
+    timeoutMs: GROWTH_TIMEOUT_SLOTS * slotMs,
     intervalMs: Math.max(10, Math.min(200, slotMs / 20)),
     signal,
     code: "NR-ATTACH-CHAIN",
@@ -105,7 +104,7 @@ export async function findChainStart(
       if (slot > last) seen.push({ slot, at: wallNow() });
       last = slot;
       const span = slot - (seen[0]?.slot ?? slot);
-      if (seen.length >= TIPS && span >= LEAST_SLOTS) return { done: true, value: undefined };
+      if (seen.length >= TIPS && span >= MIN_SLOTS) return { done: true, value: undefined };
       return { done: false, seen: `height ${height}, slot ${slot}, ${seen.length} new tips` };
     },
   });
@@ -119,7 +118,7 @@ export async function findChainStart(
 }
 
 function otherSlots(theirs: string, slotMs: number): CodedError {
-  const message = `the network's slots last ${theirs}, but the plan has ${formatDuration(slotMs)}`;
+  const message = `the network's slots last ${theirs}, but the plan expects ${formatDuration(slotMs)}`;
   return new CodedError("NR-ATTACH-SLOTS", message, {
     hint: "Set the network's slot length with CONSENSUS_SLOT_TIME, --profile or consensus() in the scenario.",
   });

@@ -1,5 +1,7 @@
-import { deriveBytes } from "../../core/random.ts";
+import { must } from "../../core/errors.ts";
 import type { BoundNode } from "../../model/binding.ts";
+import { type Plan } from "../../model/plan.ts";
+import { addressHash } from "../local/addresses.ts";
 
 /** Addresses that a run may take. Creating the networks reserves them. */
 export interface Candidate {
@@ -15,19 +17,17 @@ export interface Candidate {
  * and Docker doesn't assign it by itself.
  */
 const SUBNETS = "198.19";
-/**
- * Number of ports per cell; two are published for each node. The cells end where the kernel's ephemeral range begins.
- */
+/** Ports per cell; each node publishes two. All cells are below the kernel's range of ephemeral ports. */
 const CELL_PORTS = 512;
 const FIRST_PORT = 20_096;
 const CELLS = (32_768 - FIRST_PORT - 384) / CELL_PORTS;
-/** First host number of nodes; the engine uses the subnet's first address. */
+/** Host number of the first node. The engine uses the subnet's first address. */
 const FIRST_HOST = 10;
 
-/** Largest number of nodes in a run, limited by the addresses of a /24. */
+/** Maximum number of nodes in a run, limited by the size of a /24 subnet. */
 export const MOST_NODES = 240;
 
-/** First of a node's three ports in its container: the real node's default. */
+/** The first of a node's three ports inside its container. It is the real node's default API port. */
 const API_PORT = 18_080;
 
 /**
@@ -35,7 +35,7 @@ const API_PORT = 18_080;
  * that gets the subnets also has the ports.
  */
 export function* candidatesOf(runId: string, names: readonly string[], host: string): Generator<Candidate> {
-  const first = new DataView(deriveBytes(runId, "addresses").buffer).getUint32(0);
+  const first = addressHash(runId);
   for (let i = 0; i < CELLS; i++) {
     const cell = (first + i) % CELLS;
     const peers = `${SUBNETS}.${2 * cell}`;
@@ -55,7 +55,14 @@ export function* candidatesOf(runId: string, names: readonly string[], host: str
   }
 }
 
-/** Returns the address that the engine's machine has in one of a candidate's subnets. */
+/** Returns addresses for rendering nodes without reserving anything. */
+export function draftAddresses(runId: string, { topology }: Plan): Candidate {
+  const names = topology.nodes.map(({ name }) => name);
+  const [first] = candidatesOf(runId, names, "127.0.0.1");
+  return must(first, "a first candidate");
+}
+
+/** Returns the Docker host's address in one of a candidate's subnets. */
 export function gatewayOf(subnet: string): string {
   return subnet.replace(/0\/24$/, "1");
 }

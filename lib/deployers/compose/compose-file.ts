@@ -4,7 +4,7 @@ import { CONTAINER_SETTINGS, publishedPorts } from "../../host/docker/containers
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { NETWORKS, type Reservation } from "./reserve.ts";
 
-/** The settings of a node's service in the file. */
+/** The settings of a node's service in the compose file. */
 export type ComposeNode = Pick<
   ContainerSpec,
   "bound" | "image" | "user" | "entrypoint" | "args" | "env" | "files" | "stopSignal" | "memoryBytes" | "cpus"
@@ -17,20 +17,19 @@ export interface ComposeStack {
   readonly nodes: readonly ComposeNode[];
 }
 
-/** Name of the file in the run folder. */
 export const COMPOSE_FILE = "docker-compose.yml";
 
 /**
  * Returns a `docker-compose.yml` that boots a run's network on its own, with the same images, addresses, ports, limits
  * and files. It works with docker-compose from 1.27 on and with Docker's compose plugin.
  *
- * The nodes' files are in `nodes/NAME` beside it. Everyone must be able to read them because containers run as another
- * user. State is in the containers, as in a run, or in memory if their user can't write to a folder of the image.
+ * The nodes' files are in `nodes/NAME` next to it. They must be world-readable because containers run as another
+ * user. State stays in the containers, as in a run, or on a tmpfs if the image has no folder that its user can write to.
  *
  * The containers don't have our labels, so neither `ps` nor `clean` finds them.
  */
 export async function composeFile({ runId, subnets, nodes }: ComposeStack): Promise<string> {
-  // Loaded here because few commands write this file.
+  // Loaded lazily because few commands write this file.
   const { default: yaml } = await import("yaml");
   const stack = {
     services: Object.fromEntries(nodes.map((node) => [node.bound.name, service(node)])),
@@ -63,7 +62,7 @@ function service({ bound, image, user, entrypoint, args, env, files, stopSignal,
       target: posix.join(IMAGE_HOME, path),
       read_only: true,
     })),
-    // The engine would create the folder for root only, and a compose file can't set another owner.
+    // The engine would make root the owner of the folder, and a compose file can't change that.
     ...(!user.hasHome && { tmpfs: [`${IMAGE_HOME}:uid=${user.uid},mode=0755`] }),
     networks: { control: {}, peers: { ipv4_address: bound.host } },
     ports: publishedPorts(bound).map(({ containerPort, hostIp, hostPort }) => `${hostIp}:${hostPort}:${containerPort}`),

@@ -6,14 +6,10 @@ import { MOST_NODES } from "./addresses.ts";
 import { openCompose } from "./deployment.ts";
 
 export interface ComposeDeployerOptions {
-  /** Environment with the variables of Docker's own programs, which select the engine. */
+  /** The environment, whose DOCKER_* variables select the engine. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /**
-   * Returns the host with the published ports if it isn't the engine's, for example inside a container with the
-   * engine's socket.
-   */
+  /** Returns the host for published ports if it isn't the engine's, as when the runner itself is in a container. */
   readonly host?: () => string | undefined;
-  /** Opens a connection for requests to a node. */
   readonly openTransport: (node: BoundNode) => Transport;
 }
 

@@ -4,50 +4,49 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import type { ContainerExit, NodeContainer, StartedContainer } from "../../host/docker/containers/container.ts";
 import { publishedPorts } from "../../host/docker/containers/container-settings.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
-import { type EngineThing, isGone, itemId, shortId } from "../../host/docker/runs/things.ts";
+import { recordInInventory, shortId } from "../../host/docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { Inventory } from "../../model/inventory.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
+import { observationOf } from "../cluster.ts";
 import { firstTaken } from "../local/listeners.ts";
 import { describeTaken } from "../local/reserve.ts";
-import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
-import type { LinksOnDemand } from "./run-links.ts";
+import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
+import type { RunLinks } from "./run-links.ts";
 
 export interface ContainerDriverOptions {
   readonly engine: Engine;
   readonly clock: Clock;
-  /** Aborts when the run is being removed, to end all waits. */
+  /** Aborts at teardown, which cancels all waits. */
   readonly removing: AbortSignal;
   readonly bound: BoundNode;
   readonly container: NodeContainer;
   readonly inventory: Inventory;
-  readonly links: LinksOnDemand;
+  readonly links: RunLinks;
   /**
    * Returns the node's files for these conditions. The run folder keeps the files without conditions, so a network
    * booted from it later has no faults.
    */
   files(conditions: NodeConditions): readonly RenderedFile[];
-  /** Files that replace others once the network runs. */
+  /** Files that replace the initial ones when the node starts in a running network. */
   readonly later: readonly RenderedFile[];
 }
 
-/** Controls a node in a container. */
 export class ContainerDriver implements NodeDriver {
   readonly #options: ContainerDriverOptions;
   /** Engine ids of this node's containers that we removed ourselves. */
   readonly #removed = new Set<string>();
-  #isMade = false;
+  #isCreated = false;
   #hasRun = false;
-  /** Current conditions. */
   #conditions: readonly LinkCondition[] = [];
 
   constructor(options: ContainerDriverOptions) {
     this.#options = options;
   }
 
-  /** Returns true if we removed this container of the node. */
+  /** Returns true if the run itself removed the container with this id. */
   hasRemoved(id: string): boolean {
     return this.#removed.has(id);
   }
@@ -58,7 +57,7 @@ export class ContainerDriver implements NodeDriver {
 
   async start({ by }: StartMark): Promise<StartedNode> {
     const { container, later } = this.#options;
-    if (!this.#isMade) await this.#make(by);
+    if (!this.#isCreated) await this.#create(by);
     if (by === "fault" && later.length > 0) await container.deliver(later);
     const { exited } = await this.#startFiltered();
     return {
@@ -73,16 +72,16 @@ export class ContainerDriver implements NodeDriver {
     const { bound, container, links } = this.#options;
     const isClear = conditions.length + this.#conditions.length === 0;
     this.#conditions = conditions;
-    if (isClear || !this.#isMade) return;
-    await (await links.open()).apply(bound.name, container.name, conditions);
+    if (isClear || !this.#isCreated) return;
+    await links.apply(bound.name, container.name, conditions);
   }
 
   async filtered(): Promise<readonly FilteredPeer[] | null> {
     const { container, links } = this.#options;
-    return await (await links.open()).filtered(container.name);
+    return await links.filtered(container.name);
   }
 
-  /** Checks local ports only; on another machine the engine reports a conflict at the start. */
+  /** Checks only local ports. A remote engine reports a port conflict when the container starts. */
   async checkAddresses(): Promise<void> {
     const { bound, engine } = this.#options;
     if (!engine.address.url.startsWith("unix://")) return;
@@ -96,17 +95,16 @@ export class ContainerDriver implements NodeDriver {
   async wipe(): Promise<void> {
     const { container } = this.#options;
     if (container.id !== null) this.#removed.add(container.id);
-    this.#isMade = false;
+    this.#isCreated = false;
     await container.remove();
   }
 
   async hasState(): Promise<boolean> {
-    return this.#isMade && (await this.#options.container.hasState());
+    return this.#isCreated && (await this.#options.container.hasState());
   }
 
   async observe(): Promise<ProcessObservation> {
-    const look = await this.#options.container.look();
-    return look ? { alive: true, ...look } : { alive: false, paused: false, identity: null };
+    return observationOf(await this.#options.container.look());
   }
 
   async usage(): Promise<ProcessUsage | null> {
@@ -116,16 +114,15 @@ export class ContainerDriver implements NodeDriver {
   /** Starts the container. After a restart, the engine may hold the node's ports for a while. */
   async #startContainer(): Promise<StartedContainer> {
     const { container } = this.#options;
-    const started = this.#hasRun
-      ? await untilPortsFree(this.#options, async () => {
-          try {
-            return { free: await container.start() };
-          } catch (thrown) {
-            if (!(thrown instanceof CodedError) || thrown.code !== "NR-DOCKER-PORT") throw thrown;
-            return { taken: () => thrown.message };
-          }
-        })
-      : await container.start();
+    const tryStart = async (): Promise<PortCheck<StartedContainer>> => {
+      try {
+        return { free: await container.start() };
+      } catch (thrown) {
+        if (!(thrown instanceof CodedError) || thrown.code !== "NR-DOCKER-PORT") throw thrown;
+        return { taken: () => thrown.message };
+      }
+    };
+    const started = await (this.#hasRun ? untilPortsFree(this.#options, tryStart) : container.start());
     this.#hasRun = true;
     return started;
   }
@@ -135,11 +132,10 @@ export class ContainerDriver implements NodeDriver {
    * blocked link joins its peers' network only after the rules are in place, so no packet gets through.
    */
   async #startFiltered(): Promise<StartedContainer> {
-    const { bound, container } = this.#options;
+    const { bound, container, links } = this.#options;
     const conditions = this.#conditions;
     if (conditions.length === 0) return await this.#startContainer();
-    const links = await this.#options.links.open();
-    const isCut = links.isCut(bound.name, conditions);
+    const isCut = await links.isCut(bound.name, conditions);
     if (isCut) await container.leavePeers();
     const started = await this.#startContainer();
     if (isCut) {
@@ -150,56 +146,48 @@ export class ContainerDriver implements NodeDriver {
     return started;
   }
 
-  async #make(by: StartMark["by"]): Promise<void> {
+  async #create(by: StartMark["by"]): Promise<void> {
     const { engine, container, inventory } = this.#options;
-    const thing: EngineThing = { kind: "container", id: await container.create() };
-    inventory.add({ kind: "container", id: itemId(engine, thing), name: container.name, by }, () =>
-      isGone(engine, thing),
-    );
+    recordInInventory(inventory, engine, { kind: "container", id: await container.create(), name: container.name, by });
     await container.furnish();
-    this.#isMade = true;
+    this.#isCreated = true;
   }
 }
 
 function exitOf({ memoryBytes, ...exit }: ContainerExit): NodeExit {
-  if (memoryBytes === undefined) return exit;
-  const most = Number((memoryBytes / 2 ** 20).toFixed(1));
-  return { ...exit, why: `${exit.signal}, out of memory: its container's limit is ${most} MiB` };
+  return memoryBytes === undefined ? exit : outOfMemory(exit, Number((memoryBytes / 2 ** 20).toFixed(1)));
 }
 
-/** Longest time that an engine on this machine's own kernel keeps the ports of a container that has ended. */
+/** A native engine may hold the ports of an exited container for up to this long. */
 const NATIVE_MS = 4_000;
-/** The same for an engine in a virtual machine, whose port forwarding updates only every few seconds. */
+/** An engine in a virtual machine holds ports longer, because it updates its port forwarding only every few seconds. */
 const FORWARDED_MS = 20_000;
-const LOOK_INTERVAL_MS = 200;
+const POLL_MS = 200;
 
-/**
- * The result of one check of a node's ports: a description of the program that holds one, or the value created once
- * they were free.
- */
-type PortsLook<T> = { readonly taken: () => string } | { readonly free: T };
+/** Either a description of the program that holds a port, or the result of an attempt that succeeded. */
+type PortCheck<T> = { readonly taken: () => string } | { readonly free: T };
 
 /**
  * Waits until the ports of a restarting node are free.
- * @throws CodedError NR-DOCKER-PORT at the deadline, with the program that had them last
+ * @throws CodedError NR-DOCKER-PORT on timeout, naming the program that holds a port
  */
 async function untilPortsFree<T>(
   { engine, bound, clock, removing: signal }: ContainerDriverOptions,
-  look: () => Promise<PortsLook<T>>,
+  check: () => Promise<PortCheck<T>>,
 ): Promise<T> {
   const timeoutMs = engine.isNative ? NATIVE_MS : FORWARDED_MS;
   const deadline = clock.now() + timeoutMs;
   for (;;) {
     signal.throwIfAborted();
-    const found = await look();
+    const found = await check();
     if ("free" in found) return found.free;
     if (clock.now() >= deadline) {
-      // Done only now, because finding the holder means checking every process.
+      // Finding the program means scanning every process, so it is done only for the error.
       const who = `${found.taken()}, for more than ${formatDuration(timeoutMs)}`;
       throw new CodedError("NR-DOCKER-PORT", `${bound.name} can't start: ${who}`, {
         hint: "Stop that program. Nodes keep their addresses for the whole run.",
       });
     }
-    await clock.sleep(LOOK_INTERVAL_MS, signal);
+    await clock.sleep(POLL_MS, signal);
   }
 }

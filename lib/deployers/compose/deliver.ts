@@ -4,35 +4,25 @@ import type { DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type DeliveredNode, deliverFiles } from "../managed/deliver.ts";
+import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import { nodeLog } from "../managed/node-files.ts";
-import type { NodeImages } from "./node-images.ts";
+import type { ImageOf } from "./node-images.ts";
 
-const MIB = 2 ** 20;
-/** Default memory limit of a node: ten times what an embedded node normally uses. */
-const MEMORY_MIB = 1_024;
-/**
- * Mode of the files. Containers run as a user that this machine doesn't have, so everyone must be able to read them.
- */
+/** Containers run as a user that doesn't exist on this machine, so their files must be world-readable. */
 const READABLE = 0o644;
 
-/** A delivered node with its container's settings. */
-export interface ContainedNode extends DeliveredNode {
-  readonly spec: ContainerSpec;
-}
-
 /**
- * Delivers every node's files and returns the settings of its container.
- *
+ * Writes every node's files and returns the settings of its container.
  * @returns the nodes in the plan's order
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE, NR-DOCKER-*
  */
 export async function deliver(
   context: DeployContext,
-  place: { readonly images: NodeImages; readonly binding: Binding; readonly networks: ContainerSpec["networks"] },
+  place: { readonly imageOf: ImageOf; readonly binding: Binding; readonly networks: ContainerSpec["networks"] },
   signal: AbortSignal,
-): Promise<ContainedNode[]> {
+): Promise<(DeliveredNode & { readonly spec: ContainerSpec })[]> {
   const { runId, plan, folder, events } = context;
-  const { images, binding, networks } = place;
+  const { imageOf, binding, networks } = place;
   const delivered = await deliverFiles(context, binding, signal, READABLE);
   return await Promise.all(
     delivered.map(async (node) => {
@@ -42,7 +32,7 @@ export async function deliver(
         runId,
         bound,
         networks,
-        ...(await images.of(rendered)),
+        ...(await imageOf(rendered.program)),
         args,
         env,
         files,
@@ -58,17 +48,16 @@ export async function deliver(
   );
 }
 
-/** Limits a warning to the first time: a node that keeps writing would cause one after another. */
+/** Warns only the first time, because a node that keeps logging would repeat the warning. */
 function once(warn: () => void): () => void {
-  let isTold = false;
+  let hasWarned = false;
   return () => {
-    if (!isTold) warn();
-    isTold = true;
+    if (!hasWarned) warn();
+    hasWarned = true;
   };
 }
 
-/** Returns the limits of each node's container. */
 export function containerLimits({ topology }: Plan): Pick<ContainerSpec, "memoryBytes" | "cpus"> {
-  const { memoryMiB = MEMORY_MIB, cpus } = topology.limits ?? {};
-  return { memoryBytes: Math.round(memoryMiB * MIB), ...(cpus !== undefined && { cpus }) };
+  const { memoryMiB = DEFAULT_MEMORY_MIB, cpus } = topology.limits ?? {};
+  return { memoryBytes: Math.round(memoryMiB * 2 ** 20), ...(cpus !== undefined && { cpus }) };
 }

@@ -1,5 +1,5 @@
 import type { Clock } from "../../core/clock.ts";
-import { CodedError, must } from "../../core/errors.ts";
+import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { ContainerSpec } from "../../host/docker/containers/container.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
@@ -9,86 +9,55 @@ import { buildNodeImage, imageOfThisBuild, programRecipe } from "../../host/dock
 import { insideExecutable } from "../../host/runtime/self.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { NodeProgram, RenderedNode } from "../../model/node-kind.ts";
-import { candidatesOf } from "./addresses.ts";
+import { draftAddresses } from "./addresses.ts";
+
+type Image = Pick<ContainerSpec, "image" | "user" | "entrypoint" | "takesCarried">;
 
 /**
- * Builds the images of all planned nodes. The nodes' programs are known before their addresses, so this can happen
- * while addresses are reserved.
- *
+ * Returns the image for a node's program: the embedded node's image, the image that the node kind names, or one built
+ * from the program and this machine's C libraries.
  * @throws CodedError NR-DOCKER-*
  */
-export async function makeImages(
-  { runId, plan, nodeKind, genesis }: DeployContext,
-  images: NodeImages,
-  signal: AbortSignal,
-): Promise<void> {
-  const names = plan.topology.nodes.map(({ name }) => name);
-  const [draft] = candidatesOf(runId, names, "127.0.0.1");
-  const binding = { runId, chainStartMs: 0, nodes: [...must(draft, "a first candidate").nodes] };
-  for (const node of plan.topology.nodes) {
-    signal.throwIfAborted();
-    const program = nodeKind.programOf?.(node) ?? nodeKind.render({ plan, binding, genesis, node }).program;
-    await images.of({ program });
-  }
+export type ImageOf = (program: RenderedNode["program"]) => Promise<Image>;
+
+/** Creates an {@link ImageOf} that builds or looks up each image only once. */
+export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf {
+  const cache = new Map<string, Promise<Image>>();
+  const embedded = async () => {
+    // The single-file executable knows its build, so it needn't hash its files.
+    const existing = insideExecutable() ? await imageOfThisBuild(engine) : null;
+    const { name } = existing ?? (await buildNodeImage(engine, { clock }));
+    return { image: name, user: OWN_USER };
+  };
+  const built = async (program: NodeProgram) => {
+    const { name } = await buildImage(engine, await programRecipe(program, clock));
+    return { image: name, user: OWN_USER };
+  };
+  const named = async (image: string) => {
+    if (await imageNamed(engine, image)) return { image, user: await imageUser(engine, image, runId) };
+    const message = `the Docker Engine at ${engine.address.url} doesn't have the image ${image}`;
+    throw new CodedError("NR-DOCKER-IMAGE", message, {
+      hint: `Load it there first with docker pull ${image} or docker load.`,
+    });
+  };
+  return async (program) => {
+    if (program === "self") return { ...(await getOrMake(cache, "", embedded)), takesCarried: true };
+    const { path, image } = program;
+    if (image === undefined) return await getOrMake(cache, path, () => built(program));
+    return { ...(await getOrMake(cache, image, named)), entrypoint: [path] };
+  };
 }
 
-/** An image in the engine and its user. */
-type MadeImage = Pick<ContainerSpec, "image" | "user">;
-
-/** The images of a run's nodes, each built once. */
-export class NodeImages {
-  readonly #engine: Engine;
-  readonly #clock: Clock;
-  readonly #runId: string;
-  readonly #made = new Map<string, Promise<MadeImage>>();
-
-  constructor(engine: Engine, clock: Clock, runId: string) {
-    this.#engine = engine;
-    this.#clock = clock;
-    this.#runId = runId;
-  }
-
-  /**
-   * Returns the image for a node's container: that of the embedded node, the one that its kind names, or one built from
-   * its program and this machine's C libraries.
-   *
-   * @throws CodedError NR-DOCKER-*
-   */
-  async of({
-    program,
-  }: Pick<RenderedNode, "program">): Promise<MadeImage & Pick<ContainerSpec, "entrypoint" | "takesCarried">> {
-    if (program === "self") return { ...(await this.#once("", () => this.#ownImage())), takesCarried: true };
-    const { path, image } = program;
-    if (image === undefined) return await this.#once(path, () => this.#imageOf(program));
-    return { ...(await this.#once(image, () => this.#named(image))), entrypoint: [path] };
-  }
-
-  async #once(key: string, make: () => Promise<MadeImage>): Promise<MadeImage> {
-    return await getOrMake(this.#made, key, make);
-  }
-
-  async #named(name: string): Promise<MadeImage> {
-    if (await imageNamed(this.#engine, name)) {
-      return { image: name, user: await imageUser(this.#engine, name, this.#runId) };
-    }
-    throw new CodedError(
-      "NR-DOCKER-IMAGE",
-      `the Docker Engine at ${this.#engine.address.url} doesn't have the image ${name}`,
-      {
-        hint: `Load it there first with docker pull ${name} or docker load.`,
-      },
-    );
-  }
-
-  async #ownImage(): Promise<MadeImage> {
-    // The single-file program knows its build without reading its files.
-    const made = insideExecutable() ? await imageOfThisBuild(this.#engine) : null;
-    const { name } = made ?? (await buildNodeImage(this.#engine, { clock: this.#clock }));
-    return { image: name, user: OWN_USER };
-  }
-
-  async #imageOf(program: NodeProgram): Promise<MadeImage> {
-    const made = await buildImage(this.#engine, await programRecipe(program, this.#clock));
-    return { image: made.name, user: OWN_USER };
+/**
+ * Builds the images of all planned nodes. A node's program doesn't depend on its address, so this can run while the
+ * addresses are being reserved.
+ * @throws CodedError NR-DOCKER-*
+ */
+export async function buildImages(context: DeployContext, imageOf: ImageOf, signal: AbortSignal): Promise<void> {
+  const { runId, plan, nodeKind, genesis } = context;
+  const binding = { runId, chainStartMs: 0, nodes: [...draftAddresses(runId, plan).nodes] };
+  for (const node of plan.topology.nodes) {
+    signal.throwIfAborted();
+    await imageOf(nodeKind.programOf?.(node) ?? nodeKind.render({ plan, binding, genesis, node }).program);
   }
 }

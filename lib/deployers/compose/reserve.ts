@@ -2,13 +2,12 @@ import { CodedError } from "../../core/errors.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { publishedHost } from "../../host/docker/engine/ssh.ts";
 import { networkLabels, projectOf } from "../../host/docker/runs/labels.ts";
-import { isGone, itemId } from "../../host/docker/runs/things.ts";
+import { recordInInventory } from "../../host/docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Inventory } from "../../model/inventory.ts";
 import { firstTaken } from "../local/listeners.ts";
 import { type Candidate, candidatesOf } from "./addresses.ts";
 
-/** A run's reserved networks and addresses in its engine. */
 export interface Reservation {
   readonly nodes: readonly BoundNode[];
   /** Name of the network that nodes share. */
@@ -18,22 +17,20 @@ export interface Reservation {
   readonly subnets: { readonly peers: string; readonly control: string };
 }
 
+interface ReservingRun {
+  readonly runId: string;
+  readonly names: readonly string[];
+  readonly inventory: Pick<Inventory, "add">;
+  /** The host for published ports, if it isn't the engine's. */
+  readonly host?: string | undefined;
+}
+
 /**
  * Reserves the first free set of addresses. Its subnets must not overlap other networks of the engine, and on this
- * machine its published ports must be free. Networks of a failed attempt are removed at once.
- * @param run.host the host with the published ports if it isn't the engine's
+ * machine its published ports must be free. Networks of a failed attempt are removed immediately.
  * @throws CodedError NR-DOCKER-SUBNET if every set is taken, and other NR-DOCKER-*
  */
-export async function reserveNetworks(
-  engine: Engine,
-  run: {
-    readonly runId: string;
-    readonly names: readonly string[];
-    readonly inventory: Pick<Inventory, "add">;
-    readonly host?: string | undefined;
-  },
-  signal: AbortSignal,
-): Promise<Reservation> {
+export async function reserveNetworks(engine: Engine, run: ReservingRun, signal: AbortSignal): Promise<Reservation> {
   const host = run.host ?? (await publishedHost(engine.address));
   const isHere = engine.address.url.startsWith("unix://") && run.host === undefined;
   let tried = 0;
@@ -53,7 +50,7 @@ export async function reserveNetworks(
       last = thrown.message;
     }
   }
-  throw new CodedError("NR-DOCKER-SUBNET", `all ${tried} sets of addresses are taken; the last attempt: ${last}`, {
+  throw new CodedError("NR-DOCKER-SUBNET", `all ${tried} sets of addresses are taken; the last error was: ${last}`, {
     hint: "Stop runs that you no longer need. docker network ls lists the existing networks.",
   });
 }
@@ -64,7 +61,7 @@ function published({ reach }: BoundNode) {
 
 async function makeNetworks(
   engine: Engine,
-  { runId, inventory }: { readonly runId: string; readonly inventory: Pick<Inventory, "add"> },
+  { runId, inventory }: ReservingRun,
   candidate: Candidate,
 ): Promise<Reservation> {
   const project = projectOf(runId);
@@ -80,10 +77,7 @@ async function makeNetworks(
         Options: NETWORKS[name].options,
       }),
     );
-    const thing = { kind: "network", id } as const;
-    inventory.add({ kind: "network", id: itemId(engine, thing), name: `${project}_${name}`, by: "run" }, () =>
-      isGone(engine, thing),
-    );
+    recordInInventory(inventory, engine, { kind: "network", id, name: `${project}_${name}`, by: "run" });
     return id;
   };
   const made = await Promise.allSettled([make("peers"), make("control")]);

@@ -8,7 +8,7 @@ export function launchOf({ files, later, args, env }: RenderedNode, { path }: Po
   return { program: path, args, env, files: launchFiles([...files, ...((isLater && later?.files) || [])]) };
 }
 
-/** Returns the first start of a node. */
+/** Returns the instructions for a node's first start. */
 export function bootOf({ plan, binding, node }: RenderRequest, rendered: RenderedNode, program: PodProgram): Boot {
   const [first, ...others] = binding.nodes.filter((_, i) => !plan.topology.nodes[i]?.joinsLate);
   const after: Boot["after"] =
@@ -18,5 +18,5 @@ export function bootOf({ plan, binding, node }: RenderRequest, rendered: Rendere
   return { launch: launchOf(rendered, program, false), port: POD_PORTS.apiPort, after };
 }
 
-/** Pods can't reach the runner's machine. Each supervisor is a time server for its node. */
+/** Pods can't reach the runner's machine, so each supervisor acts as the time server for its node. */
 export const IN_PODS = { timeServer: `127.0.0.1:${SUPERVISOR_PORT}`, receiveMetrics: async () => null } as const;

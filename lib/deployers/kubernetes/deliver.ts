@@ -13,11 +13,11 @@ import type { PodLog } from "./pod-log.ts";
 import { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/** Requests that are in progress at a time. */
-const AT_ONCE = 16;
+/** Maximum number of requests in flight. */
+const CONCURRENCY = 16;
 
-/** Maps items with a limited number in progress. Starts none after a failure. */
-export async function fewAtOnce<Item, Result>(
+/** Maps items with limited concurrency. Starts no more work after a failure. */
+export async function mapConcurrently<Item, Result>(
   items: readonly Item[],
   work: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
@@ -29,14 +29,14 @@ export async function fewAtOnce<Item, Result>(
   const worker = async () => {
     for (const [i, item] of waiting) results[i] = await work(item);
   };
-  await Promise.all(Array.from({ length: AT_ONCE }, worker));
+  await Promise.all(Array.from({ length: CONCURRENCY }, worker));
   return results;
 }
 
-/** A node whose objects are in the cluster. */
+/** A node whose Kubernetes objects have been created. */
 export interface PodNode extends DrivenNode {
   readonly pod: SupervisedPod;
-  /** Its objects, without secrets. */
+  /** The node's objects, with secrets redacted. */
   readonly objects: readonly KubeObject[];
 }
 
@@ -59,7 +59,7 @@ export async function deliverPods(
   const { release, token } = tenancy;
   const programOf = podPrograms(release.settings, clock);
   await makeFolder(logFolder(folder));
-  return await fewAtOnce(plan.topology.nodes, async (node) => {
+  return await mapConcurrently(plan.topology.nodes, async (node) => {
     const { name, role, joinsLate } = node;
     const request = { plan, binding, genesis, node };
     const rendered = nodeKind.render(request);

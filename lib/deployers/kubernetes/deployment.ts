@@ -1,9 +1,7 @@
 import type { V1Service } from "@kubernetes/client-node";
 import { CodedError, must } from "../../core/errors.ts";
-import { pause } from "../../core/wait.ts";
 import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { usesPodAccount } from "../../host/kubernetes/kubeconfig-files.ts";
+import { usesPodAccount, type Variables } from "../../host/kubernetes/kubeconfig-files.ts";
 import { kubeObject } from "../../host/kubernetes/resources.ts";
 import { keepHeapLean } from "../../host/runtime/lean-heap.ts";
 import type { BoundNode } from "../../model/binding.ts";
@@ -13,7 +11,7 @@ import type { PlannedNode } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { IN_PODS } from "./boot.ts";
-import { deliverPods, fewAtOnce, type PodNode } from "./deliver.ts";
+import { deliverPods, mapConcurrently, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
@@ -24,11 +22,11 @@ import { startRelay } from "./relay.ts";
 import { releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
 
-/** Time from the reservation to slot 0. If pods take longer, the chain begins with empty slots. */
+/** Delay from the reservation to slot 0. If the pods take longer to start, the chain begins with empty slots. */
 const CHAIN_START_AFTER_MS = 4_000;
-/** Time for the news of ends that the cluster's lists already show. */
+/** How long to wait for the exit of a node to be reported after its pod is gone. */
 const NOTICE_MS = 2_000;
-/** The files of each node list all others, so larger networks leave hundreds of megabytes of garbage. */
+/** Each node's files list all other nodes, so rendering a larger network creates hundreds of megabytes of garbage. */
 const MANY_NODES = 200;
 const PROGRESS_MS = 2_000;
 
@@ -38,7 +36,6 @@ export function checkSettings(env: Variables): void {
   loadContext(env);
 }
 
-/** Opens a run's deployment in a Kubernetes cluster. */
 export function openKubernetes(context: DeployContext, { env, openTransport }: KubernetesDeployerOptions): Deployment {
   const { runId, plan, clock, folder, nodeKind, events, needs } = context;
   if (plan.topology.nodes.length > MANY_NODES) keepHeapLean();
@@ -61,7 +58,10 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     return tenancy;
   };
 
-  /** A policy can't cut one direction of a connection, so nodes that can do that are left to do it. */
+  /**
+   * A NetworkPolicy can't block just one direction of a connection, so one-way cuts are left to nodes that support
+   * them.
+   */
   const cutPeers = (node: string, links: readonly LinkCondition[]): readonly string[] => {
     if (enforcement !== "all" && !(enforcement === "new" && cutsItself)) return [];
     const cuts = links.filter(({ loss }) => loss === 1);
@@ -77,19 +77,15 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     await Promise.all(logs.splice(0).map((log) => log.close()));
   };
 
-  const telling = async <T>(text: () => string, work: Promise<T>): Promise<T> => {
+  const withProgress = async <T>(text: () => string, work: Promise<T>): Promise<T> => {
     const over = new AbortController();
-    const tell = async () => {
-      for (
-        await pause(clock, PROGRESS_MS, over.signal);
-        !over.signal.aborted;
-        await pause(clock, PROGRESS_MS, over.signal)
-      ) {
+    const report = async (): Promise<never> => {
+      for (;;) {
+        await clock.sleep(PROGRESS_MS, over.signal);
         events.emit("task.progress", { task: "kubernetes", text: text() });
       }
     };
-    void tell();
-    return await work.finally(() => over.abort());
+    return await Promise.race([work, report()]).finally(() => over.abort());
   };
 
   return {
@@ -97,25 +93,21 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     services: IN_PODS,
 
     async reserve(signal) {
-      await telling(
-        () => "checking the nodes' program",
-        prepareNodes(context, () => claim(signal)),
-      );
+      const prepared = prepareNodes(context, () => claim(signal));
+      await withProgress(() => "checking the nodes' program", prepared);
       await claim(signal);
       const { tenancy, forwards } = must(reserved, "the run's namespace");
       if (needs.includes("link.partition")) {
-        enforcement = await telling(() => "trying a NetworkPolicy", probePolicies(tenancy));
-        events.emit("task.note", {
-          task: "kubernetes",
-          text: `partitions use ${partitionMeans(enforcement, cutsItself, nodeKind.name)}`,
-        });
+        enforcement = await withProgress(() => "checking that NetworkPolicies work", probePolicies(tenancy));
+        const method = partitionMethod(enforcement, cutsItself, nodeKind.name);
+        events.emit("task.note", { task: "kubernetes", text: `partitions use ${method}` });
       }
       const reserveOne = async (node: PlannedNode): Promise<BoundNode> => {
         const { metadata, spec } = await tenancy.apply<V1Service>(serviceOf(tenancy.release, node, nodeKind.name));
         const bound = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
         return isInside ? bound : { ...bound, reach: await forwards.open(`${metadata?.name}-0`) };
       };
-      const bound = await telling(() => "creating Services", fewAtOnce(plan.topology.nodes, reserveOne));
+      const bound = await withProgress(() => "creating Services", mapConcurrently(plan.topology.nodes, reserveOne));
       return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind), nodes: bound };
     },
 
@@ -123,38 +115,30 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const { tenancy, forwards } = must(reserved, "the run's namespace");
       const { release, place } = tenancy;
       const openLog = (node: string) => {
-        const log = new PodLog(
-          folder,
-          node,
-          (text) => events.emit("warning", { text }),
-          (error) => tenancy.broken.abort(error),
-        );
+        const warn = (text: string) => events.emit("warning", { text });
+        const log = new PodLog(folder, node, warn, (error) => tenancy.broken.abort(error));
         logs.push(log);
         return log;
       };
       const transportTo = (node: BoundNode) =>
         isInside ? openTransport(node) : forwards.proxy.transport(node.name, `${memberName(release, node.name)}-0`);
       const all = plan.topology.nodes.length;
-      nodes = await telling(
+      nodes = await withProgress(
         () => `created ${logs.length} of ${all} StatefulSets`,
         deliverPods(context, { tenancy, binding, openLog, cutPeers }),
       );
       const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
       await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
-      cluster = new ManagedCluster({
-        folder,
+      cluster = new ManagedCluster(context, {
         nodes,
-        events,
-        clock,
-        connect: (bound) => nodeKind.connect(bound, transportTo(bound)),
+        openTransport: transportTo,
         ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
       });
       const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");
-      const up = () =>
-        `${nodes.filter(({ pod }) => pod.supervisor?.trouble === null).length} of ${all} pods are running`;
+      const up = () => `${nodes.filter(({ pod }) => pod.isConnected).length} of ${all} pods are running`;
       const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
       const started = checkPodsMeet(tenancy, first, cluster.startAll(signal));
-      await telling(up, Promise.all([started, ...late.map(({ pod }) => pod.answers())]));
+      await withProgress(up, Promise.all([started, ...late.map(({ pod }) => pod.answers())]));
       return cluster;
     },
 
@@ -167,7 +151,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const members = cluster?.members() ?? [];
       for (const node of members) node.expectEnd();
       try {
-        const left = reserved ? await telling(() => "removing the run's objects", reserved.tenancy.sweep()) : [];
+        const left = reserved ? await withProgress(() => "removing the run's objects", reserved.tenancy.sweep()) : [];
         await Promise.all(members.map((node) => node.endNoticed(NOTICE_MS)));
         return left;
       } finally {
@@ -177,16 +161,13 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   };
 }
 
-/** Names what will make partitions. @throws CodedError NR-K8S-PARTITION if nothing can */
-function partitionMeans(enforcement: Enforcement, cutsItself: boolean, kind: string): string {
+/** Describes how partitions will be injected. @throws CodedError NR-K8S-PARTITION if they can't be */
+function partitionMethod(enforcement: Enforcement, cutsItself: boolean, kind: string): string {
   if (enforcement === "all" || (enforcement === "new" && cutsItself)) return "NetworkPolicies";
   if (cutsItself) return "the nodes' own links, since NetworkPolicies have no effect here";
-  const why = enforcement === "new" ? "leave open connections alone" : "have no effect";
-  throw new CodedError(
-    "NR-K8S-PARTITION",
-    `nodes of the kind ${kind} can't be partitioned: NetworkPolicies ${why} in this namespace`,
-    {
-      hint: "Use --deployer compose, or a cluster whose network plugin applies policies to open connections.",
-    },
-  );
+  const why = enforcement === "new" ? "don't apply to open connections" : "have no effect";
+  const message = `nodes of the kind ${kind} can't be partitioned: NetworkPolicies ${why} in this namespace`;
+  throw new CodedError("NR-K8S-PARTITION", message, {
+    hint: "Use --deployer compose, or a cluster whose network plugin applies policies to open connections.",
+  });
 }

@@ -9,21 +9,17 @@ import { podPrograms } from "./node-images.ts";
 import { boundToService, type PodShape, type Release, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
 import { podSettings, releaseNames } from "./settings.ts";
 
-/** Stand for the values of a chart until its objects are text. */
+/** Placeholders that are replaced with Helm template expressions after the objects are serialised. */
 const MARKS = { release: "chart-release-name", image: "chart-image", pullPolicy: "chart-pull-policy" } as const;
 
-/** The network to export. */
 export type Exported = Pick<DeployContext, "plan" | "nodeKind" | "genesis" | "clock"> & { readonly env: Variables };
 
 /** Returns a file for `kubectl apply` that boots a network without a runner. */
 export async function manifestFiles(network: Exported): Promise<readonly RenderedFile[]> {
   const { plan, env, clock } = network;
-  const release = {
-    name: releaseNames("export", env).release,
-    labels: {},
-    settings: await podSettings(plan, env, clock),
-  };
-  return [{ path: "network.yaml", content: await manifestOf(network, release) }];
+  const { release: name } = releaseNames("export", env);
+  const settings = await podSettings(plan, env, clock);
+  return [{ path: "network.yaml", content: await manifestOf(network, { name, labels: {}, settings }) }];
 }
 
 /** Returns the files of a Helm chart that boots a network without a runner. */
@@ -46,7 +42,10 @@ export async function chartFiles(network: Exported): Promise<readonly RenderedFi
   ];
 }
 
-/** Services get their addresses only in a cluster. The files have placeholders from a reserved range, which supervisors replace. */
+/**
+ * Services have no addresses until they are created, so the files contain placeholders from a reserved range, which the
+ * supervisors replace.
+ */
 async function manifestOf({ plan, nodeKind, genesis, clock }: Exported, release: Release): Promise<string> {
   const { nodes } = plan.topology;
   const bound = nodes.map(({ name, index }) => boundToService(name, `240.0.${index >> 8}.${index & 255}`));

@@ -1,6 +1,5 @@
 import { once } from "node:events";
-import type { IncomingMessage, Server, ServerResponse } from "node:http";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { buffer } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
@@ -9,10 +8,10 @@ import type { BoundNode } from "../../model/binding.ts";
 import { NodeProxy } from "./node-proxy.ts";
 import { POD_PORTS } from "./objects.ts";
 
-/** Any other header could change the request that the API server gets in the user's name. */
+/** Only these headers are forwarded: others could alter a request that carries the user's credentials. */
 const PASSED_HEADERS = ["content-type", "accept"];
 
-/** Local ports that lead to the nodes, for people, custom code and attached runs. */
+/** Forwards local ports to the nodes, for users, custom code and attached runs. */
 export class Forwards {
   readonly proxy: NodeProxy;
   readonly #servers: Server[] = [];
@@ -21,12 +20,12 @@ export class Forwards {
     this.proxy = new NodeProxy(api, namespace);
   }
 
-  /** Opens both HTTP ports of a node on the loopback interface: these, or any free ones. */
+  /** Forwards both HTTP ports of a node from the loopback interface. Uses the ports in `at`, or else free ones. */
   async open(pod: string, at?: BoundNode["reach"]): Promise<NonNullable<BoundNode["reach"]>> {
     const host = "127.0.0.1";
     const listen = async (port: "apiPort" | "testingPort") => {
       const server = createServer({ keepAliveTimeout: 75_000 }, (request, response) => {
-        // To its client, a node that can't be reached looks as it does on other backends.
+        // Drop the connection, as an unreachable node would on other backends.
         this.#pass(pod, POD_PORTS[port], request, response).catch(() => response.destroy());
       });
       this.#servers.push(server);

@@ -5,7 +5,7 @@ import { VERSION } from "../../host/runtime/build-stamp.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { MOST_SECRET_BYTES, type Release } from "./objects.ts";
 
-/** The description of our chart. */
+/** Returns the contents of `Chart.yaml`. */
 export function chartOf({ name }: Pick<Plan, "name">) {
   return {
     apiVersion: "v2",
@@ -17,7 +17,6 @@ export function chartOf({ name }: Pick<Plan, "name">) {
   };
 }
 
-/** Returns an object without the contents that only its pod may have. */
 export function withoutSecrets(object: KubeObject): KubeObject {
   if (object.kind !== "Secret") return object;
   const { data, ...rest } = object;
@@ -25,7 +24,7 @@ export function withoutSecrets(object: KubeObject): KubeObject {
 }
 
 /**
- * Returns the Secret in which Helm 3 keeps a release, so that its commands work on a run.
+ * Returns the Secret in which Helm 3 stores a release, so that helm commands work on a run.
  * @param objects without secrets
  */
 export function releaseSecret(
@@ -63,11 +62,11 @@ export function releaseSecret(
     };
     return gzipSync(JSON.stringify(record)).toString("base64");
   };
-  const whole = encode(objects);
+  const complete = encode(objects);
   // Names are all that `helm uninstall` needs.
   const fitting =
-    whole.length < MOST_SECRET_BYTES
-      ? whole
+    complete.length < MOST_SECRET_BYTES
+      ? complete
       : encode(objects.map(({ kind, metadata }) => kubeObject(kind, { name: metadata.name })));
   const metadata = {
     name: `sh.helm.release.v1.${name}.v1`,

@@ -12,7 +12,7 @@ export interface KubernetesDeployerOptions {
   readonly openTransport: (node: BoundNode) => Transport;
 }
 
-/** Pods have no right to shape their traffic. */
+/** Unprivileged pods can't shape their traffic. */
 const POD_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
 
 /** Creates the backend that runs nodes as pods of a Kubernetes cluster. */

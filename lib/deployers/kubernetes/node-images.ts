@@ -9,32 +9,28 @@ import type { KubernetesSettings } from "../../model/kubernetes.ts";
 import type { RenderedNode } from "../../model/node-kind.ts";
 import type { PodSettings } from "./settings.ts";
 
-/** An image as pods name it. */
 export interface PodImage {
   readonly name: string;
   readonly pullPolicy: string;
-  /** What to do if the cluster can't get it. */
+  /** The hint to show if the cluster can't pull the image. */
   readonly hint: string;
 }
 
-/** A node's image, and the path of its program there; null for this program. */
+/** A node's image and the path of its program in it. The path is null for nomos-run itself. */
 export interface PodProgram {
   readonly image: PodImage;
   readonly path: string | null;
 }
 
-/** Returns the image of this program. @throws CodedError NR-K8S-IMAGE if this machine can't tell its name */
+/** Returns the image of this program. @throws CodedError NR-K8S-IMAGE if its name can't be determined */
 export async function ownImage(settings: KubernetesSettings, clock: Clock): Promise<PodImage> {
   if (settings.image !== null) return namedImage(settings.image, settings);
   const recipe = await ownRecipe(clock);
   if (recipe) return await madeFrom(recipe, settings, "nomos-run task load-image");
-  throw new CodedError(
-    "NR-K8S-IMAGE",
-    "the image of nomos-run has no default name, since this is not the executable for Linux",
-    {
-      hint: "Load or push the release's nomos-run-image-linux-*.tar, and set NOMOS_RUN_IMAGE to its name.",
-    },
-  );
+  const message = "the nomos-run image has no default name, because this is not the Linux executable";
+  throw new CodedError("NR-K8S-IMAGE", message, {
+    hint: "Load or push the release's nomos-run-image-linux-*.tar, and set NOMOS_RUN_IMAGE to its name.",
+  });
 }
 
 /** Returns a function that finds the image of a node's program. It reads each program once. */
@@ -72,17 +68,11 @@ async function madeFrom(
 ): Promise<PodImage> {
   const local = taggedName(recipe.name, await inputsOf(recipe));
   if (registry === null) {
-    // Otherwise the cluster would ask Docker Hub for a name that isn't ours.
-    return {
-      name: local,
-      pullPolicy: pullPolicy ?? "Never",
-      hint: `For a remote cluster, push it and set NOMOS_RUN_REGISTRY. For a local one: ${load}`,
-    };
+    const hint = `For a remote cluster, push the image and set NOMOS_RUN_REGISTRY. For a local one: ${load}`;
+    // Never pull by default: the cluster would ask Docker Hub for a name that we don't own.
+    return { name: local, pullPolicy: pullPolicy ?? "Never", hint };
   }
   const name = `${registry.replace(/\/$/, "")}/${local}`;
-  return {
-    name,
-    pullPolicy: pullPolicy ?? "IfNotPresent",
-    hint: `Push it: docker tag ${local} ${name} && docker push ${name}`,
-  };
+  const hint = `Push the image: docker tag ${local} ${name} && docker push ${name}`;
+  return { name, pullPolicy: pullPolicy ?? "IfNotPresent", hint };
 }

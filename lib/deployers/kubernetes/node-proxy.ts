@@ -3,34 +3,35 @@ import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { pause, withDeadline } from "../../core/wait.ts";
-import type { ApiRequest, KubeApi } from "../../host/kubernetes/api.ts";
-import { API_BACK_MS } from "../../host/kubernetes/api.ts";
+import { API_BACK_MS, type ApiRequest, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
 import { proxyPath } from "../../host/kubernetes/resources.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
 
-/** Each request in progress takes a TLS connection, and a thousand nodes are all asked at the same moment. */
-const AT_ONCE = 64;
-/** After this time a request no longer counts, so that a paused node can't hold up the others. */
+/** Each request in flight needs a TLS connection, and a run may poll a thousand nodes at the same moment. */
+const CONCURRENCY = 64;
+/** After this time a request no longer counts towards the limit, so that a paused node can't block the others. */
 const TURN_MS = 250;
 const RETRY_MS = 250;
-/** The longest answer accepted, as on other backends. */
-const MOST_BYTES = 64 * 2 ** 20;
+/** Maximum size of a response, as on other backends. */
+const MAX_BYTES = 64 * 2 ** 20;
 
-/** Sends requests to nodes through the API server's proxy. Unlike a port-forward, that outlasts a pod. */
+/**
+ * Sends requests to nodes through the API server's proxy. Unlike a port-forward, it survives the replacement of a pod.
+ */
 export class NodeProxy {
   readonly #api: KubeApi;
   readonly #namespace: string;
   readonly #waiting: (() => void)[] = [];
-  #freeTurns = AT_ONCE;
+  #freeTurns = CONCURRENCY;
 
   constructor(api: KubeApi, namespace: string) {
     this.#api = api;
     this.#namespace = namespace;
   }
 
-  /** Returns the node's answer. Rejects if the API server answers in its place. */
+  /** Returns the node's response. Rejects if the API server responds with an error of its own instead. */
   async send(
     pod: string,
     port: number,
@@ -51,45 +52,30 @@ export class NodeProxy {
     return { ...head, body: Readable.from([bytes], { objectMode: false }) };
   }
 
-  /** Returns the runner's transport to a node. */
   transport(node: string, pod: string): Transport {
-    const exchange = async (
-      { server, method, path, body }: NodeRequest,
-      signal: AbortSignal,
-    ): Promise<NodeResponse> => {
-      const answer = await this.send(pod, POD_PORTS[`${server}Port`], {
-        method,
-        path,
-        signal,
-        ...(body !== undefined && { body }),
-      });
+    const exchange = async (asked: NodeRequest, signal: AbortSignal): Promise<NodeResponse> => {
+      const { server, method, path, body } = asked;
+      const answer = await this.send(pod, POD_PORTS[`${server}Port`], { method, path, body, signal });
       let text = "";
       for await (const chunk of answer.body.setEncoding("utf8")) {
         text += chunk;
-        if (text.length > MOST_BYTES)
+        if (text.length > MAX_BYTES)
           throw new CodedError("NR-NODE-ANSWER", `the answer of ${node} to ${path} is longer than 64 MiB`);
       }
       return { status: answer.status, text };
     };
     const request = async (asked: NodeRequest) => {
       const { method, path, timeoutMs, signal } = asked;
-      const limit = {
-        clock: this.#api.clock,
-        what: `${method} ${path} to ${node}`,
-        timeoutMs,
-        code: "NR-NODE-TIMEOUT",
-        ...(signal && { signal }),
-      } as const;
+      const what = `${method} ${path} to ${node}`;
+      const limit = { clock: this.#api.clock, what, timeoutMs, ...(signal && { signal }) };
       try {
-        return await withDeadline(limit, (inner) => exchange(asked, inner));
+        return await withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, (inner) => exchange(asked, inner));
       } catch (cause) {
         signal?.throwIfAborted();
         if (systemCode(cause)?.startsWith("NR-NODE")) throw cause;
-        const hint = "The node is down or still starting. Its log in the run folder says which.";
-        throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node} through the API server: ${errorText(cause)}`, {
-          hint,
-          cause,
-        });
+        const message = `can't reach ${node} through the API server: ${errorText(cause)}`;
+        const hint = "The node is down or still starting. Check its log in the run folder.";
+        throw new CodedError("NR-NODE-UNREACHABLE", message, { hint, cause });
       }
     };
     return { request, close: async () => undefined };
@@ -105,18 +91,18 @@ export class NodeProxy {
       if (next) next();
       else this.#freeTurns++;
     });
-    return await this.#whenBack(request).finally(() => answered.abort("it is answered"));
+    return await this.#sendWithRetries(request).finally(() => answered.abort("the response has arrived"));
   }
 
-  /** Holds a request while the API server restarts, if it is safe to send again. */
-  async #whenBack(request: ApiRequest): Promise<IncomingMessage> {
+  /** Retries a request while the API server restarts, provided that it is safe to resend. */
+  async #sendWithRetries(request: ApiRequest): Promise<IncomingMessage> {
     const { clock } = this.#api;
     for (const deadline = clock.now() + API_BACK_MS; ; await clock.sleep(RETRY_MS, request.signal)) {
       try {
         return await this.#api.open(request);
       } catch (thrown) {
-        const isAway = thrown instanceof CodedError && thrown.code === "NR-K8S-UNREACHABLE";
-        const isSafe = isAway && (request.method === "GET" || systemCode(thrown.cause) === "ECONNREFUSED");
+        const isDown = thrown instanceof CodedError && thrown.code === "NR-K8S-UNREACHABLE";
+        const isSafe = isDown && (request.method === "GET" || systemCode(thrown.cause) === "ECONNREFUSED");
         if (!isSafe || clock.now() >= deadline) throw thrown;
       }
     }

@@ -17,33 +17,32 @@ import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../host/s
 import type { BoundNode } from "../../model/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import type { PodImage } from "./node-images.ts";
 import type { PodSettings } from "./settings.ts";
 
 /** A node's ports in its pod. The first is the real node's default. */
 export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;
-/** Default memory limit of a node, as in Docker. */
-const MEMORY_MIB = 1_024;
 /** Added to a node's memory limit, since its supervisor is in the same container. */
 const SUPERVISOR_MIB = 48;
 const STORAGE_MIB = 1_024;
-/** The folder with a copy of this program, in pods of other images. */
+/** The folder that nomos-run is copied to in pods that use another image. */
 const COPY = "/nomos-run";
 const SECRET_MOUNT = { name: "secret", mountPath: SECRET.folder, readOnly: true };
 const UNPRIVILEGED = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
 /** The API server's limit for a Secret. */
 export const MOST_SECRET_BYTES = 2 ** 20;
 
-/** The objects of one network. */
+/** The name, labels and settings that all objects of one network share. */
 export interface Release {
   readonly name: string;
   readonly labels: Readonly<Record<string, string>>;
   readonly settings: PodSettings;
 }
 
-/** A pod with a supervisor: that of a node, or a helper. */
+/** Describes a supervised pod, for either a node or a helper. */
 export interface PodShape {
-  /** Its name within the release. */
+  /** The pod's name without the release prefix. */
   readonly name: string;
   readonly role: Role | "helper";
   readonly image: PodImage;
@@ -70,27 +69,17 @@ function metadataOf(release: Release, { name, role }: Pick<PodShape, "name" | "r
 /** Returns a node's addresses, given that of its Service. */
 export function boundToService(name: string, host: string): BoundNode {
   const { apiPort, testingPort } = POD_PORTS;
-  return {
-    name,
-    host,
-    listen: isIP(host) === 6 ? "::" : "0.0.0.0",
-    ...POD_PORTS,
-    reach: { host, apiPort, testingPort },
-  };
+  const listen = isIP(host) === 6 ? "::" : "0.0.0.0";
+  return { name, host, listen, ...POD_PORTS, reach: { host, apiPort, testingPort } };
 }
 
 /** Returns the Service that gives a node its address. Nodes other than the embedded one may use UDP. */
 export function serviceOf(release: Release, node: PlannedNode, nodeKind: string): KubeObject {
   const metadata = metadataOf(release, node);
   const named = Object.entries({ http: POD_PORTS.apiPort, testing: POD_PORTS.testingPort, peers: POD_PORTS.peerPort });
-  const ports = [
-    ...[...named, ["supervisor", SUPERVISOR_PORT]].map(([name, port]) => ({ name, port, protocol: "TCP" })),
-    ...(nodeKind === DEFAULT_NODE_KIND ? [] : named).map(([name, port]) => ({
-      name: `${name}-udp`,
-      port,
-      protocol: "UDP",
-    })),
-  ];
+  const tcp = [...named, ["supervisor", SUPERVISOR_PORT]].map(([name, port]) => ({ name, port, protocol: "TCP" }));
+  const udp = named.map(([name, port]) => ({ name: `${name}-udp`, port, protocol: "UDP" }));
+  const ports = nodeKind === DEFAULT_NODE_KIND ? tcp : [...tcp, ...udp];
   return kubeObject("Service", metadata, {
     spec: { selector: { [POD_LABEL]: metadata.name }, publishNotReadyAddresses: true, ports },
   });
@@ -116,12 +105,12 @@ export function secretOf(
   return kubeObject("Secret", metadataOf(release, pod), { data });
 }
 
-/** Tells whether a pod's state must outlast it. */
+/** Returns true if the pod's state needs a persistent volume. */
 function hasClaim({ outages, storageMiB, storageClass }: PodSettings, { role }: PodShape): boolean {
   return role !== "helper" && (outages === "pod" || storageMiB !== null || storageClass !== null);
 }
 
-/** Each node has its own StatefulSet, because one with several replicas can only stop its last. */
+/** Each node has its own StatefulSet, because scaling a shared one down can only stop the last replica. */
 export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1): KubeObject {
   const metadata = metadataOf(release, pod);
   const { storageMiB, storageClass } = release.settings;
@@ -154,7 +143,8 @@ export function runnerObjects(release: Release, pod: PodShape): readonly KubeObj
   const metadata = metadataOf(release, pod);
   const { name, labels } = metadata;
   const usual = podSpecOf(release, pod);
-  // Everybody may write to an emptyDir, so the runner wouldn't trust code that it unpacks there. It uses its image's folders.
+  // An emptyDir is world-writable, so the runner wouldn't trust code that it unpacks there. It uses the image's folders
+  // instead.
   const containers = usual.containers.map((container: Readonly<V1Container>) => ({
     ...container,
     securityContext: UNPRIVILEGED,
@@ -202,14 +192,8 @@ function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
     ],
   });
   const program = isOwn ? [PROGRAM_PATH] : [`${COPY}/ld.so`, "--library-path", COPY, `${COPY}/nomos-run`];
-  const main = container("node", pod.image, [
-    ...program,
-    "supervise",
-    "--start",
-    pod.autostart,
-    "--release",
-    release.name,
-  ]);
+  const supervise = ["supervise", "--start", pod.autostart, "--release", release.name];
+  const main = container("node", pod.image, [...program, ...supervise]);
   const labelSelector = { matchLabels: { "app.kubernetes.io/instance": release.name } };
   return {
     // There is no liveness probe, which would kill a paused node.
@@ -246,7 +230,7 @@ function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
 
 /** Returns the memory that a node may use, in MiB. */
 export function memoryLimit({ limits, requests }: PodSettings): number {
-  return limits.memoryMiB ?? Math.max(MEMORY_MIB, requests.memoryMiB);
+  return limits.memoryMiB ?? Math.max(DEFAULT_MEMORY_MIB, requests.memoryMiB);
 }
 
 function resourcesOf(settings: PodSettings): V1ResourceRequirements {
@@ -267,8 +251,8 @@ function mebibytes(amount: number): string {
 }
 
 /**
- * Returns the policy that keeps a pod from reaching these others. It limits what the pod sends: a limit on what it
- * receives would also lock out an API server on another machine.
+ * Returns a policy that blocks a pod's traffic to these peers. It restricts egress, because restricting ingress would
+ * also lock out an API server on another machine.
  */
 export function policyOf(release: Release, name: string, cut: readonly string[]): KubeObject {
   const metadata = metadataOf(release, { name, role: "helper" });

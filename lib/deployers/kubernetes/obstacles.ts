@@ -12,12 +12,12 @@ export interface Obstacle {
 }
 
 const WAIT_LONGER = "If the cluster only needs more time, use --set kubernetes.graceMs=5m.";
-/** Warnings that end when the pod's containers are created. */
-const OF_SETUP = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
+/** Warnings that no longer apply once the pod's containers have been created. */
+const SETUP_WARNINGS = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
 
 /**
  * Explains why a pod isn't running; null if nothing is known to be wrong.
- * @param warning the latest about the pod or, if there is none, about its controller
+ * @param warning the latest warning about the pod, or about its controller if the pod doesn't exist
  */
 export function obstacleOf(
   name: string,
@@ -39,30 +39,24 @@ export function obstacleOf(
   const unplaced = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unplaced) {
     const hint = `Check its requests, node selector, tolerations and storage class. ${WAIT_LONGER}`;
-    return found(
-      "NR-K8S-UNSCHEDULABLE",
-      `fits on no machine: ${unplaced.message?.replace(/ (no new claims|preemption:).*/, "")}`,
-      hint,
-    );
+    const why = unplaced.message?.replace(/ (no new claims|preemption:).*/, "");
+    return found("NR-K8S-UNSCHEDULABLE", `can't be scheduled: ${why}`, hint);
   }
   for (const { state, lastState, image } of [...initContainerStatuses, ...containerStatuses]) {
     const { reason = "", message = reason } = state?.waiting ?? {};
     if (/Image|Registry/.test(reason)) {
       const hint = images.find((each) => image.endsWith(each.name))?.hint ?? WAIT_LONGER;
-      return found("NR-K8S-IMAGE", `can't get its image ${image}: ${message}`, hint, /NeverPull|Invalid/.test(reason));
+      return found("NR-K8S-IMAGE", `can't pull its image ${image}: ${message}`, hint, /NeverPull|Invalid/.test(reason));
     }
     const end = state?.terminated ?? lastState?.terminated;
     if (end && end.exitCode !== 0) {
       const why = `exit code ${end.exitCode}, ${end.message?.trim() || end.reason}`;
-      return found(
-        "NR-K8S-POD",
-        `keeps crashing: ${why}`,
-        "Check that the image of nomos-run is of this version, and for the cluster's processors.",
-      );
+      const hint = "Check that the nomos-run image matches this version and the cluster's processor architecture.";
+      return found("NR-K8S-POD", `keeps crashing: ${why}`, hint);
     }
     if (reason.endsWith("Error")) return found("NR-K8S-POD", `can't start: ${message}`, WAIT_LONGER);
   }
   const isSetUp = conditions.some(({ type, status }) => type === "PodReadyToStartContainers" && status === "True");
-  if (isSetUp || !OF_SETUP.test(warning?.reason ?? "")) return null;
+  if (isSetUp || !SETUP_WARNINGS.test(warning?.reason ?? "")) return null;
   return found("NR-K8S-POD", `can't start: ${warning?.message}`, WAIT_LONGER);
 }

@@ -1,11 +1,12 @@
 import { isDeepStrictEqual } from "node:util";
 import { waitFor } from "../../core/wait.ts";
 import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import type { Launch, ProgramExit, SupervisorCalls } from "../../host/supervisor/protocol.ts";
+import { type CallResult, type Launch, type ProgramExit } from "../../host/supervisor/protocol.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
-import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
+import { observationOf } from "../cluster.ts";
+import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
 import { memoryLimit, policyOf } from "./objects.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
@@ -16,20 +17,20 @@ export interface PodDriverOptions {
   readonly binding: Binding;
   /** Paths of the node's state in its folder. */
   readonly state: readonly string[];
-  /** Returns a later start under these conditions. */
+  /** Returns the instructions for restarting the node under these conditions. */
   launch(conditions: NodeConditions | undefined): Launch;
-  /** Returns the peers that a NetworkPolicy must keep from the node. */
+  /** Returns the peers that a NetworkPolicy must cut off from the node. */
   cutPeers(links: readonly LinkCondition[]): readonly string[];
 }
 
-/** Controls a node in a pod: in place through its supervisor, or together with its pod if the plan asks for that. */
+/** Controls a node in a pod. An outage stops only the node's process, or removes the whole pod if the plan says so. */
 export class PodDriver implements NodeDriver {
   readonly #options: PodDriverOptions;
   readonly #losesPod: boolean;
   #conditions: NodeConditions | undefined;
   #cut: readonly string[] = [];
   #isRunning = false;
-  /** The removal of the pod after the node's last end. */
+  /** Resolves when the pod has been removed after the node's last exit. */
   #removal: Promise<void> = Promise.resolve();
 
   constructor(options: PodDriverOptions) {
@@ -53,7 +54,7 @@ export class PodDriver implements NodeDriver {
       }
     } catch (thrown) {
       // The cluster is at fault, not the network. At the first start, the other nodes would also wait for this one.
-      if (!tenancy.signal.aborted) tenancy.broken.abort(thrown);
+      tenancy.fail(thrown);
       throw thrown;
     }
     this.#isRunning = true;
@@ -66,7 +67,7 @@ export class PodDriver implements NodeDriver {
     };
   }
 
-  /** A pod has its own ports. */
+  /** There is nothing to check, because each pod has its own ports. */
   async checkAddresses(): Promise<void> {}
 
   async wipe(): Promise<void> {
@@ -89,15 +90,12 @@ export class PodDriver implements NodeDriver {
     const { tenancy, pod, state } = this.#options;
     await this.#removal;
     if (pod.supervisor) return await pod.call("has", { paths: state });
-    return (
-      (await listMetadata(tenancy.api, "PersistentVolumeClaim", tenancy.place.namespace, `${POD_LABEL}=${pod.name}`))
-        .length > 0
-    );
+    const { api, place } = tenancy;
+    return (await listMetadata(api, "PersistentVolumeClaim", place.namespace, `${POD_LABEL}=${pod.name}`)).length > 0;
   }
 
   async observe(): Promise<ProcessObservation> {
-    const look = await this.#look();
-    return { alive: look !== null, paused: look?.paused ?? false, identity: look?.identity ?? null };
+    return observationOf(await this.#look());
   }
 
   async usage(): Promise<ProcessUsage | null> {
@@ -124,22 +122,15 @@ export class PodDriver implements NodeDriver {
     return await Promise.all(probes);
   }
 
-  async #look(): Promise<ReturnType<SupervisorCalls["look"]>> {
+  async #look(): Promise<CallResult<"look">> {
     await this.#removal;
     return await this.#options.pod.look();
   }
 
-  #ended({ outOfMemory, ...exit }: ProgramExit): NodeExit {
+  #ended({ outOfMemory: isOutOfMemory, ...exit }: ProgramExit): NodeExit {
     const { tenancy, pod } = this.#options;
     this.#isRunning = false;
-    if (this.#losesPod)
-      this.#removal = pod
-        .scale(0)
-        .catch((thrown: unknown) => void (tenancy.signal.aborted || tenancy.broken.abort(thrown)));
-    if (!outOfMemory) return exit;
-    return {
-      ...exit,
-      why: `${exit.signal}, out of memory: its container's limit is ${memoryLimit(tenancy.release.settings)} MiB`,
-    };
+    if (this.#losesPod) this.#removal = pod.scale(0).catch((thrown: unknown) => tenancy.fail(thrown));
+    return isOutOfMemory ? outOfMemory(exit, memoryLimit(tenancy.release.settings)) : exit;
   }
 }

@@ -6,12 +6,12 @@ import { objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
 import type { RunPlace } from "../../host/kubernetes/run-place.ts";
 import { type WatchListener, watchObjects } from "../../host/kubernetes/watch.ts";
 
-/** The pods of a run and the latest events about them, from one watch each. */
+/** Watches a run's pods and the events about them. */
 export class PodWatch {
   readonly #listeners = new Map<string, (pod: V1Pod | undefined) => void>();
   readonly #events = new Map<string | undefined, CoreV1Event>();
 
-  /** Calls the listener for each change of the pod of this StatefulSet or Job, with undefined when there is none. */
+  /** Calls the listener whenever the pod of this StatefulSet or Job changes. Passes undefined if it has no pod. */
   listen(name: string, listener: (pod: V1Pod | undefined) => void): void {
     this.#listeners.set(name, listener);
   }
@@ -40,7 +40,7 @@ export class PodWatch {
     };
     const note = (event: CoreV1Event) => {
       const node = nodeOf.get(event.involvedObject.uid);
-      // Such a pod would seem to run for five more minutes, and its silence would count against the network.
+      // The pod would appear to be running for five more minutes, and the network would be blamed for its silence.
       if (event.reason === "NodeNotReady" && node !== undefined) lost.reject(machineError(node));
       // A later ordinary event shows that the obstacle is gone.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
@@ -53,14 +53,14 @@ export class PodWatch {
     await Promise.race([
       lost.promise,
       watchObjects(api, `${objectPath("Pod", namespace)}?labelSelector=${RUN_LABEL}%3D${runId}`, pods, signal),
-      // Each stopped node fails its readiness probe.
+      // Ignore failed readiness probes, which every stopped node causes.
       watchObjects(api, `${objectPath("Event", namespace)}?fieldSelector=reason!%3DUnhealthy`, events, signal),
     ]);
   }
 }
 
 function machineError(node: string): CodedError {
-  return new CodedError("NR-K8S-MACHINE", `the cluster has lost the machine of ${node}`, {
-    hint: "Check kubectl get nodes. A nodeSelector can keep pods off machines that the cloud may take back.",
+  return new CodedError("NR-K8S-MACHINE", `the cluster has lost the machine that runs ${node}`, {
+    hint: "Check kubectl get nodes. A nodeSelector can keep pods off spot instances.",
   });
 }

@@ -12,29 +12,29 @@ import type { Tenancy } from "./tenancy.ts";
 export const HELPER_PODS = { check: "check", sender: "sender", receiver: "receiver" } as const;
 /** Time for a network plugin to apply a policy. */
 const POLICY_MS = 3_000;
-/** Time for each pod's Service to work, and for the first node to ask it. */
-const MEETING_MS = 250;
+/** Extra time per pod for its Service to become reachable and for the first node to contact it. */
+const CONTACT_MS = 250;
 
 /** The connections that a NetworkPolicy cuts. Kubernetes leaves that to the cluster's network plugin. */
 export type Enforcement = "all" | "new" | "none";
 
-/** Tries a policy on two pods. */
+/** Finds out how the cluster enforces policies by applying one between two helper pods. */
 export async function probePolicies(tenancy: Tenancy): Promise<Enforcement> {
   const { api, release, signal } = tenancy;
   const { sender, receiver } = HELPER_PODS;
   const start = (name: string) => startHelper(tenancy, name, release.settings.ownImage);
   const [from, to] = await Promise.all([start(sender), start(receiver)]);
   const reaches = (connection: "new" | "kept") => from.pod.call("reach", { host: to.pod.address, connection });
-  const soon = async (ms: number, holds: () => Promise<boolean>) => {
+  const within = async (ms: number, holds: () => Promise<boolean>) => {
     for (const until = api.clock.now() + ms; api.clock.now() < until; await api.clock.sleep(100, signal)) {
       if (await holds()) return true;
     }
     return false;
   };
-  if (!(await soon(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) throw apartError(tenancy);
+  if (!(await within(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) throw isolationError(tenancy);
   await tenancy.apply(policyOf(release, sender, [receiver]));
-  // One missed answer may only be late.
-  const cutsNew = await soon(POLICY_MS, async () => !(await reaches("new")) && !(await reaches("new")));
+  // Probe twice, because a single failure may just be a slow response.
+  const cutsNew = await within(POLICY_MS, async () => !(await reaches("new")) && !(await reaches("new")));
   const cutsOpen = cutsNew && !(await reaches("kept"));
   await Promise.all([from.remove(), to.remove()]);
   return cutsOpen ? "all" : cutsNew ? "new" : "none";
@@ -52,23 +52,26 @@ export async function checkPodsMeet(
 ): Promise<void> {
   const { clock } = tenancy.api;
   const over = new AbortController();
+  const areConnected = () => pods.every((pod) => pod.isConnected);
   const watch = async () => {
-    while (pods.some(({ supervisor }) => supervisor?.trouble !== null)) await clock.sleep(500, over.signal);
-    await clock.sleep(POLICY_MS + tenancy.release.settings.graceMs + pods.length * MEETING_MS, over.signal);
-    if (pods.every(({ supervisor }) => supervisor?.trouble === null)) throw apartError(tenancy);
-    // A pod has failed meanwhile, and will explain itself.
+    while (!areConnected()) await clock.sleep(500, over.signal);
+    await clock.sleep(POLICY_MS + tenancy.release.settings.graceMs + pods.length * CONTACT_MS, over.signal);
+    if (areConnected()) throw isolationError(tenancy);
+    // A pod has failed in the meantime, and its own error is more specific.
     await started;
   };
   await Promise.race([started, watch()]).finally(() => over.abort("the wait is over"));
 }
 
-function apartError({ place }: Tenancy): CodedError {
+function isolationError({ place }: Tenancy): CodedError {
   return new CodedError("NR-K8S-POLICY", `pods in the namespace ${place.namespace} can't reach each other`, {
     hint: "Use a namespace whose NetworkPolicies allow that. If the cluster is only slow, use --set kubernetes.graceMs=5m.",
   });
 }
 
-/** Lets a node kind check its programs. Those in images are asked in a pod, since only the cluster may have the image. */
+/**
+ * Lets a node kind check its programs. A program in an image runs in a pod, since only the cluster may have that image.
+ */
 export async function prepareNodes(
   { nodeKind, plan, runId, clock }: DeployContext,
   claimed: () => Promise<Tenancy>,
@@ -78,22 +81,14 @@ export async function prepareNodes(
   let starts = 0;
   await nodeKind.prepare?.(plan, runId, async (image, program, args, files) => {
     const tenancy = await claimed();
-    helper ??= await startHelper(
-      tenancy,
-      HELPER_PODS.check,
-      namedImage(image, tenancy.release.settings),
-      async (bytes) => void output.push(bytes),
-    );
+    const collect = async (bytes: Buffer) => void output.push(bytes);
+    helper ??= await startHelper(tenancy, HELPER_PODS.check, namedImage(image, tenancy.release.settings), collect);
     const { pod } = helper;
     const start = ++starts;
     output = [];
     await pod.call("start", { start, launch: { program, args, env: {}, files: launchFiles(files) } });
-    const limit = {
-      clock,
-      what: `${program} ${args.join(" ")} in ${image}`,
-      timeoutMs: ANSWER_MS,
-      code: "NR-NODE-PROGRAM",
-    } as const;
+    const what = `${program} ${args.join(" ")} in ${image}`;
+    const limit = { clock, what, timeoutMs: ANSWER_MS, code: "NR-NODE-PROGRAM" } as const;
     const { code } = await withDeadline(limit, () => pod.exitOf(start));
     return { code, said: Buffer.concat(output).toString() };
   });

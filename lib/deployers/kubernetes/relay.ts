@@ -17,7 +17,7 @@ import { SupervisorClient } from "./supervisor-client.ts";
 import { definedVariables, type Tenancy } from "./tenancy.ts";
 
 /** The work that a runner hands over when its network stays up. */
-interface Kept {
+interface Handover {
   readonly place: PlaceRecord;
   readonly lease: string;
   readonly nodes: readonly {
@@ -28,18 +28,20 @@ interface Kept {
   }[];
 }
 
-/** In the run folder, since it may be too long for a command line. The relay deletes it when its ports are open. */
+/**
+ * The handover is a file because it may be too long for a command line. The relay deletes it once its ports are open.
+ */
 const FILE = ".kept.json";
 const TOKEN = "NOMOS_RUN_POD_TOKEN";
 
-/** Starts the process that keeps the Lease, the logs and the local ports of a network going. */
+/** Starts the background process that renews the Lease, collects the logs and forwards the local ports. */
 export async function startRelay(
   { folder, spawner, clock }: DeployContext,
   tenancy: Tenancy,
   nodes: readonly PodNode[],
   env: Variables,
 ): Promise<void> {
-  const kept: Kept = {
+  const handover: Handover = {
     place: tenancy.place,
     lease: tenancy.leaseName,
     nodes: nodes.map(({ bound: { name, reach }, pod }) => ({
@@ -49,17 +51,11 @@ export async function startRelay(
       read: pod.supervisor?.place,
     })),
   };
-  await writeFileAtomically(join(folder, FILE), JSON.stringify(kept));
+  await writeFileAtomically(join(folder, FILE), JSON.stringify(handover));
   const logFile = join(folder, "guardian.log");
   const variables = { ...definedVariables(env), [TOKEN]: tenancy.token };
-  await spawner.spawn({
-    name: "relay",
-    role: "runner",
-    ...selfCommand(["keep-cluster", folder]),
-    cwd: folder,
-    env: variables,
-    logFile,
-  });
+  const command = selfCommand(["keep-cluster", folder]);
+  await spawner.spawn({ name: "relay", role: "runner", ...command, cwd: folder, env: variables, logFile });
   await waitFor({
     clock,
     what: "the nodes' local ports to open again",
@@ -78,7 +74,7 @@ export async function runRelay(
   terminate: AbortSignal,
   say: (line: string) => void,
 ): Promise<void> {
-  const { place, lease, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Kept;
+  const { place, lease, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Handover;
   const api = await connectToPlace(place, env, systemClock);
   const forwards = new Forwards(api, place.namespace);
   if (!usesPodAccount(env)) for (const { pod, reach } of nodes) await forwards.open(pod, reach);

@@ -12,12 +12,14 @@ import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import { launchFiles, type ProgramExit } from "../../host/supervisor/protocol.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
 import { insideFolder, makeFolder } from "../managed/node-files.ts";
-import { fewAtOnce } from "./deliver.ts";
+import { mapConcurrently } from "./deliver.ts";
 import { type PodShape, type Release, runnerObjects, secretOf } from "./objects.ts";
 import { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/** The runner holds all events of a run, and must keep the pace of its workloads. */
+/**
+ * The runner keeps all events of a run in memory, and needs enough processor time to keep its workloads on schedule.
+ */
 const RUNNER = { limits: { memoryMiB: 2_048 }, requests: { memoryMiB: 256, cpus: 0.5 } } as const;
 const OUT = "out";
 
@@ -26,7 +28,7 @@ export interface RunnerJob {
   readonly args: readonly string[];
   readonly files: readonly RenderedFile[];
   readonly env: Readonly<Record<string, string>>;
-  /** Receives the run's evidence. */
+  /** The local folder that the run's evidence is copied to. */
   readonly folder: string;
   readonly interrupt: AbortSignal;
   onLine(line: string): void;
@@ -39,7 +41,7 @@ export interface RunnerJob {
 export async function runRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<ProgramExit> {
   const { place, token } = tenancy;
   const { settings } = tenancy.release;
-  // A quota on processors refuses pods without a limit.
+  // A namespace with a CPU quota rejects pods that have no CPU limit.
   const limits = {
     ...RUNNER.limits,
     ...(settings.limits.cpus !== undefined && { cpus: Math.max(2, settings.limits.cpus) }),
@@ -77,30 +79,22 @@ export async function runRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<Pr
 }
 
 async function fetchFolder({ signal, api }: Tenancy, pod: SupervisedPod, from: string, to: string): Promise<void> {
-  // This machine has its own guardian, and its own way to the cluster.
+  // Keep the local files: they belong to this machine's guardian and cluster connection.
   const paths = (await pod.call("list", { path: from })).filter((path) => !existsSync(join(to, path)));
-  await fewAtOnce(paths, async (path) => {
+  await mapConcurrently(paths, async (path) => {
     const target = insideFolder(to, path);
     await makeFolder(dirname(target));
     const look = async (): Promise<Look<null>> => {
       try {
-        await pipeline(
-          await must(pod.supervisor, "the runner's pod").file(`${from}/${path}`, signal),
-          createWriteStream(target),
-        );
+        const file = await must(pod.supervisor, "the runner's pod").file(`${from}/${path}`, signal);
+        await pipeline(file, createWriteStream(target));
         return { done: true, value: null };
       } catch (thrown) {
         if (["ENOSPC", "EDQUOT"].includes(systemCode(thrown) ?? "")) throw writeError(target, thrown);
         return { done: false, seen: errorText(thrown) };
       }
     };
-    await waitFor({
-      clock: api.clock,
-      what: `${path} from the runner's pod`,
-      timeoutMs: API_BACK_MS,
-      intervalMs: 500,
-      signal,
-      look,
-    });
+    const what = `${path} from the runner's pod`;
+    await waitFor({ clock: api.clock, what, timeoutMs: API_BACK_MS, intervalMs: 500, signal, look });
   });
 }

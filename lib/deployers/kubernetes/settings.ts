@@ -1,6 +1,6 @@
 import { posix, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError } from "../../core/errors.ts";
+import { configError } from "../../host/kubernetes/errors.ts";
 import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
 import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../../model/kubernetes.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
@@ -10,7 +10,7 @@ import { readEnvironment } from "../../plan/environment.ts";
 import { shown } from "../../plan/shown.ts";
 import { ownImage, type PodImage } from "./node-images.ts";
 
-/** The plan's settings, with the backend's choices. */
+/** The plan's Kubernetes settings, with the backend's defaults filled in. */
 export interface PodSettings extends KubernetesSettings {
   readonly security: "restricted" | "baseline";
   readonly limits: NodeLimits;
@@ -37,37 +37,29 @@ export async function podSettings(plan: Plan, env: Variables, clock: Clock): Pro
 function kzgPaths(env: Variables): Readonly<Record<string, string>> {
   const { kzgMode = "inImage", kzgFolder, kzgName = KZG_FILE } = readEnvironment(env).values;
   if (kzgMode === "inImage") return {};
-  if (kzgMode !== "hostPath") {
-    throw new CodedError("NR-K8S-CONFIG", `NOMOS_KZG_MODE is ${shown(kzgMode)}`, {
-      hint: "It must be inImage or hostPath.",
-    });
-  }
+  if (kzgMode !== "hostPath")
+    throw configError(`NOMOS_KZG_MODE is ${shown(kzgMode)}`, "It must be inImage or hostPath.");
   if (kzgFolder === undefined) {
-    throw new CodedError("NR-K8S-CONFIG", "NOMOS_KZG_MODE is hostPath, but NOMOS_KZG_DIR_REL isn't set", {
-      hint: "Set it to the folder that has the KZG file on the cluster's machines.",
-    });
+    const hint = "Set it to the folder that contains the KZG file on the cluster's machines.";
+    throw configError("NOMOS_KZG_MODE is hostPath, but NOMOS_KZG_DIR_REL isn't set", hint);
   }
   return { [IN_IMAGES.kzgFile]: posix.join(resolve(kzgFolder), kzgName) };
 }
 
-/** A StatefulSet's name may have 52 characters, and that of a node has up to 14. */
+/** A StatefulSet's name is limited to 52 characters, of which the node's name takes up to 14. */
 const RELEASE = /^[a-z]([a-z0-9-]{0,34}[a-z0-9])?$/;
 const NAMESPACE = /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/;
 
-/** Returns a run's namespace and the name of its release, with which the names of its objects begin. */
+/** Returns a run's namespace and release name. The release name is the prefix of all its objects. */
 export function releaseNames(runId: string, env: Variables) {
   const { namespace, release } = readEnvironment(env).values;
   const check = (variable: string, value: string | undefined, form: RegExp, rule: string) => {
     if (value === undefined || form.test(value)) return;
-    throw new CodedError("NR-K8S-CONFIG", `${variable} is ${shown(value)}`, { hint: `It must have ${rule}.` });
+    throw configError(`${variable} is ${shown(value)}`, `It must have at most ${rule}.`);
   };
-  check("K8S_RUNNER_NAMESPACE", namespace, NAMESPACE, "at most 63 lower-case letters, digits and inner dashes");
-  check(
-    "K8S_RUNNER_RELEASE",
-    release,
-    RELEASE,
-    "at most 36 lower-case letters, digits and inner dashes, and begin with a letter",
-  );
+  const characters = "lower-case letters, digits and inner dashes";
+  check("K8S_RUNNER_NAMESPACE", namespace, NAMESPACE, `63 ${characters}`);
+  check("K8S_RUNNER_RELEASE", release, RELEASE, `36 ${characters}, and begin with a letter`);
   const own = `nomos-run-${runId}`;
   return { namespace: namespace ?? own, ownsNamespace: namespace === undefined, release: release ?? own };
 }

@@ -5,19 +5,27 @@ import { CodedError, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
 import { deleteLabelled, type KubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import type { ProgramExit, ProgramState, SupervisorCalls } from "../../host/supervisor/protocol.ts";
+import {
+  type CallBody,
+  type CallName,
+  type CallResult,
+  type ProgramExit,
+  type ProgramState,
+} from "../../host/supervisor/protocol.ts";
 import type { PodImage } from "./node-images.ts";
 import { memberName, type PodShape, secretOf, statefulSetOf } from "./objects.ts";
 import { obstacleOf } from "./obstacles.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/** Pause between two checks whether an obstacle has outlasted the grace. */
+/** Interval for checking whether an obstacle has outlasted the grace period. */
 const CHECK_MS = 500;
-/** Time for a supervisor's last news, which may arrive after the news of its pod's end. */
-const LAST_NEWS_MS = 300;
+/**
+ * How long to wait for a supervisor's last update, which may arrive after the cluster reports that the pod has ended.
+ */
+const LAST_UPDATE_MS = 300;
 
-/** One pod of a StatefulSet or Job, from its first sight until it is gone. */
+/** One pod of a StatefulSet or Job, from when it first appears until it is deleted. */
 interface Instance {
   readonly uid: string | undefined;
   readonly supervisor: SupervisorClient;
@@ -27,7 +35,7 @@ interface Instance {
   status: V1PodStatus;
 }
 
-/** The pod of a node or helper, as the watch and its supervisor show it. */
+/** Tracks the pod of a node or helper through the cluster's watch and the pod's supervisor. */
 export class SupervisedPod {
   readonly shape: PodShape;
   /** The name of its StatefulSet or Job. */
@@ -44,12 +52,17 @@ export class SupervisedPod {
     this.shape = shape;
     this.name = memberName(tenancy.release, shape.name);
     this.#write = write;
-    tenancy.pods.listen(this.name, (pod) => this.#see(pod));
+    tenancy.pods.listen(this.name, (pod) => this.#update(pod));
   }
 
   /** Null while there is no pod. */
   get supervisor(): SupervisorClient | null {
     return this.#instance?.supervisor ?? null;
+  }
+
+  /** True while the runner is streaming from the pod's supervisor. */
+  get isConnected(): boolean {
+    return this.supervisor?.problem === null;
   }
 
   get address(): string {
@@ -63,25 +76,21 @@ export class SupervisedPod {
     return `${id === undefined ? "" : `container ${id} of `}pod ${this.supervisor?.pod}`;
   }
 
-  async call<Name extends keyof SupervisorCalls>(
-    name: Name,
-    body: Parameters<SupervisorCalls[Name]>[0],
-  ): Promise<ReturnType<SupervisorCalls[Name]>> {
+  async call<Name extends CallName>(name: Name, body: CallBody<Name>): Promise<CallResult<Name>> {
     this.#tenancy.signal.throwIfAborted();
     return await must(this.supervisor, `the pod of ${this.name}`).call(name, body, this.#tenancy.signal);
   }
 
-  /** Asks the kernel about the program; null if it isn't running, or its container ends meanwhile. */
-  async look(): Promise<ReturnType<SupervisorCalls["look"]>> {
+  /** Returns the state of the program's process; null if it isn't running or its container exits during the call. */
+  async look(): Promise<CallResult<"look">> {
     const instance = this.#instance;
     const isDown = () => instance?.gone.signal.aborted || !containerOf(instance?.status)?.state?.running;
     if (!instance || isDown()) return null;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#tenancy.signal, over.signal]);
     const down = this.#changes.until(isDown, signal).then(() => null);
-    return await Promise.race([instance.supervisor.call("look", null, signal), down]).finally(() =>
-      over.abort("it has answered"),
-    );
+    const answer = instance.supervisor.call("look", null, signal);
+    return await Promise.race([answer, down]).finally(() => over.abort("the call is over"));
   }
 
   /** Applies objects in order. The last one is the pod's controller. */
@@ -90,21 +99,21 @@ export class SupervisedPod {
     for (const object of objects) this.#controller = (await this.#tenancy.apply(object)).metadata.uid;
   }
 
-  /** Removes the pod and waits until it is gone, or creates one whose supervisor starts nothing by itself. */
+  /**
+   * With 0, removes the pod and waits until it is gone. With 1, creates a pod whose supervisor waits for a start call.
+   */
   async scale(replicas: 0 | 1): Promise<void> {
-    await this.create(
-      [statefulSetOf(this.#tenancy.release, { ...this.shape, autostart: "never" }, replicas)],
-      replicas === 1,
-    );
+    const statefulSet = statefulSetOf(this.#tenancy.release, { ...this.shape, autostart: "never" }, replicas);
+    await this.create([statefulSet], replicas === 1);
     if (replicas === 0) await this.#until("to end", () => !this.#instance);
   }
 
-  /** Waits until the supervisor answers. @throws CodedError NR-K8S-* with what keeps the pod */
+  /** Waits until the supervisor answers. @throws CodedError NR-K8S-* if the pod can't run */
   async answers(): Promise<void> {
-    await this.#until("to run", () => this.supervisor?.trouble === null);
+    await this.#until("to run", () => this.isConnected);
   }
 
-  /** Waits until the supervisor has started the program by itself. @throws CodedError NR-K8S-* with what keeps the pod */
+  /** Waits until the supervisor has started the program by itself. @throws CodedError NR-K8S-* if the pod can't run */
   async booted(): Promise<void> {
     await this.#until("to be ready", () => {
       const { state, status } = this.#instance ?? {};
@@ -113,11 +122,11 @@ export class SupervisedPod {
     });
   }
 
-  /** Resolves when this start has ended: alone, with its container or with its pod. */
+  /** Resolves when the program of this start has exited, whether on its own or together with its container or pod. */
   async exitOf(start: number): Promise<ProgramExit> {
     const instance = must(this.#instance, `the pod of ${this.name}`);
     const restarts = containerOf(instance.status)?.restartCount ?? 0;
-    const told = () => (instance.state?.start === start ? instance.state.exit : null);
+    const reported = () => (instance.state?.start === start ? instance.state.exit : null);
     const withContainer = (): ProgramExit | null => {
       const { state, lastState, restartCount = 0 } = containerOf(instance.status) ?? {};
       const end = state?.terminated ?? (state?.waiting || restartCount > restarts ? lastState?.terminated : undefined);
@@ -126,17 +135,17 @@ export class SupervisedPod {
         ? { code: null, signal: "SIGKILL", outOfMemory: end?.reason === "OOMKilled" }
         : null;
     };
-    const exit = await this.#changes.until(() => told() ?? withContainer());
-    if (!told()) await this.#tenancy.api.clock.sleep(LAST_NEWS_MS);
-    return told() ?? exit;
+    const exit = await this.#changes.until(() => reported() ?? withContainer());
+    if (!reported()) await this.#tenancy.api.clock.sleep(LAST_UPDATE_MS);
+    return reported() ?? exit;
   }
 
-  /** Resolves when no more output comes, after this process has stopped following the run. */
+  /** Resolves when the last output has been written. Call it after `Tenancy.leave`. */
   async quiet(): Promise<void> {
     await this.#instance?.following;
   }
 
-  #see(pod: V1Pod | undefined): void {
+  #update(pod: V1Pod | undefined): void {
     const { api, place, token, left, broken, signal } = this.#tenancy;
     const { uid, name = "", deletionTimestamp } = pod?.metadata ?? {};
     const isReplaced = this.#instance !== null && this.#instance.uid !== uid;
@@ -177,13 +186,14 @@ export class SupervisedPod {
     const { graceMs, timeoutMs, ownImage } = release.settings;
     const began = api.clock.now();
     let clearAt = began;
-    const look = () => {
+    const check = () => {
       if (isDone()) return true;
       const now = api.clock.now();
       const instance = this.#instance ?? undefined;
       const warning = pods.warningOf(instance?.uid ?? this.#controller);
-      // A pod whose supervisor answers only waits for others, which have the better explanation.
-      const isWaiting = instance?.supervisor.trouble === null;
+      // If the supervisor responds, this pod is only waiting for other pods. Let them time out first with a better
+      // error.
+      const isWaiting = this.isConnected;
       const obstacle =
         this.#isWanted && !isWaiting
           ? obstacleOf(this.shape.name, instance, warning, [this.shape.image, ownImage])
@@ -191,32 +201,28 @@ export class SupervisedPod {
       if (!obstacle) clearAt = now;
       else if (obstacle.isFinal || now - clearAt >= graceMs) throw obstacle.error;
       if (now - began < timeoutMs + (isWaiting ? 4 * CHECK_MS : 0)) return false;
-      const message = `gave up waiting for the pod of ${this.shape.name} ${what} after ${formatDuration(timeoutMs)}; last seen: ${this.#seen()}`;
-      throw (
-        obstacle?.error ??
-        new CodedError("NR-K8S-POD", message, {
-          hint: "If the cluster is only slow, use --set kubernetes.timeoutMs=10m.",
-        })
-      );
+      const message = `gave up waiting for the pod of ${this.shape.name} ${what} after ${formatDuration(timeoutMs)}; last seen: ${this.#describe()}`;
+      const hint = "If the cluster is only slow, use --set kubernetes.timeoutMs=10m.";
+      throw obstacle?.error ?? new CodedError("NR-K8S-POD", message, { hint });
     };
     const over = new AbortController();
     const tick = async () => {
       for (; !over.signal.aborted; await pause(api.clock, CHECK_MS, over.signal)) this.#changes.notify();
     };
     void tick();
-    await this.#changes.until(look, signal).finally(() => over.abort("the wait is over"));
+    await this.#changes.until(check, signal).finally(() => over.abort("the wait is over"));
   }
 
-  #seen(): string {
+  #describe(): string {
     if (!this.#instance) return "the cluster hasn't created it";
     const { status, supervisor } = this.#instance;
     if (!this.#isWanted || status.phase !== "Running")
       return `it is ${containerOf(status)?.state?.waiting?.reason ?? status.phase}`;
-    return supervisor.trouble ?? "it can't reach the other pods; a NetworkPolicy of the namespace may block them";
+    return supervisor.problem ?? "it can't reach the other pods; a NetworkPolicy of the namespace may block them";
   }
 }
 
-/** Finds our container. A cluster may add others to each pod. */
+/** Finds the node's container, since a cluster may inject sidecars. */
 function containerOf(status: V1PodStatus | undefined): V1ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === "node");
 }
@@ -227,13 +233,10 @@ function removedError(name: string, status: V1PodStatus = {}): CodedError {
     message ??
     conditions?.find(({ type }) => type === "DisruptionTarget")?.message ??
     containerOf(status)?.state?.terminated?.reason;
-  return new CodedError(
-    "NR-K8S-REMOVED",
-    `the cluster or another program ended the pod of ${name}${why ? `: ${why}` : ""}`,
-    {
-      hint: "Don't delete pods, drain machines or uninstall the release before the run has ended.",
-    },
-  );
+  const what = `the cluster or another program ended the pod of ${name}`;
+  return new CodedError("NR-K8S-REMOVED", why ? `${what}: ${why}` : what, {
+    hint: "Don't delete pods, drain machines or uninstall the release before the run has ended.",
+  });
 }
 
 /** Starts a pod that has only a supervisor. */
@@ -249,7 +252,7 @@ export async function startHelper(
   await pod.answers();
   const remove = async () => {
     if (signal.aborted) return;
-    // Waiting for the pod's end frees its share of a quota.
+    // Wait until the pod is gone, so that it no longer counts towards a quota.
     await pod.scale(0);
     for (const kind of ["StatefulSet", "Secret", "NetworkPolicy"] as const) {
       await deleteLabelled(api, kind, place.namespace, `${RUN_LABEL}=${place.runId},${POD_LABEL}=${pod.name}`);

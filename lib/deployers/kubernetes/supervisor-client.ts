@@ -4,20 +4,22 @@ import { pause } from "../../core/wait.ts";
 import type { KubeApi } from "../../host/kubernetes/api.ts";
 import { proxyPath } from "../../host/kubernetes/resources.ts";
 import {
-  type News,
+  type CallBody,
+  type CallName,
+  type CallResult,
   type OutputPlace,
   type ProgramState,
   SUPERVISOR_PORT,
-  type SupervisorCalls,
   TOKEN_HEADER,
+  type Update,
 } from "../../host/supervisor/protocol.ts";
 
 /** Talks to the supervisor of one pod, through the API server. */
 export class SupervisorClient {
   /** How far the output has been read. */
   place: OutputPlace = { id: "", offset: 0 };
-  /** The reason why the supervisor can't be followed at present. */
-  trouble: string | null = "it hasn't answered yet";
+  /** Explains why the supervisor's stream is down; null while it is connected. */
+  problem: string | null = "it hasn't answered yet";
   readonly pod: string;
   readonly #api: KubeApi;
   readonly #path: string;
@@ -31,22 +33,13 @@ export class SupervisorClient {
   }
 
   /** @throws CodedError NR-K8S-* */
-  async call<Name extends keyof SupervisorCalls>(
-    name: Name,
-    body: Parameters<SupervisorCalls[Name]>[0],
-    signal: AbortSignal,
-  ): Promise<ReturnType<SupervisorCalls[Name]>> {
-    const request = {
-      method: "POST",
-      path: `${this.#path}/${name}`,
-      headers: this.#headers,
-      body: JSON.stringify(body),
-      signal,
-    };
+  async call<Name extends CallName>(name: Name, body: CallBody<Name>, signal: AbortSignal): Promise<CallResult<Name>> {
+    const path = `${this.#path}/${name}`;
+    const request = { method: "POST", path, headers: this.#headers, body: JSON.stringify(body), signal };
     return await this.#api.call(`call ${name} in the pod ${this.pod}`, request);
   }
 
-  /** Opens a file of the supervisor's folder. */
+  /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
     const response = await this.#api.open({
       path: `${this.#path}/file?path=${encodeURIComponent(path)}`,
@@ -55,29 +48,24 @@ export class SupervisorClient {
     });
     if (response.statusCode === 200) return response;
     response.resume();
-    throw new CodedError(
-      "NR-K8S-REFUSED",
-      `can't fetch ${path} from the pod ${this.pod}: status ${response.statusCode}`,
-    );
+    const message = `can't fetch ${path} from the pod ${this.pod}: status ${response.statusCode}`;
+    throw new CodedError("NR-K8S-REFUSED", message);
   }
 
-  /** Passes on output and states until the signal aborts. After a break, it continues where it was. */
+  /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
     for (let failures = 0; !signal.aborted; failures++) {
       const path = `${this.#path}/follow?id=${this.place.id}&offset=${this.place.offset}`;
+      const request = { path, headers: this.#headers, signal };
       try {
-        for await (const news of this.#api.stream<News>(`reach ${this.pod}`, {
-          path,
-          headers: this.#headers,
-          signal,
-        })) {
+        for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;
-          this.trouble = null;
-          this.place = news.place;
-          await receive(Buffer.from(news.base64, "base64"), news.state);
+          this.problem = null;
+          this.place = update.place;
+          await receive(Buffer.from(update.base64, "base64"), update.state);
         }
       } catch (thrown) {
-        this.trouble = errorText(thrown);
+        this.problem = errorText(thrown);
       }
       await pause(this.#api.clock, Math.min(1_000, 100 * 2 ** failures), signal);
     }

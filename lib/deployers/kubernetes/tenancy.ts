@@ -27,8 +27,8 @@ import { memberName, type Release } from "./objects.ts";
 import { PodWatch } from "./pod-watch.ts";
 import { type PodSettings, podSettings, releaseNames } from "./settings.ts";
 
-/** From this difference on, the runner and the nodes disagree about the slot. */
-const MOST_SKEW_MS = 2_000;
+/** With more clock skew than this, the runner and the nodes disagree about the current slot. */
+const MAX_SKEW_MS = 2_000;
 
 export interface TenancyOptions
   extends Pick<DeployContext, "runId" | "plan" | "folder" | "clock" | "spawner" | "inventory" | "events"> {
@@ -41,7 +41,7 @@ export class Tenancy {
   readonly api: KubeApi;
   readonly place: PlaceRecord & { readonly part?: RunPart };
   readonly release: Release;
-  /** Lets this run, and nobody else in the cluster, control its supervisors. */
+  /** Ensures that only this run can control its supervisors. */
   readonly token = randomUUID();
   readonly pods = new PodWatch();
   /** Aborted with the error when the run can't go on. */
@@ -62,7 +62,7 @@ export class Tenancy {
     const { release, ...names } = releaseNames(runId, env);
     this.api = api;
     this.#options = options;
-    // Whoever starts a runner's Job also removes that runner's network.
+    // The process that starts a runner's Job also removes that runner's network.
     this.place = {
       ...placeRecord({ runId, ...names, startsJob: part === "runner" }, api, env),
       ...(part === "network" && { part }),
@@ -72,7 +72,7 @@ export class Tenancy {
     setMaxListeners(0, this.signal, this.#left.signal);
   }
 
-  /** Connects to the cluster and tells which one it is. Creates nothing. @throws CodedError NR-K8S-* */
+  /** Connects to the cluster and reports which one it is. Creates nothing. @throws CodedError NR-K8S-* */
   static async connect(options: TenancyOptions): Promise<Tenancy> {
     const { env, clock, events, folder, plan } = options;
     const log = (line: string) =>
@@ -80,13 +80,13 @@ export class Tenancy {
     let tenancy: Tenancy | undefined;
     const api = await KubeApi.connect(env, clock, {
       ...(readEnvironment(env).values.logRequests && { request: log }),
-      away: (ms) => !tenancy?.left.aborted && events.emit("backend.away", { ms: Math.round(ms) }),
+      outage: (ms) => !tenancy?.left.aborted && events.emit("backend.away", { ms: Math.round(ms) }),
     });
     tenancy = new Tenancy(api, await podSettings(plan, env, clock), options);
     const { context, server, namespace, ownsNamespace } = tenancy.place;
     const text = `context ${context} (${server}, ${api.version}), ${ownsNamespace ? "new namespace" : "namespace"} ${namespace}`;
     events.emit("task.note", { task: "kubernetes", text });
-    if (Math.abs(api.aheadMs) > MOST_SKEW_MS) {
+    if (Math.abs(api.aheadMs) > MAX_SKEW_MS) {
       const skew = Math.round(Math.abs(api.aheadMs) / 1_000);
       events.emit("warning", {
         text: `the clocks of the cluster and this machine differ by ${skew}s; correct them, or use --in-cluster`,
@@ -105,7 +105,7 @@ export class Tenancy {
   }
 
   /**
-   * Takes the namespace and the release's name.
+   * Reserves the namespace and the release name.
    * @param members the names of all pods that the run may create
    * @throws CodedError NR-K8S-*
    */
@@ -121,13 +121,12 @@ export class Tenancy {
       const { security, hostPaths } = release.settings;
       const level = Object.keys(hostPaths).length > 0 ? "privileged" : security;
       const labels = { ...release.labels, "pod-security.kubernetes.io/enforce": level };
-      await this.#create(
-        kubeObject("Namespace", { name: place.namespace, labels, annotations: { [FROM_LABEL]: leaseHolder() } }),
-      );
+      const annotations = { [FROM_LABEL]: leaseHolder() };
+      await this.#create(kubeObject("Namespace", { name: place.namespace, labels, annotations }));
     }
     const lease = kubeObject("Lease", { name: this.leaseName, labels: release.labels }, { spec: leaseSpec(api) });
     const { uid = "" } = (await this.#create(lease)).metadata;
-    // The cluster itself then removes an object whose request arrives after the sweep.
+    // With the Lease as their owner, objects that are created after the sweep are garbage-collected by the cluster.
     this.#owners = [{ apiVersion: lease.apiVersion, kind: lease.kind, name: this.leaseName, uid }];
     void renewLease(api, place.namespace, this.leaseName, this.left);
     this.pods.run(api, place, this.left).catch((thrown: unknown) => this.left.aborted || this.broken.abort(thrown));
@@ -136,20 +135,23 @@ export class Tenancy {
   /** Creates or changes an object of the run. */
   async apply<T = KubeObject>(object: KubeObject, by: MadeBy = "run"): Promise<T> {
     const owned = { ...object, metadata: { ...object.metadata, ownerReferences: this.#owners } };
-    return await this.#making(object, by, () =>
+    return await this.#track(object, by, () =>
       applyObject<T>(this.api, this.place.namespace, owned, this.broken.signal),
     );
   }
 
-  /** Adds an object to the inventory, unless it is there. */
+  /** Adds an object to the inventory, unless it is already listed. */
   record(object: ObjectName, by: MadeBy): void {
     const id = objectId(this.place.namespace, object);
     if (this.#recorded.has(id)) return;
     this.#recorded.add(id);
-    this.#options.inventory.add(
-      { kind: "kubernetes", id, name: object.name, by },
-      async () => !(await this.#present()).has(id),
-    );
+    const isGone = async () => !(await this.#present()).has(id);
+    this.#options.inventory.add({ kind: "kubernetes", id, name: object.name, by }, isGone);
+  }
+
+  /** Ends the run with this error, unless it is already ending. */
+  fail(error: unknown): void {
+    if (!this.signal.aborted) this.broken.abort(error);
   }
 
   /** Stops following the run, which stays in the cluster. */
@@ -157,7 +159,7 @@ export class Tenancy {
     this.#left.abort();
   }
 
-  /** Removes everything of the run, and returns what is left. */
+  /** Removes all of the run's objects, and returns those that remain. */
   async sweep(): Promise<readonly Leftover[]> {
     this.#removing.abort(new CodedError("NR-CORE-INTERRUPTED", "the run is being removed"));
     await Promise.allSettled(this.#inFlight);
@@ -166,7 +168,7 @@ export class Tenancy {
     return left.map(({ what, remove }) => ({ kind: "kubernetes", id: what, remove }));
   }
 
-  /** Lists the run's objects once for all items that are checked together. */
+  /** Lists the ids of the run's objects. Concurrent callers share one listing. */
   #present(): Promise<ReadonlySet<string>> {
     this.#listing ??= objectsOf(this.api, this.place)
       .then((objects) => new Set(objects.map((object) => objectId(this.place.namespace, object))))
@@ -176,7 +178,7 @@ export class Tenancy {
     return this.#listing;
   }
 
-  async #making<T>({ kind, metadata }: KubeObject, by: MadeBy, request: () => Promise<T>): Promise<T> {
+  async #track<T>({ kind, metadata }: KubeObject, by: MadeBy, request: () => Promise<T>): Promise<T> {
     this.signal.throwIfAborted();
     const making = request();
     this.#inFlight.add(making);
@@ -185,7 +187,7 @@ export class Tenancy {
     return made;
   }
 
-  /** Unlike apply, this fails if the object exists. So only one of two runs gets a name. */
+  /** Unlike apply, this fails if the object exists, so two runs can't claim the same name. */
   async #create(object: KubeObject): Promise<KubeObject> {
     const { kind, metadata } = object;
     const request = {
@@ -193,14 +195,17 @@ export class Tenancy {
       path: `${objectPath(kind, this.place.namespace)}?fieldManager=nomos-run`,
       body: JSON.stringify(object),
     };
-    return await this.#making(object, "run", async () => {
+    return await this.#track(object, "run", async () => {
       const made = await this.api.callUnless<KubeObject>([409], `create the ${kind} ${metadata.name}`, request);
       if (!made) throw this.#clash([`the ${kind} ${metadata.name}`]);
       return made;
     });
   }
 
-  /** Apply would take over another's object of the same name, and a StatefulSet would use another's claim. */
+  /**
+   * Checks for name clashes: apply would take over an existing object, and a StatefulSet would reuse an existing volume
+   * claim.
+   */
   async #checkNames(members: readonly string[]): Promise<void> {
     const { api, place, release } = this;
     const own = new Set(

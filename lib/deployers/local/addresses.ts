@@ -2,7 +2,6 @@ import { CodedError } from "../../core/errors.ts";
 import { deriveBytes } from "../../core/random.ts";
 import type { BoundNode } from "../../model/binding.ts";
 
-/** A TCP address of this machine. */
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -22,16 +21,16 @@ const PORTS_PER_NODE = 3;
 const BLOCK_SIZE = 4096;
 /** Blocks of 127.0.0.0/8. The first holds localhost and resolvers, the last the broadcast address; neither is used. */
 const BLOCKS = 2 ** 24 / BLOCK_SIZE;
-/** Blocks tried before the next set of ports. Two simultaneous runs start at the same block with probability 1/4094. */
+/** Number of blocks to try before the next set of ports. Two runs pick the same first block with probability 1/4094. */
 const BLOCKS_TRIED = 8;
 
 /**
- * First ports of the sets, in the order of attempts. All are below 32768, where the kernel's ephemeral range begins, so
- * no outgoing connection takes a stopped node's port. 18080 is the real node's default API port.
+ * The first port of each set, in the order they are tried. All are below the kernel's ephemeral range, so no outgoing
+ * connection can take a stopped node's port. 18080 is the real node's default API port.
  */
 const PORT_SETS = Array.from({ length: 16 }, (_, i) => 18_080 + 100 * i);
 
-/** Most nodes that fit into a block. */
+/** Maximum number of nodes in an address block. */
 export const MOST_NODES_IN_BLOCK = BLOCK_SIZE - 3;
 
 /** The address of all nodes on systems that have only one loopback address. */
@@ -48,7 +47,7 @@ const NODES_PER_CELL = Math.floor((CELL_PORTS - 1) / PORTS_PER_NODE);
  */
 export function* loopbackCandidates(runId: string, names: readonly string[]): Generator<Candidate> {
   if (names.length > MOST_NODES_IN_BLOCK) throw tooMany(names.length, MOST_NODES_IN_BLOCK);
-  const first = hash(runId);
+  const first = addressHash(runId);
   for (const port of PORT_SETS) {
     for (let i = 0; i < BLOCKS_TRIED; i++) {
       const base = (1 + ((first + i) % (BLOCKS - 2))) * BLOCK_SIZE;
@@ -65,7 +64,7 @@ export function* portCandidates(runId: string, names: readonly string[]): Genera
   const needed = Math.ceil(names.length / NODES_PER_CELL);
   const groups = Math.floor(CELLS / needed);
   if (groups === 0) throw tooMany(names.length, CELLS * NODES_PER_CELL);
-  const first = hash(runId);
+  const first = addressHash(runId);
   for (let i = 0; i < groups; i++) {
     const port = FIRST_CELL_PORT + ((first + i) % groups) * needed * CELL_PORTS;
     yield {
@@ -84,7 +83,6 @@ export const SYSTEM_ADDRESSES =
     ? { candidates: loopbackCandidates, mostNodes: MOST_NODES_IN_BLOCK }
     : { candidates: portCandidates, mostNodes: CELLS * NODES_PER_CELL };
 
-/** Returns the addresses that a node listens on. */
 export function listenAddresses(node: BoundNode): readonly Address[] {
   return [node.apiPort, node.testingPort, node.peerPort].map((port) => ({ host: node.host, port }));
 }
@@ -98,7 +96,7 @@ function loopback(n: number): string {
   return `127.${n >> 16}.${(n >> 8) & 255}.${n & 255}`;
 }
 
-function hash(runId: string): number {
+export function addressHash(runId: string): number {
   return new DataView(deriveBytes(runId, "addresses").buffer).getUint32(0);
 }
 

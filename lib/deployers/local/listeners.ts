@@ -4,17 +4,14 @@ import { systemCode } from "../../core/errors.ts";
 import type { Address } from "./addresses.ts";
 
 /**
- * Listens on an address but accepts no connections. Doesn't keep the program running.
- * @throws a system error, `EADDRINUSE` if another program listens on the port at this address or at all addresses
+ * Listens on an address and drops every connection. The server doesn't keep the process alive.
+ * @returns null if another program listens on the port, at this address or at all addresses
  */
-export function listenOn(address: Address): Promise<Server> {
+export function listenIfFree(address: Address): Promise<Server | null> {
   return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
-    server.once("error", reject);
-    server.listen({ ...address, backlog: 1, exclusive: true }, () => {
-      server.unref();
-      resolve(server);
-    });
+    server.once("error", (error) => (systemCode(error) === "EADDRINUSE" ? resolve(null) : reject(error)));
+    server.listen({ ...address, backlog: 1, exclusive: true }, () => resolve(server.unref()));
   });
 }
 
@@ -23,19 +20,18 @@ export function closeListener(server: Server): Promise<void> {
   return new Promise((resolve) => server.close(() => resolve()));
 }
 
-/** Time limit for a connection to this machine itself. */
-const REACH_MS = 5_000;
+const CONNECT_TIMEOUT_MS = 5_000;
 
 /** Connects to an address with a listener. @throws a system error, `ENETUNREACH` if the loopback device is down */
 export function reach({ host, port }: Address): Promise<void> {
   return new Promise((resolve, reject) => {
-    const socket = connect({ host, port, timeout: REACH_MS });
-    const end = (tell: () => void) => {
+    const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS });
+    const end = (settle: () => void) => {
       socket.destroy();
-      tell();
+      settle();
     };
     socket.once("connect", () => end(resolve));
-    socket.once("timeout", () => end(() => reject(new Error(`no answer within ${REACH_MS / 1_000}s`))));
+    socket.once("timeout", () => end(() => reject(new Error(`no answer within ${CONNECT_TIMEOUT_MS / 1_000}s`))));
     socket.once("error", reject);
   });
 }
@@ -44,13 +40,9 @@ export function reach({ host, port }: Address): Promise<void> {
 export async function firstTaken(addresses: readonly Address[]): Promise<Address | null> {
   const trials = await Promise.all(
     addresses.map(async (address) => {
-      try {
-        await closeListener(await listenOn(address));
-        return null;
-      } catch (error) {
-        if (systemCode(error) === "EADDRINUSE") return address;
-        throw error;
-      }
+      const server = await listenIfFree(address);
+      if (server) await closeListener(server);
+      return server ? null : address;
     }),
   );
   return trials.find((taken) => taken !== null) ?? null;
@@ -114,14 +106,14 @@ export function holderOf(address: Address): string | null {
   return null;
 }
 
-/** Errors for a process that has ended or belongs to another user, and for a system without /proc. */
-const NOT_FOR_US = new Set(["ENOENT", "ESRCH", "EACCES", "EPERM", "ENOTDIR"]);
+/** These errors occur if a process has exited or belongs to another user, or if the system has no /proc. */
+const UNREADABLE = new Set(["ENOENT", "ESRCH", "EACCES", "EPERM", "ENOTDIR"]);
 
 function orElse<T>(read: () => T, otherwise: T): T {
   try {
     return read();
   } catch (error) {
-    if (NOT_FOR_US.has(systemCode(error) ?? "")) return otherwise;
+    if (UNREADABLE.has(systemCode(error) ?? "")) return otherwise;
     throw error;
   }
 }

@@ -1,6 +1,5 @@
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
-import { type SelfCommand, selfCommand } from "../../host/runtime/self.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
 import type { DeployContext, Deployer, Deployment, Leftover } from "../../model/deployer.ts";
@@ -8,6 +7,7 @@ import type { Transport } from "../../model/node-client.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { deliverFiles } from "../managed/deliver.ts";
+import { GRACE_MS } from "../managed/driver.ts";
 import type { ManagedNode } from "../managed/managed-node.ts";
 import { type Candidate, SYSTEM_ADDRESSES } from "./addresses.ts";
 import { isListening } from "./listeners.ts";
@@ -16,15 +16,12 @@ import { type Reservation, reserveAddresses } from "./reserve.ts";
 
 /** Bandwidth can't be limited: all nodes share one interface and can't limit it themselves. */
 const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
-/** Time from the reservation to slot 0. */
+/** Delay from the reservation to slot 0. */
 const CHAIN_START_AFTER_MS = 1_000;
 
 export interface LocalDeployerOptions {
-  /** Opens a connection for requests to a node. */
   readonly openTransport: (node: BoundNode) => Transport;
-  /** Returns the command with which this program starts itself as a node; by default that of `lib/host`. */
-  readonly self?: (args: readonly string[]) => SelfCommand;
-  /** Addresses in the order of attempts; by default those of this system's loopback interface. */
+  /** Returns the addresses to try, in order. The default is this system's loopback addresses. */
   readonly candidates?: (runId: string, names: readonly string[]) => Iterable<Candidate>;
 }
 
@@ -40,7 +37,7 @@ export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
 }
 
 function openLocal(context: DeployContext, options: LocalDeployerOptions): Deployment {
-  const { runId, plan, clock, inventory } = context;
+  const { runId, plan, inventory } = context;
   const candidates = options.candidates ?? SYSTEM_ADDRESSES.candidates;
   const names = plan.topology.nodes.map((node) => node.name);
   let reservation: Reservation | undefined;
@@ -50,11 +47,13 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
     async reserve(signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
       for (const { host, port } of reservation.locks) {
-        const name = "hold on the run's addresses";
-        inventory.add(
-          { kind: "socket", id: `tcp ${host}:${port}`, name, by: "run" },
-          async () => !isListening({ host, port }),
-        );
+        const item = {
+          kind: "socket",
+          id: `tcp ${host}:${port}`,
+          name: "hold on the run's addresses",
+          by: "run",
+        } as const;
+        inventory.add(item, async () => !isListening({ host, port }));
       }
       const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind);
       return { runId, chainStartMs, nodes: [...reservation.nodes] };
@@ -62,18 +61,8 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
 
     async deploy(binding, signal) {
       const delivered = await deliverFiles(context, binding, signal);
-      const { folder, nodeKind, events, spawner } = context;
-      const { self = selfCommand } = options;
-      cluster = new ManagedCluster({
-        folder,
-        nodes: delivered.map((node) => ({
-          ...node,
-          driver: new ProcessDriver({ runId, node, self, folder, spawner, inventory, events }),
-        })),
-        events,
-        clock,
-        connect: (bound) => nodeKind.connect(bound, options.openTransport(bound)),
-      });
+      const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
+      cluster = new ManagedCluster(context, { nodes, openTransport: options.openTransport });
       await cluster.startAll(signal);
       return cluster;
     },
@@ -86,14 +75,12 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
   };
 }
 
-/** Time that nodes have to shut down, from SIGTERM to SIGKILL. */
-const GRACE_MS = 5_000;
-/** Time that the guardian has to report ends that the process table already shows. */
+/** How long to wait for the guardian to report the exit of a process that is already gone. */
 const NOTICE_MS = 1_000;
 
 /**
- * Ends every process of the run except its guardian and deputy: with an orderly shutdown, or at once when `signal`
- * aborts. Searches the machine's processes, not our records, until two checks in a row find nothing.
+ * Stops every process of the run except the guardian and its deputy: gracefully, or immediately once `signal` aborts.
+ * Scans the process table instead of trusting our records, until two consecutive scans find nothing.
  */
 async function sweepNodes(
   { runId, clock }: DeployContext,

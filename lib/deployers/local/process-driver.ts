@@ -2,13 +2,13 @@ import { access, rm } from "node:fs/promises";
 import { CodedError } from "../../core/errors.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
-import type { SelfCommand } from "../../host/runtime/self.ts";
+import { selfCommand } from "../../host/runtime/self.ts";
 import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
-import type { EventSink } from "../../model/events.ts";
-import type { Inventory } from "../../model/inventory.ts";
+import { type DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
-import type { Exit, SpawnedProcess, Spawner, SpawnSpec } from "../../model/spawner.ts";
+import type { Exit, SpawnedProcess, SpawnSpec } from "../../model/spawner.ts";
+import { observationOf } from "../cluster.ts";
 import type { DeliveredNode } from "../managed/deliver.ts";
 import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
 import { insideFolder, nodeLog, writeNodeFiles } from "../managed/node-files.ts";
@@ -19,52 +19,38 @@ import { describeTaken } from "./reserve.ts";
 /** Exit code of a node that could not listen on one of its ports; its log says `NR-NODE-PORT`. */
 const EXIT_PORT_TAKEN = 3;
 
-export interface ProcessDriverOptions {
-  readonly runId: string;
-  readonly node: DeliveredNode;
-  /** Returns the command with which this program starts itself as a node. */
-  readonly self: (args: readonly string[]) => SelfCommand;
-  /** Absolute path of the run folder. */
-  readonly folder: string;
-  readonly spawner: Spawner;
-  readonly inventory: Inventory;
-  readonly events: EventSink;
-}
-
-/** Controls a node that is a process of this machine. */
+/** Controls a node that runs as a local process. */
 export class ProcessDriver implements NodeDriver {
-  readonly #options: ProcessDriverOptions;
+  readonly #context: DeployContext;
+  readonly #node: DeliveredNode;
   #process: SpawnedProcess | null = null;
 
-  constructor(options: ProcessDriverOptions) {
-    this.#options = options;
+  constructor(context: DeployContext, node: DeliveredNode) {
+    this.#context = context;
+    this.#node = node;
   }
 
   async redeliver(conditions: NodeConditions): Promise<void> {
-    const { home, files } = this.#options.node;
+    const { home, files } = this.#node;
     await writeNodeFiles(home, files(conditions));
   }
 
   async start({ start, by }: StartMark): Promise<StartedNode> {
-    const { node, spawner, inventory, events } = this.#options;
-    const { name } = node.bound;
-    const { later } = node.rendered;
-    if (by === "fault" && later) await writeNodeFiles(node.home, later.files);
+    const { spawner, inventory, events } = this.#context;
+    const { home, bound, rendered } = this.#node;
+    if (by === "fault" && rendered.later) await writeNodeFiles(home, rendered.later.files);
     const process = await spawner.spawn(this.#spec(), {
-      // Recorded here, not after the spawner's answer: even a process that starts too late for us exists.
+      // Recorded in the callback, because the process may still start after `spawn` has timed out.
       started: (identity) => {
         const id = `pid ${identity.pid} @ ${identity.startTicks}`;
-        inventory.add(
-          { kind: "process", id, name: `${name}, start ${start}`, by },
-          async () => lookAt(identity) === null,
-        );
+        const name = `${bound.name}, start ${start}`;
+        inventory.add({ kind: "process", id, name, by }, async () => lookAt(identity) === null);
       },
-      logCut: () => events.emit("warning", { text: cutWarning(name) }),
+      logCut: () => events.emit("warning", { text: cutWarning(bound.name) }),
     });
     this.#process = process;
-    const handle = `pid ${process.pid}`;
     return {
-      handle,
+      handle: `pid ${process.pid}`,
       exited: process.exited.then((exit) => this.#explained(exit)),
       signal: (signal) => spawner.signal(process.pid, signal),
       look: async () => lookAt(process),
@@ -72,13 +58,11 @@ export class ProcessDriver implements NodeDriver {
   }
 
   async checkAddresses(): Promise<void> {
-    const taken = await firstTaken(listenAddresses(this.#options.node.bound));
+    const taken = await firstTaken(listenAddresses(this.#node.bound));
     if (!taken) return;
-    throw new CodedError(
-      "NR-LOCAL-PORT-TAKEN",
-      `${this.#options.node.bound.name} can't start: ${describeTaken(taken)}`,
-      { hint: "Stop that program. Nodes keep their addresses for the whole run." },
-    );
+    throw new CodedError("NR-LOCAL-PORT-TAKEN", `${this.#node.bound.name} can't start: ${describeTaken(taken)}`, {
+      hint: "Stop that program. Nodes keep their addresses for the whole run.",
+    });
   }
 
   async wipe(): Promise<void> {
@@ -86,18 +70,17 @@ export class ProcessDriver implements NodeDriver {
   }
 
   async hasState(): Promise<boolean> {
-    const looks = await Promise.allSettled(this.#state().map((path) => access(path)));
-    return looks.some(({ status }) => status === "fulfilled");
+    const checks = await Promise.allSettled(this.#state().map((path) => access(path)));
+    return checks.some(({ status }) => status === "fulfilled");
   }
 
-  /** Finds the node's process among all of the machine's, ignoring its child processes. */
+  /** Finds the node's process in the process table, ignoring its children. */
   async observe(): Promise<ProcessObservation> {
-    const { name } = this.#options.node.bound;
-    const all = processesOf(this.#options.runId);
+    const { name } = this.#node.bound;
+    const all = processesOf(this.#context.runId);
     const guardian = all.find(({ role }) => role === "guardian");
     const found = all.find(({ role, node, parent }) => role === "node" && node === name && parent === guardian?.pid);
-    if (!found) return { alive: false, paused: false, identity: null };
-    return { alive: true, paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` };
+    return observationOf(found ? { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` } : null);
   }
 
   async usage(): Promise<ProcessUsage | null> {
@@ -105,25 +88,24 @@ export class ProcessDriver implements NodeDriver {
     return process && lookAt(process) ? processUsage(process.pid) : null;
   }
 
-  /** Created for each start, since the program's file may have been replaced. @throws CodedError NR-HOST-REPLACED */
+  /** Not cached, because the executable may be replaced between starts. @throws CodedError NR-HOST-REPLACED */
   #spec(): SpawnSpec {
-    const { node, self, folder } = this.#options;
-    const { name } = node.bound;
-    const { program, args, env } = node.rendered;
-    const command = program === "self" ? self(args) : { command: program.path, args };
-    return { name, ...command, cwd: node.home, env, logFile: nodeLog(folder, name) };
+    const { name } = this.#node.bound;
+    const { program, args, env } = this.#node.rendered;
+    const command = program === "self" ? selfCommand(args) : { command: program.path, args };
+    return { name, ...command, cwd: this.#node.home, env, logFile: nodeLog(this.#context.folder, name) };
   }
 
   /** Returns the absolute paths of the node's state. */
   #state(): readonly string[] {
-    const { home, rendered } = this.#options.node;
+    const { home, rendered } = this.#node;
     return rendered.state.map((path) => insideFolder(home, path));
   }
 
   async #explained({ code, signal }: Exit): Promise<NodeExit> {
     if (code === null || code === 0) return { code, signal };
     const ours = code === EXIT_PORT_TAKEN;
-    const taken = await firstTaken(listenAddresses(this.#options.node.bound));
+    const taken = await firstTaken(listenAddresses(this.#node.bound));
     if (!taken && !ours) return { code, signal };
     const what = taken ? describeTaken(taken) : "a port was in use but is free again";
     // Other programs have their own exit codes, so all we know is that one of the ports is in use.

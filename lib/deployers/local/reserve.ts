@@ -1,15 +1,12 @@
 import type { Server } from "node:net";
-import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { CodedError, errorText } from "../../core/errors.ts";
 import { checkOpenFiles, openFilesError } from "../../host/machine/open-files.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import { type Address, type Candidate, listenAddresses } from "./addresses.ts";
-import { closeListener, firstTaken, holderOf, listenOn, reach } from "./listeners.ts";
+import { closeListener, firstTaken, holderOf, listenIfFree, reach } from "./listeners.ts";
 
-/**
- * Number of nodes whose addresses are tried at once. Each needs three sockets, so this stays well below any limit on
- * open files.
- */
-const TRIED_AT_ONCE = 64;
+/** Number of nodes to check concurrently. Each needs three sockets, so this stays well below any open-file limit. */
+const BATCH_SIZE = 64;
 
 /** Addresses that belong to this run until it releases them. */
 export interface Reservation {
@@ -53,20 +50,10 @@ async function hold(candidate: Candidate): Promise<Reservation | { taken: Addres
     await Promise.all(held.splice(0).map(closeListener));
   };
   try {
-    for (const lock of candidate.locks) {
-      const server = await lockOrNull(lock);
-      if (!server) {
-        await release();
-        return { taken: lock };
-      }
-      held.push(server);
-    }
-    for (let i = 0; i < candidate.nodes.length; i += TRIED_AT_ONCE) {
-      const taken = await firstTaken(candidate.nodes.slice(i, i + TRIED_AT_ONCE).flatMap(listenAddresses));
-      if (taken) {
-        await release();
-        return { taken };
-      }
+    const taken = await lockAndCheck(candidate, held);
+    if (taken) {
+      await release();
+      return { taken };
     }
     const [lock] = candidate.locks;
     if (lock) await checkLoopback(lock);
@@ -95,11 +82,16 @@ async function checkLoopback(held: Address): Promise<void> {
   }
 }
 
-async function lockOrNull(lock: Address): Promise<Server | null> {
-  try {
-    return await listenOn(lock);
-  } catch (error) {
-    if (systemCode(error) === "EADDRINUSE") return null;
-    throw error;
+/** Adds a listener to `held` for each lock, then checks the nodes' ports. Returns the first address that is in use. */
+async function lockAndCheck({ locks, nodes }: Candidate, held: Server[]): Promise<Address | null> {
+  for (const lock of locks) {
+    const server = await listenIfFree(lock);
+    if (!server) return lock;
+    held.push(server);
   }
+  for (let i = 0; i < nodes.length; i += BATCH_SIZE) {
+    const taken = await firstTaken(nodes.slice(i, i + BATCH_SIZE).flatMap(listenAddresses));
+    if (taken) return taken;
+  }
+  return null;
 }

@@ -1,10 +1,9 @@
-import type { Clock } from "../../core/clock.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Cluster, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import { refuseNarrowLinks } from "../../model/conditions.ts";
-import type { EventSink } from "../../model/events.ts";
-import type { NodeClient } from "../../model/node-client.ts";
+import { type DeployContext } from "../../model/deployer.ts";
+import { type Transport } from "../../model/node-client.ts";
 import type { RenderedNode } from "../../model/node-kind.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
@@ -12,7 +11,6 @@ import type { NodeDriver } from "./driver.ts";
 import { ManagedNode } from "./managed-node.ts";
 import { nodeLog } from "./node-files.ts";
 
-/** A node to manage, with the driver of its backend. */
 export interface DrivenNode {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
@@ -21,24 +19,23 @@ export interface DrivenNode {
 }
 
 export interface ManagedClusterOptions {
-  /** Absolute path of the run folder, where the logs are. */
-  readonly folder: string;
   /** Nodes in the plan's order. */
   readonly nodes: readonly DrivenNode[];
-  readonly events: EventSink;
-  readonly clock: Clock;
-  connect(node: BoundNode): NodeClient;
+  openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
 }
 
-/** The nodes of a run that starts and stops them itself through its backend's drivers. */
+/** A cluster whose nodes the run starts and stops itself, through the backend's drivers. */
 export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
   readonly #folder: string;
   #links: readonly LinkCondition[] = [];
 
-  constructor({ folder, nodes, events, clock, connect, ownLinks }: ManagedClusterOptions) {
+  constructor(
+    { folder, events, clock, nodeKind }: DeployContext,
+    { nodes, openTransport, ownLinks }: ManagedClusterOptions,
+  ) {
     super(events);
     this.#folder = folder;
     if (ownLinks) this.filtered = async (name) => (await this.member(name).driver.filtered?.()) ?? null;
@@ -51,7 +48,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         events,
         clock,
         links: () => ownLinks?.(this.#links) ?? this.#links,
-        connect: () => connect(bound),
+        connect: () => nodeKind.connect(bound, openTransport(bound)),
         onEnd: (end) => this.ended(end),
       });
       this.add(planned.name, node);
@@ -67,9 +64,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   };
 
   /**
-   * Starts every node for the first time, all at once.
-   * @throws the first failure after all starts have settled: the teardown's first check might miss one that is still in
-   *   progress
+   * Starts all nodes concurrently for the first time.
+   * @throws the first failure, but only after all starts have settled: teardown might miss a start that is in flight
    */
   async startAll(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();

@@ -5,7 +5,7 @@ import type { RenderedFile, RenderedNode } from "../../model/node-kind.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "./node-files.ts";
 
-/** A node whose files are in its folder. */
+/** A node whose files have been written to its folder. */
 export interface DeliveredNode {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
@@ -18,7 +18,7 @@ export interface DeliveredNode {
 
 /**
  * Renders every node and writes its files to `nodes/<name>/` in the run folder.
- * @param mode mode of each file, whatever the user's mask
+ * @param mode mode of each file, regardless of the umask
  * @returns the nodes in the plan's order
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */

@@ -2,7 +2,11 @@ import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } fr
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 
-/** The end of one start of a node. */
+/** Time that a node gets to shut down between SIGTERM and SIGKILL. */
+export const GRACE_MS = 5_000;
+/** Default memory limit of a node's container: ten times what an embedded node normally uses. */
+export const DEFAULT_MEMORY_MIB = 1_024;
+
 export interface NodeExit {
   readonly code: number | null;
   readonly signal: string | null;
@@ -10,9 +14,13 @@ export interface NodeExit {
   readonly why?: string;
 }
 
-/** One start of a node's program. */
+export function outOfMemory(exit: NodeExit, limitMiB: number): NodeExit {
+  return { ...exit, why: `${exit.signal}, out of memory: its container's limit is ${limitMiB} MiB` };
+}
+
+/** A node's process, from its start until it exits. */
 export interface StartedNode {
-  /** The backend's name for it: `pid 4711`, `container 3f2a9c...`. */
+  /** The backend's name for the process: `pid 4711`, `container 3f2a9c...`. */
   readonly handle: string;
   /** Resolves when the program has ended. Never rejects. */
   readonly exited: Promise<NodeExit>;
@@ -22,7 +30,7 @@ export interface StartedNode {
   look(): Promise<{ readonly paused: boolean } | null>;
 }
 
-/** The number of a start, 1 for the first, and its cause. */
+/** Identifies a start of a node by its number, counted from 1, and by what caused it. */
 export interface StartMark {
   readonly start: number;
   readonly by: "run" | "fault";
@@ -30,7 +38,7 @@ export interface StartMark {
 
 /** Controls one node's program, files and disk for a backend. Calls for the same node run one at a time. */
 export interface NodeDriver {
-  /** Rewrites the node's files for starts under these conditions. */
+  /** Rewrites the node's files so that it starts under these conditions. */
   redeliver(conditions: NodeConditions): Promise<void>;
   /** Starts the node's program and adds it to the inventory. */
   start(mark: StartMark): Promise<StartedNode>;
@@ -38,14 +46,14 @@ export interface NodeDriver {
   checkAddresses(): Promise<void>;
   /** Deletes the state of a stopped node. */
   wipe(): Promise<void>;
-  /** Returns true if the node has any state. */
+  /** Returns true if the node has any state on disk. */
   hasState(): Promise<boolean>;
   /** Returns the actual state of the node's process, regardless of our records. */
   observe(): Promise<ProcessObservation>;
   usage(): Promise<ProcessUsage | null>;
   /**
-   * Applies link conditions to the node's traffic from outside, also after later starts. Absent if nodes apply them
-   * themselves to the messages that they send.
+   * Applies link conditions to the node's traffic from outside, and reapplies them after each restart. Absent if the
+   * nodes apply them to their own outgoing messages.
    */
   filter?(links: readonly LinkCondition[]): Promise<void>;
   /** Returns the filter's counters; null if the node isn't running. */

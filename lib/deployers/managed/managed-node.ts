@@ -15,21 +15,21 @@ export interface ManagedNodeOptions {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
   readonly driver: NodeDriver;
-  /** Shortest time between the node's end and its next start. */
+  /** Minimum downtime between the node's exit and its next start. */
   readonly restMs: number;
   readonly events: EventSink;
   readonly clock: Clock;
-  /** Returns the conditions of the network's links that nodes must currently apply themselves. */
+  /** Returns the current link conditions that the nodes must apply themselves. */
   links(): readonly LinkCondition[];
   connect(): NodeClient;
   onEnd(end: NodeEnd): void;
 }
 
-/** One node of a run that starts and stops it through its backend's driver. */
+/** A node that the run starts and stops through the backend's driver. */
 export class ManagedNode extends BackendNode<NodeLife> {
   readonly #options: ManagedNodeOptions;
   #starts = 0;
-  /** The conditions in the node's files. */
+  /** The conditions that were last written to the node's files. */
   #rendered = CLEAR_CONDITIONS;
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();
@@ -45,24 +45,24 @@ export class ManagedNode extends BackendNode<NodeLife> {
     return this.#options.driver;
   }
 
-  /** Applies the current conditions. A paused or stopped node gets them when it continues. */
+  /** Applies the current conditions. A paused or stopped node gets them when it resumes or restarts. */
   async impose(signal?: AbortSignal): Promise<void> {
     await this.inTurn(async () => this.life?.impose(this.#conditions(), signal), signal);
   }
 
-  /** Lets the driver filter the node's traffic, also after later starts. */
+  /** Has the driver filter the node's traffic, now and after each restart. */
   async filter(links: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
     const { driver } = this;
     if (driver.filter) await this.inTurn(async () => driver.filter?.(links), signal);
   }
 
-  /** Marks the node's end as expected and prevents further starts: the run is being removed. */
+  /** Prepares for teardown: marks the node's exit as expected and prevents further starts. */
   expectEnd(): void {
     this.#removing.abort(wrongState("start", this.planned.name, "the run is being removed"));
     this.life?.expectEnd();
   }
 
-  /** Waits for the report of the node's end; returns false after the time limit. */
+  /** Waits until the node's exit has been reported. Returns false on timeout. */
   async endNoticed(timeoutMs: number): Promise<boolean> {
     return !this.life || this.life.endsWithin(timeoutMs);
   }
@@ -96,7 +96,6 @@ export class ManagedNode extends BackendNode<NodeLife> {
     await this.life?.impose(this.#conditions(), signal);
   }
 
-  /** Returns the conditions that the node must currently apply itself. */
   #conditions(): NodeConditions {
     return conditionsOf(this.planned.name, this.#options.links(), this.#clockOffsetMs);
   }

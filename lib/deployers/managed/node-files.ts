@@ -4,24 +4,23 @@ import { CodedError } from "../../core/errors.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import type { RenderedFile } from "../../model/node-kind.ts";
 
-/** Returns a node's folder in the run folder. It has the node's configuration, and the state of a local process. */
+/** A node's folder holds its configuration and, for a local process, its state. */
 export function nodeFolder(folder: string, name: string): string {
   return join(folder, "nodes", name);
 }
 
-/** Returns the folder of the nodes' logs in a run folder. */
 export function logFolder(folder: string): string {
   return join(folder, "logs");
 }
 
-/** Returns the path of a node's log in a run folder. The log covers all its starts. */
+/** A node has one log for all its starts. */
 export function nodeLog(folder: string, name: string): string {
   return join(logFolder(folder), `${name}.log`);
 }
 
 /**
  * Writes a node's files into its folder.
- * @param mode mode of each file, whatever the user's mask
+ * @param mode mode of each file, regardless of the umask
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function writeNodeFiles(home: string, files: readonly RenderedFile[], mode?: number): Promise<void> {
@@ -40,11 +39,11 @@ export async function writeNodeFiles(home: string, files: readonly RenderedFile[
   );
 }
 
-/** Resolves a path from a node kind within the node's folder. */
+/** Resolves a path that a node kind provided, and rejects it if it is outside the node's folder. */
 export function insideFolder(home: string, path: string): string {
   const target = join(home, path);
-  const way = relative(home, target);
-  if (way !== "" && !way.startsWith("..")) return target;
+  const inside = relative(home, target);
+  if (inside !== "" && !inside.startsWith("..")) return target;
   throw new CodedError("NR-CORE-INTERNAL", `a node kind named a file outside the node's folder: ${path}`);
 }
 

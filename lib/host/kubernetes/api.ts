@@ -13,31 +13,31 @@ import { type KubeContext, loadContext } from "./kubeconfig.ts";
 import type { Variables } from "./kubeconfig-files.ts";
 import { SharedStreams } from "./shared-streams.ts";
 
-/** Time for the first answer, so that an unreachable cluster is reported quickly. */
+/** The first request has a short timeout, so that an unreachable cluster is reported quickly. */
 const FIRST_ANSWER_MS = 3_000;
-/** The API server itself gives a request a minute. */
+/** Slightly longer than the API server's own request timeout of one minute. */
 const ANSWER_MS = 65_000;
-/** An API server that restarts is back within this time, or not at all. */
+/** How long to wait for an API server that is restarting. */
 export const API_BACK_MS = 60_000;
 /** A restarted API server refuses requests until it has read the roles. */
 const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
-/** These causes come as internal errors, but seldom go away by themselves. They get only a few tries. */
-const LASTING = /failed calling webhook|failed to allocate a serviceIP/;
+/** These failures are reported as internal errors but are rarely transient, so they get only a few retries. */
+const PERSISTENT = /failed calling webhook|failed to allocate a serviceIP/;
 const FEW_TRIES = 4;
-/** Shorter breaks are connections that closed while they were idle. */
-const LEAST_AWAY_MS = 1_000;
-/** An API server that takes this long to tell its version counts as away. */
+/** Shorter outages are ignored: they are usually idle connections that the server closed. */
+const MIN_OUTAGE_MS = 1_000;
+/** The API server counts as down if a request for its version takes this long. */
 const SILENT_MS = 2_000;
 const LOGIN_MS = 30_000;
-/** Pause between two checks whether the credentials have expired. */
+/** Interval for checking whether the credentials have expired. */
 const RECHECK_MS = 10_000;
 
 export interface ApiRequest {
   readonly method?: string;
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | Uint8Array;
+  readonly body?: string | Uint8Array | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -45,10 +45,13 @@ export interface ApiListener {
   /** Called for each request that is sent. */
   request?(line: string): void;
   /** Called about once a second while the API server doesn't answer, with the time since the last call. */
-  away?(ms: number): void;
+  outage?(ms: number): void;
 }
 
-/** The connection to an API server. The library provides credentials, TLS and proxies; its clients open a connection for each request. */
+/**
+ * A connection to an API server. The Kubernetes library provides credentials, TLS and proxies, but its clients aren't
+ * used because they open a new connection for each request.
+ */
 export class KubeApi {
   readonly clock: Clock;
   context: KubeContext;
@@ -59,9 +62,9 @@ export class KubeApi {
   readonly #listener: ApiListener;
   readonly #streams = new SharedStreams();
   #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
-  #awaySince: number | null = null;
+  #downSince: number | null = null;
   #checkedAt = Number.NEGATIVE_INFINITY;
-  #lastAway = Number.NEGATIVE_INFINITY;
+  #lastFailure = Number.NEGATIVE_INFINITY;
 
   private constructor(env: Variables, clock: Clock, listener: ApiListener) {
     this.context = loadContext(env);
@@ -82,7 +85,7 @@ export class KubeApi {
   }
 
   /**
-   * Sends a request that may be repeated, and returns its JSON. Waits for an API server that restarts or is overloaded.
+   * Sends an idempotent request and returns its JSON. Retries while the API server is restarting or overloaded.
    * @param what completes "can't ..."
    * @throws CodedError NR-K8S-*
    */
@@ -100,7 +103,7 @@ export class KubeApi {
         return null;
       });
       if (answer && answer.status < 300) return JSON.parse(answer.text) as T;
-      if (answer && (isLast || !this.#mayPass(answer.status, tries >= FEW_TRIES && LASTING.test(answer.text)))) {
+      if (answer && (isLast || !this.#isTransient(answer.status, tries >= FEW_TRIES && PERSISTENT.test(answer.text)))) {
         if (statuses.includes(answer.status)) return null;
         throw answerError(what, this.context, answer);
       }
@@ -108,7 +111,7 @@ export class KubeApi {
     }
   }
 
-  /** Sends a request and resolves when the answer begins. If the credentials have expired, logs in again. */
+  /** Sends a request and resolves when the response headers arrive. Logs in again if the credentials have expired. */
   async open(request: ApiRequest): Promise<IncomingMessage> {
     const used = this.context;
     const response = await this.#send(request);
@@ -116,14 +119,14 @@ export class KubeApi {
     response.resume();
     if (this.context === used) {
       const now = loadContext(this.#env);
-      if (now.server !== used.server) throw loginError(used.name, `it now leads to another cluster, ${now.server}`);
+      if (now.server !== used.server) throw loginError(used.name, `it now points to another cluster, ${now.server}`);
       this.context = now;
       this.#login = null;
     }
     return await this.#send(request);
   }
 
-  /** Yields the documents of a stream with one on each line. @throws CodedError NR-K8S-* */
+  /** Yields the documents of a newline-delimited JSON stream. @throws CodedError NR-K8S-* */
   async *stream<T>(what: string, request: ApiRequest): AsyncGenerator<T> {
     const response = await this.#openStream(what, request);
     let rest = "";
@@ -136,33 +139,30 @@ export class KubeApi {
   }
 
   /** True if the API server has been unreachable at some time. */
-  get wasAway(): boolean {
-    return Number.isFinite(this.#lastAway);
+  get wasDown(): boolean {
+    return Number.isFinite(this.#lastFailure);
   }
 
-  /** Finds out whether the API server itself is silent, when a request that it should pass on takes long. */
+  /** Called when a proxied request is slow, to find out whether the API server itself has stopped responding. */
   checkSilence(): void {
     const began = this.clock.now();
     if (began - this.#checkedAt < SILENT_MS / 2) return;
     this.#checkedAt = began;
-    this.#exchange({ path: "/version" }, SILENT_MS).catch(() => this.#noteAway(began));
+    this.#exchange({ path: "/version" }, SILENT_MS).catch(() => this.#reportOutage(began));
   }
 
-  #noteAway(since: number): void {
+  #reportOutage(since: number): void {
     const now = this.clock.now();
-    this.#awaySince ??= since;
-    if (now - this.#awaySince < LEAST_AWAY_MS) return;
-    this.#listener.away?.(now - this.#awaySince);
-    this.#awaySince = now;
+    this.#downSince ??= since;
+    if (now - this.#downSince < MIN_OUTAGE_MS) return;
+    this.#listener.outage?.(now - this.#downSince);
+    this.#downSince = now;
   }
 
   async #openStream(what: string, request: ApiRequest): Promise<Readable> {
     const { server, config } = this.context;
-    if (
-      server.startsWith("https:") &&
-      !config.getCurrentCluster()?.proxyUrl &&
-      process.versions["deno"] === undefined
-    ) {
+    const isDirectTls = server.startsWith("https:") && !config.getCurrentCluster()?.proxyUrl;
+    if (isDirectTls && process.versions["deno"] === undefined) {
       this.#listener.request?.(`GET ${request.path}`);
       const shared = await this.#streams.open(new URL(server + request.path), await this.#options(), request);
       if (shared) return shared;
@@ -173,9 +173,9 @@ export class KubeApi {
     throw answerError(what, this.context, { status, text: await readAll(response) });
   }
 
-  #mayPass(status: number, isLasting = false): boolean {
-    const isWarmingUp = this.clock.now() - this.#lastAway < WARM_UP_MS;
-    if (isLasting) return isWarmingUp;
+  #isTransient(status: number, isPersistent = false): boolean {
+    const isWarmingUp = this.clock.now() - this.#lastFailure < WARM_UP_MS;
+    if (isPersistent) return isWarmingUp;
     return status === 429 || status >= 500 || (isWarmingUp && (status === 401 || status === 403));
   }
 
@@ -183,14 +183,14 @@ export class KubeApi {
     await this.#options();
     const limit = {
       clock: this.clock,
-      what: "its answer",
+      what: "the request",
       timeoutMs,
       ...(request.signal && { signal: request.signal }),
     };
     try {
       return await withDeadline(limit, async (signal) => {
         const response = await this.open({ ...request, signal });
-        // The header has whole seconds.
+        // The Date header is truncated to seconds, so add half a second.
         if (this.version === "") this.aheadMs = Date.parse(response.headers.date ?? "") + 500 - wallNow() || 0;
         return { status: response.statusCode ?? 0, text: await readAll(response) };
       });
@@ -215,19 +215,19 @@ export class KubeApi {
       const response = await new Promise<IncomingMessage>((resolve, reject) => {
         const send = server.startsWith("http:") ? plainRequest : secureRequest;
         const sent = send(server + path, { ...options, method, headers: all }, resolve).on("error", reject);
-        // Node's own option would also close the connection later, when another request uses it.
+        // Node's `signal` option would close the connection even after another request has reused it.
         const abort = () => sent.destroy(new Error("the request was cancelled"));
         signal?.addEventListener("abort", abort);
         sent.once("close", () => signal?.removeEventListener("abort", abort));
         sent.end(body);
       });
-      if (this.#awaySince !== null) this.#noteAway(this.#awaySince);
-      if (!this.#mayPass(response.statusCode ?? 0)) this.#awaySince = null;
+      if (this.#downSince !== null) this.#reportOutage(this.#downSince);
+      if (!this.#isTransient(response.statusCode ?? 0)) this.#downSince = null;
       return response;
     } catch (thrown) {
       signal?.throwIfAborted();
-      this.#lastAway = this.clock.now();
-      this.#noteAway(this.#lastAway);
+      this.#lastFailure = this.clock.now();
+      this.#reportOutage(this.#lastFailure);
       throw connectionError(this.context, thrown);
     }
   }
@@ -240,27 +240,25 @@ export class KubeApi {
   }
 }
 
-/** Returns the options of requests. The library runs a login plugin only if its last token has expired. */
+/** Returns request options with credentials. The library runs a login plugin only if its last token has expired. */
 async function logIn({ name, config }: KubeContext, clock: Clock): Promise<RequestOptions> {
   const options: RequestOptions = {};
   try {
-    await withDeadline({ clock, what: "it", timeoutMs: LOGIN_MS }, () => config.applyToHTTPSOptions(options));
+    await withDeadline({ clock, what: "the login", timeoutMs: LOGIN_MS }, () => config.applyToHTTPSOptions(options));
   } catch (thrown) {
     const plugin = config.getCurrentUser()?.exec?.command as string | undefined;
     if (plugin === undefined) throw loginError(name, errorText(thrown));
     if (systemCode(thrown) === "ENOENT") throw loginError(name, `its plugin ${plugin} is not installed`);
     // The parser's message quotes the output, which may be a token.
     const isMalformed = thrown instanceof SyntaxError || thrown instanceof TypeError;
-    throw loginError(
-      name,
-      `its plugin ${plugin} ${isMalformed ? "printed no credentials" : `failed: ${errorText(thrown).trim()}`}`,
-    );
+    const problem = isMalformed ? "printed no credentials" : `failed: ${errorText(thrown).trim()}`;
+    throw loginError(name, `its plugin ${plugin} ${problem}`);
   }
   Object.assign(options.agent as Agent, { keepAlive: true });
   try {
     // Otherwise each connection parses and holds its own copy of the certificates.
     return Object.assign(options, { secureContext: createSecureContext(options) });
   } catch {
-    throw loginError(name, "its client certificate or key is damaged");
+    throw loginError(name, "its client certificate or key is invalid");
   }
 }

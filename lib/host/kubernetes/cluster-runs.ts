@@ -21,18 +21,18 @@ export interface ClusterRun {
 }
 
 /**
- * Finds the runs in the cluster of the current context, or in one namespace if the user can't see more.
+ * Finds the runs in the current context's cluster. Searches only one namespace if the user can't list them all.
  * @throws CodedError NR-K8S-*
  */
 export async function clusterRuns(env: Variables, clock: Clock): Promise<readonly ClusterRun[]> {
   const api = await KubeApi.connect(env, clock);
   const list = async <T>(kind: ObjectKind, namespace: string | null) => {
     const path = `${objectPath(kind, namespace)}?labelSelector=${RUN_LABEL}`;
-    return (await api.callUnless<{ items: T[] }>([403], "look for runs", { path }))?.items;
+    return (await api.callUnless<{ items: T[] }>([403], "list runs", { path }))?.items;
   };
-  const usual = env["K8S_RUNNER_NAMESPACE"] || api.context.namespace;
+  const ownNamespace = env["K8S_RUNNER_NAMESPACE"] || api.context.namespace;
   const namespaces = (await list<V1Namespace>("Namespace", null)) ?? [];
-  const leases = (await list<V1Lease>("Lease", null)) ?? (await list<V1Lease>("Lease", usual)) ?? [];
+  const leases = (await list<V1Lease>("Lease", null)) ?? (await list<V1Lease>("Lease", ownNamespace)) ?? [];
   const isFresh = (time: Date | undefined, seconds = LEASE_SECONDS) =>
     new Date(time ?? 0).getTime() + seconds * 1_000 > wallNow() + api.aheadMs;
 
@@ -50,7 +50,7 @@ export async function clusterRuns(env: Variables, clock: Clock): Promise<readonl
 
   const byRun = Map.groupBy(claims, ({ metadata }) => metadata.labels?.[RUN_LABEL] ?? "");
   const runs = [...byRun].map(async ([runId, own]): Promise<ClusterRun> => {
-    // If the runner is a Job, the machine that started the Job counts.
+    // If the runner is a Job, the run belongs to the machine that started the Job.
     const ofJob = own.find(({ metadata }) => metadata.labels?.[PART_LABEL] === "runner");
     const { namespace = "", holder } = must(ofJob ?? own[0], "a Lease or a namespace");
     const ownsNamespace = namespaces.some(

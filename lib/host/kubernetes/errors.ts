@@ -4,13 +4,12 @@ import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 
-/** A whole answer of the API server. */
 export interface ApiAnswer {
   readonly status: number;
   readonly text: string;
 }
 
-/** Returns the message of an error that the API server sent itself; null for anything that it passed on from a pod. */
+/** Returns the message of an error from the API server itself; null for a response that it proxied from a pod. */
 export function statusMessage(text: string): string | null {
   try {
     const { kind, message = "" } = JSON.parse(text) as V1Status;
@@ -42,12 +41,12 @@ const CAUSES: readonly (readonly [pattern: RegExp, code: ErrorCode, hint: string
   [
     /violates PodSecurity|denied (the )?request/,
     "NR-K8S-POLICY",
-    "Use a namespace that allows it. If the image needs no root, try --set kubernetes.security=restricted.",
+    "Use a namespace that allows it. If the image doesn't need root, try --set kubernetes.security=restricted.",
   ],
   [/is forbidden: [Uu]ser /, "NR-K8S-RIGHTS", RIGHTS_HINT],
 ];
 
-/** Returns the error for a refusal that waiting won't cure; null if the message shows no such cause. */
+/** Returns the error for a known permanent failure; null if the message doesn't match one. */
 export function knownRefusal(what: string, message: string): CodedError | null {
   const cause = CAUSES.find(([pattern]) => pattern.test(message));
   return cause ? new CodedError(cause[1], `can't ${what}: ${message}`, { hint: cause[2] }) : null;
@@ -58,6 +57,10 @@ export function answerError(what: string, { name }: KubeContext, { status, text 
   if (status === 401) return loginError(name, "the cluster rejects the credentials, which may have expired");
   const message = statusMessage(text) ?? `status ${status}, ${JSON.stringify(text.slice(0, 200))}`;
   return knownRefusal(what, message) ?? new CodedError("NR-K8S-REFUSED", `can't ${what}: ${message}`);
+}
+
+export function configError(message: string, hint: string): CodedError {
+  return new CodedError("NR-K8S-CONFIG", message, { hint });
 }
 
 export function loginError(context: string, why: string): CodedError {
@@ -71,7 +74,7 @@ export function connectionError({ name, server }: KubeContext, cause: unknown): 
   const code = systemCode(cause) ?? "";
   const hint = /CERT|SIGNATURE/.test(code)
     ? "Check certificate-authority and tls-server-name in the kubeconfig."
-    : "Check that the cluster runs, and that your VPN or proxy is up.";
+    : "Check that the cluster is running and that your VPN or proxy is up.";
   const message = `can't reach the cluster of the context ${name} at ${withoutUrlPasswords(server)}: ${errorText(cause) || code}`;
   return new CodedError("NR-K8S-UNREACHABLE", message, { hint, cause });
 }

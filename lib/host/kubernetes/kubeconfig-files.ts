@@ -11,13 +11,13 @@ export function kubeconfigPaths({ KUBECONFIG: given = "", HOME: home = "/" }: Va
   return paths.filter((path) => path !== "").map((path) => resolve(path));
 }
 
-/** Tells whether this process runs in a pod and is meant to use the pod's own account. */
+/** Returns true if this process runs in a pod and should use the pod's service account. */
 export function usesPodAccount(env: Variables): boolean {
   const isInPod = env["KUBERNETES_SERVICE_HOST"] !== undefined && existsSync(POD_TOKEN);
   return isInPod && !env["KUBECONFIG"] && !kubeconfigPaths(env).some(existsSync);
 }
 
-/** Tells whether there is a cluster to ask, without loading the code for that. */
+/** Returns true if a cluster is configured. Doesn't load the Kubernetes library. */
 export function hasKubeconfig(env: Variables): boolean {
   return kubeconfigPaths(env).some(existsSync) || usesPodAccount(env);
 }

@@ -5,13 +5,15 @@ import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import yaml from "yaml";
 import { CodedError, must, systemCode } from "../../core/errors.ts";
 import { readText } from "../files/text-file.ts";
+import { configError } from "./errors.ts";
 import { kubeconfigPaths, usesPodAccount, type Variables } from "./kubeconfig-files.ts";
 
-/** The context in use. */
+const SET_KUBECONFIG = "Set KUBECONFIG to your cluster's file.";
+
 export interface KubeContext {
   readonly name: string;
   readonly server: string;
-  /** Its default namespace. */
+  /** The context's default namespace. */
   readonly namespace: string;
   readonly config: KubeConfig;
 }
@@ -42,34 +44,33 @@ export function loadContext(env: Variables): KubeContext {
   return { name, server, namespace: config.getContextObject(name)?.namespace ?? "default", config };
 }
 
-/** Merges the files as kubectl does: the first value wins. The library would take the last context, and refuse equal names. */
+/**
+ * Merges the files as kubectl does: the first value wins. The library would use the last context and reject duplicate
+ * names.
+ */
 function chosenContext(env: Variables): object {
   const paths = kubeconfigPaths(env);
   const files = paths.filter(existsSync).map(readKubeconfig);
-  if (files.length === 0)
-    throw invalid(`there is no kubeconfig at ${paths.join(" or ")}`, "Set KUBECONFIG to your cluster's file.");
+  if (files.length === 0) throw configError(`there is no kubeconfig at ${paths.join(" or ")}`, SET_KUBECONFIG);
   const current = files.map(({ document }) => document["current-context"]).find(Boolean) as string | undefined;
   const name = env["NOMOS_RUN_CONTEXT"] || env["LOGOS_BLOCKCHAIN_RUN_CONTEXT"] || current;
-  if (name === undefined)
-    throw invalid(
-      "the kubeconfig has no current context",
-      "Set NOMOS_RUN_CONTEXT, or run kubectl config use-context NAME.",
-    );
+  if (name === undefined) {
+    const hint = "Set NOMOS_RUN_CONTEXT, or run kubectl config use-context NAME.";
+    throw configError("the kubeconfig has no current context", hint);
+  }
   const context = entryOf(files, "context", name);
   const cluster = entryOf(files, "cluster", context["cluster"]);
   const user = context["user"] ? entryOf(files, "user", context["user"]) : {};
-  const server = URL.parse(
-    String(cluster.server).includes("://") ? String(cluster.server) : `https://${cluster.server ?? ""}`,
-  );
-  if (!server)
-    throw invalid(
-      `the cluster of the context ${name} has no valid server`,
-      "Write a URL such as https://127.0.0.1:6443.",
-    );
+  const written = String(cluster.server ?? "");
+  const server = URL.parse(written.includes("://") ? written : `https://${written}`);
+  if (!server) {
+    const hint = "Write a URL such as https://127.0.0.1:6443.";
+    throw configError(`the cluster of the context ${name} has no valid server`, hint);
+  }
   const connection = {
     server: server.href,
     "proxy-url": cluster["proxy-url"] ?? proxyFor(server, env),
-    // The library wants this for the plain HTTP of kubectl proxy.
+    // The library requires this setting for plain HTTP, which kubectl proxy uses.
     ...(server.protocol === "http:" && { "insecure-skip-tls-verify": true }),
   };
   return {
@@ -88,16 +89,14 @@ function readKubeconfig(path: string): KubeconfigFile {
     // The parser's message quotes the line, which may hold a key.
     const why =
       thrown instanceof yaml.YAMLError ? `line ${thrown.linePos?.[0].line} is not valid YAML` : systemCode(thrown);
-    throw invalid(
-      `the kubeconfig ${path} can't be read: ${why ?? "it is not valid YAML"}`,
-      "Check it with kubectl config view.",
-    );
+    const message = `the kubeconfig ${path} can't be read: ${why ?? "it is not valid YAML"}`;
+    throw configError(message, "Check it with kubectl config view.");
   }
 }
 
 const PATH_FIELDS = ["certificate-authority", "client-certificate", "client-key", "tokenFile"];
 
-/** Finds an entry by name. Its paths start at the folder of its file. */
+/** Finds an entry by name, and resolves its paths relative to the file that contains it. */
 function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" | "user", name: unknown): Entry {
   const all = files.flatMap(({ folder, document }) => {
     const list = document[`${kind}s`];
@@ -107,17 +106,17 @@ function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" |
   });
   const found = all.find((each) => each.name === String(name));
   if (!found) {
-    const hint =
-      all.length === 0
-        ? "Set KUBECONFIG to your cluster's file."
-        : `It has ${all.map((each) => each.name).join(", ")}.`;
-    throw invalid(`the kubeconfig has no ${kind} ${JSON.stringify(name)}`, hint);
+    const hint = all.length === 0 ? SET_KUBECONFIG : `It has ${all.map((each) => each.name).join(", ")}.`;
+    throw configError(`the kubeconfig has no ${kind} ${JSON.stringify(name)}`, hint);
   }
   const { entry, folder } = found;
   const paths = PATH_FIELDS.filter((field) => entry[field]).map((field) => {
     const path = resolve(folder, String(entry[field]));
     if (!existsSync(path))
-      throw invalid(`the ${field} of the ${kind} ${found.name} doesn't exist: ${path}`, "Fetch the kubeconfig again.");
+      throw configError(
+        `the ${field} of the ${kind} ${found.name} doesn't exist: ${path}`,
+        "Fetch the kubeconfig again.",
+      );
     return [field, path];
   });
   const { exec } = entry;
@@ -125,7 +124,7 @@ function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" |
   return { ...entry, ...Object.fromEntries(paths), ...plugin };
 }
 
-/** Adds what the library lacks: files with tokens, and the request that login plugins read. */
+/** Adds two features that the library lacks: token files, and KUBERNETES_EXEC_INFO for login plugins. */
 function withLogin(user: Entry, cluster: Entry): Entry {
   const { exec, tokenFile } = user;
   if (typeof tokenFile === "string") return { ...user, token: readText(tokenFile).trim() };
@@ -164,24 +163,15 @@ function proxyFor({ protocol, hostname, port }: URL, env: Variables): string | u
 function checkAllowed(context: string, denied: string): void {
   const patternOf = (rule: string) =>
     new RegExp(`^${rule.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*")}$`, "i");
-  // The name of a context may have spaces, but people also separate names with them.
+  // Spaces can be part of a context's name or separate two names, so try both.
   const rule = [...denied.split(",").map((each) => each.trim()), ...listed(denied)].find((each) =>
     patternOf(each).test(context),
   );
   if (rule === undefined) return;
-  throw new CodedError(
-    "NR-K8S-DENIED",
-    `the context ${context} matches ${JSON.stringify(rule)} in NOMOS_RUN_DENY_CONTEXTS`,
-    {
-      hint: "Choose another context with NOMOS_RUN_CONTEXT.",
-    },
-  );
+  const message = `the context ${context} matches ${JSON.stringify(rule)} in NOMOS_RUN_DENY_CONTEXTS`;
+  throw new CodedError("NR-K8S-DENIED", message, { hint: "Choose another context with NOMOS_RUN_CONTEXT." });
 }
 
 function listed(text: string): readonly string[] {
   return text.split(/[\s,;]+/).filter((word) => word !== "");
-}
-
-function invalid(message: string, hint: string): CodedError {
-  return new CodedError("NR-K8S-CONFIG", message, { hint });
 }

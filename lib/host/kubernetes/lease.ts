@@ -7,18 +7,20 @@ import { readSystemFile } from "../machine/system-file.ts";
 import type { KubeApi } from "./api.ts";
 import { objectPath } from "./resources.ts";
 
-/** A run counts as abandoned when its Lease wasn't renewed for this long. It outlasts a restart of the API server. */
+/** A run counts as abandoned if its Lease isn't renewed for this long. This is longer than an API server restart. */
 export const LEASE_SECONDS = 120;
 const RENEW_MS = 15_000;
 
-/** Names this machine. Host names alone may be equal, so it adds what decides which processes this one can see. */
+/**
+ * Identifies this machine. Host names aren't unique, so it adds a hash of the boot id, the PID namespace and the user.
+ */
 export function leaseHolder(): string {
   const processes = existsSync("/proc/self/ns/pid") ? readlinkSync("/proc/self/ns/pid") : "";
   const view = [readSystemFile("/proc/sys/kernel/random/boot_id"), processes, process.getuid?.()].join();
   return `${hostname()}/${createHash("sha256").update(view).digest("hex").slice(0, 12)}`;
 }
 
-/** Returns the content of a Lease that is renewed now. It has the cluster's time, which all machines agree on. */
+/** Returns the spec of a freshly renewed Lease. It uses the cluster's time, which all machines agree on. */
 export function leaseSpec(api: KubeApi) {
   const renewTime = new Date(wallNow() + api.aheadMs).toISOString().replace("Z", "000Z");
   return { holderIdentity: leaseHolder(), leaseDurationSeconds: LEASE_SECONDS, renewTime };
@@ -36,7 +38,7 @@ export async function renewLease(api: KubeApi, namespace: string, name: string, 
       body: JSON.stringify({ spec: leaseSpec(api) }),
       signal,
     };
-    // The next round tries again. The watch of the pods reports a cluster that stays away.
+    // Errors are ignored until the next renewal. The pod watch reports a cluster that stays unreachable.
     if ((await api.callUnless([404], "renew the run's Lease", request).catch(() => undefined)) === null) return;
   }
 }

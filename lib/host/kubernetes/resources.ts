@@ -19,7 +19,7 @@ const KINDS = {
 } as const;
 export type ObjectKind = keyof typeof KINDS;
 
-/** Label that tells a run's network from the Job of its runner, which removes only the former. */
+/** Distinguishes a run's network from its runner's Job, so that the runner removes only the network. */
 export const PART_LABEL = "nomos-run.part";
 export type RunPart = "network" | "runner";
 /** Label with the name of a pod's StatefulSet or Job. */
@@ -65,10 +65,9 @@ export async function applyObject<T = KubeObject>(
   });
 }
 
-/** Asks for lists without the objects' contents, which may be large or somebody's secrets. */
+/** Requests only metadata, since the objects may be large or contain other people's secrets. */
 export const ONLY_METADATA = { accept: "application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1" };
 
-/** Lists the metadata of objects. */
 export async function listMetadata(
   api: KubeApi,
   kind: ObjectKind,
@@ -76,19 +75,15 @@ export async function listMetadata(
   selector = "",
 ): Promise<readonly KubeObject["metadata"][]> {
   const path = `${objectPath(kind, namespace)}?labelSelector=${encodeURIComponent(selector)}`;
-  const { items } = await api.call<{ items: KubeObject[] | null }>(`list ${KINDS[kind][1]}`, {
-    path,
-    headers: ONLY_METADATA,
-  });
+  const request = { path, headers: ONLY_METADATA };
+  const { items } = await api.call<{ items: KubeObject[] | null }>(`list ${KINDS[kind][1]}`, request);
   return (items ?? []).map(({ metadata }) => metadata);
 }
 
 /** Deletes an object if it exists. */
 export async function deleteObject(api: KubeApi, kind: ObjectKind, namespace: string, name: string): Promise<void> {
-  await api.callUnless([404, 409], `delete the ${kind} ${name}`, {
-    method: "DELETE",
-    path: objectPath(kind, namespace, name),
-  });
+  const request = { method: "DELETE", path: objectPath(kind, namespace, name) };
+  await api.callUnless([404, 409], `delete the ${kind} ${name}`, request);
 }
 
 /** Deletes all objects of a kind that match a label selector. */
@@ -99,9 +94,6 @@ export async function deleteLabelled(
   selector: string,
 ): Promise<void> {
   const path = `${objectPath(kind, namespace)}?propagationPolicy=Background&labelSelector=${encodeURIComponent(selector)}`;
-  await api.callUnless([404, 409], `delete the run's ${KINDS[kind][1]}`, {
-    method: "DELETE",
-    path,
-    headers: ONLY_METADATA,
-  });
+  const request = { method: "DELETE", path, headers: ONLY_METADATA };
+  await api.callUnless([404, 409], `delete the run's ${KINDS[kind][1]}`, request);
 }

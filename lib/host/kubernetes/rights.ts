@@ -2,7 +2,6 @@ import { CodedError } from "../../core/errors.ts";
 import type { KubeApi } from "./api.ts";
 import { RIGHTS_HINT } from "./errors.ts";
 
-/** A rule of a Role. */
 interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
@@ -10,11 +9,13 @@ interface Rule {
   readonly resourceNames?: readonly string[];
 }
 
-/** What decides about the rights of a run. */
+/** The settings that determine which permissions a run needs. */
 export interface RightsMode {
   readonly ownsNamespace: boolean;
   readonly startsJob: boolean;
 }
+
+type RulesStatus = { readonly incomplete: boolean; readonly resourceRules: readonly Partial<Rule>[] | null };
 
 const MANAGE = ["create", "patch", "list", "deletecollection"];
 
@@ -42,18 +43,19 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
 }
 
 /**
- * Checks all rights at once, so that a run creates nothing that it can't remove.
+ * Checks all permissions up front, so that a run never creates anything that it can't remove.
  * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
  */
 export async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<void> {
-  const { status } = await api.call<{ status: { incomplete: boolean; resourceRules: Partial<Rule>[] | null } }>(
-    "read your rights",
-    {
+  const review = async <Status>(resource: string, spec: object) => {
+    const request = {
       method: "POST",
-      path: "/apis/authorization.k8s.io/v1/selfsubjectrulesreviews",
-      body: JSON.stringify({ spec: { namespace } }),
-    },
-  );
+      path: `/apis/authorization.k8s.io/v1/${resource}`,
+      body: JSON.stringify({ spec }),
+    };
+    return (await api.call<{ status: Status }>("read your rights", request)).status;
+  };
+  const status = await review<RulesStatus>("selfsubjectrulesreviews", { namespace });
   const covers = (list: readonly string[] | undefined, word: string) => list?.includes("*") || list?.includes(word);
   const may = async (group: string, path: string, verb: string) => {
     const grants = (rule: Partial<Rule>) =>
@@ -63,14 +65,10 @@ export async function checkRights(api: KubeApi, namespace: string, mode: RightsM
       covers(rule.verbs, verb);
     if (status.resourceRules?.some(grants)) return true;
     if (!status.incomplete) return false;
-    // Clouds grant rights that they can't list.
+    // Cloud providers may grant permissions that the rules review doesn't list.
     const [resource, subresource] = path.split("/");
-    const review = await api.call<{ status: { allowed: boolean } }>("read your rights", {
-      method: "POST",
-      path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
-      body: JSON.stringify({ spec: { resourceAttributes: { namespace, group, resource, subresource, verb } } }),
-    });
-    return review.status.allowed;
+    const resourceAttributes = { namespace, group, resource, subresource, verb };
+    return (await review<{ allowed: boolean }>("selfsubjectaccessreviews", { resourceAttributes })).allowed;
   };
   const checks = rulesFor(mode).flatMap(({ apiGroups: [group = ""], resources, verbs }) =>
     resources.map(async (resource) => {
@@ -82,9 +80,6 @@ export async function checkRights(api: KubeApi, namespace: string, mode: RightsM
   const lacking = (await Promise.all(checks)).flat();
   if (lacking.length === 0) return;
   const place = mode.ownsNamespace ? "the cluster" : `the namespace ${namespace}`;
-  throw new CodedError(
-    "NR-K8S-RIGHTS",
-    `the user of the context ${api.context.name} lacks rights in ${place}: ${lacking.join(", ")}`,
-    { hint: RIGHTS_HINT },
-  );
+  const message = `the user of the context ${api.context.name} lacks rights in ${place}: ${lacking.join(", ")}`;
+  throw new CodedError("NR-K8S-RIGHTS", message, { hint: RIGHTS_HINT });
 }

@@ -9,13 +9,12 @@ import type { KubeApi } from "./api.ts";
 import { kubeconfigPaths, type Variables } from "./kubeconfig-files.ts";
 import type { RightsMode } from "./rights.ts";
 
-/** The place of a run in a cluster. */
 export interface RunPlace extends RightsMode {
   readonly runId: string;
   readonly namespace: string;
 }
 
-/** What later processes need to find a run. It has no credentials. */
+/** The information that other processes need to find a run. It contains no credentials. */
 export interface PlaceRecord extends RunPlace {
   readonly kubeconfig: string;
   readonly context: string;
@@ -38,22 +37,17 @@ export function readPlace(folder: string): PlaceRecord | null {
   return existsSync(join(folder, FILE)) ? (JSON.parse(readRegular(join(folder, FILE))) as PlaceRecord) : null;
 }
 
-/** Connects to a run's cluster, whatever the current context is by now. @throws CodedError NR-K8S-* */
+/** Connects to a run's cluster, even if the current context has changed since. @throws CodedError NR-K8S-* */
 export async function connectToPlace(
   { kubeconfig, context, server }: PlaceRecord,
   env: Variables,
   clock: Clock,
 ): Promise<KubeApi> {
-  // Most commands that load this file need no cluster.
+  // Loaded lazily, because most commands that import this file don't need a cluster.
   const { KubeApi } = await import("./api.ts");
   const files = [kubeconfig, env["KUBECONFIG"]].filter(Boolean).join(delimiter);
   const api = await KubeApi.connect({ ...env, KUBECONFIG: files, NOMOS_RUN_CONTEXT: context }, clock);
   if (withoutUrlPasswords(api.context.server) === server) return api;
-  throw new CodedError(
-    "NR-K8S-CONFIG",
-    `the run is on ${server}, but the context ${context} now leads to another cluster`,
-    {
-      hint: "Run nomos-run clean with a kubeconfig of the run's cluster.",
-    },
-  );
+  const message = `the run is on ${server}, but the context ${context} now points to another cluster`;
+  throw new CodedError("NR-K8S-CONFIG", message, { hint: "Run nomos-run clean with the kubeconfig of that cluster." });
 }

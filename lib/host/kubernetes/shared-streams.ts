@@ -6,10 +6,10 @@ import type { Readable } from "node:stream";
 import { type ConnectionOptions, connect } from "node:tls";
 import type { ApiRequest } from "./api.ts";
 
-/** The least number of streams that RFC 9113 recommends servers to allow. */
+/** RFC 9113 recommends that servers allow at least this many concurrent streams. */
 const STREAMS = 100;
 const CONNECT_MS = 10_000;
-/** The system then probes a silent connection, and ends it if the other side is gone. */
+/** After this idle time, TCP keep-alive probes detect a dead connection. */
 const KEEP_ALIVE_MS = 10_000;
 
 interface Connection {
@@ -17,12 +17,14 @@ interface Connection {
   streams: number;
 }
 
-/** Lets lasting requests share connections by HTTP/2. A run follows every pod, and a connection for each would take 200 kB. */
+/** Multiplexes long-lived requests over HTTP/2. A run streams from every pod, and each connection would take 200 kB. */
 export class SharedStreams {
   readonly #connections = new Set<Connection>();
   #isSupported = true;
 
-  /** Returns the body of a successful GET. Returns null after any failure, which an ordinary request can then explain. */
+  /**
+   * Returns the body of a successful GET. Returns null on any failure, so that the caller can fall back to HTTP/1.1.
+   */
   async open(url: URL, options: RequestOptions, { headers, signal }: ApiRequest): Promise<Readable | null> {
     if (!this.#isSupported) return null;
     const connection = [...this.#connections].find(({ streams }) => streams < STREAMS) ?? this.#connect(url, options);

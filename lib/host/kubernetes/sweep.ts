@@ -10,8 +10,8 @@ import { deleteLabelled, deleteObject, listMetadata, type ObjectKind, PART_LABEL
 import type { RightsMode } from "./rights.ts";
 import { connectToPlace, type PlaceRecord, type RunPlace } from "./run-place.ts";
 
-/** In the order of removal. Controllers go first, since they would replace pods. */
-const OF_NETWORK = [
+/** The kinds are listed in removal order. Controllers go first, since they would replace deleted pods. */
+const NETWORK_KINDS = [
   "StatefulSet",
   "Pod",
   "NetworkPolicy",
@@ -20,9 +20,9 @@ const OF_NETWORK = [
   "PersistentVolumeClaim",
   "Lease",
 ] as const;
-const OF_JOB = ["Job", "RoleBinding", "Role", "ServiceAccount"] as const;
-const LOOK_MS = 200;
-/** Time for a request of a process that has died to take effect. */
+const JOB_KINDS = ["Job", "RoleBinding", "Role", "ServiceAccount"] as const;
+const POLL_MS = 200;
+/** How long a request that was in flight when the runner died may take to complete. */
 const LANDING_MS = 2_000;
 /** A sweep gives up when nothing has disappeared for this long. */
 const STUCK_MS = 75_000;
@@ -32,7 +32,9 @@ export interface ObjectName {
   readonly name: string;
 }
 
-/** The objects to look at: all of a run, or those of one part. */
+type ListedObject = ObjectName & { readonly isTerminating: boolean };
+
+/** Selects all objects of a run, or only those of one part. */
 type Scope = RunPlace & { readonly part?: RunPart };
 
 /** Returns the id of an object in the inventory. */
@@ -42,7 +44,7 @@ export function objectId(namespace: string, { kind, name }: ObjectName): string 
 
 /** Returns the kinds of objects that a run may have. */
 export function kindsOf({ ownsNamespace, startsJob }: RightsMode): readonly ObjectKind[] {
-  return [...(ownsNamespace ? (["Namespace"] as const) : []), ...(startsJob ? OF_JOB : []), ...OF_NETWORK];
+  return [...(ownsNamespace ? (["Namespace"] as const) : []), ...(startsJob ? JOB_KINDS : []), ...NETWORK_KINDS];
 }
 
 function selectorOf({ runId, part }: Scope): string {
@@ -50,14 +52,11 @@ function selectorOf({ runId, part }: Scope): string {
 }
 
 /** Lists the objects that have a run's label. */
-export async function objectsOf(
-  api: KubeApi,
-  scope: Scope,
-): Promise<readonly (ObjectName & { readonly isLeaving: boolean })[]> {
+export async function objectsOf(api: KubeApi, scope: Scope): Promise<readonly ListedObject[]> {
   const lists = kindsOf(scope).map(async (kind) => {
     const found = await listMetadata(api, kind, scope.namespace, selectorOf(scope));
     const own = found.filter(({ name }) => kind !== "Namespace" || name === scope.namespace);
-    return own.map(({ name, deletionTimestamp }) => ({ kind, name, isLeaving: deletionTimestamp !== undefined }));
+    return own.map(({ name, deletionTimestamp }) => ({ kind, name, isTerminating: deletionTimestamp !== undefined }));
   });
   return (await Promise.all(lists)).flat();
 }
@@ -69,23 +68,23 @@ export async function objectsOf(
 export async function sweepCluster(api: KubeApi, scope: Scope): Promise<Removed> {
   const { clock, context } = api;
   const seen = new Set<string>();
-  let left: Awaited<ReturnType<typeof objectsOf>> = [];
+  let left: readonly ListedObject[] = [];
   // After the API server's restart, kubelets and controllers may wait two minutes before they watch it again.
-  const patienceMs = () => (api.wasAway ? 2 * STUCK_MS : STUCK_MS);
-  for (let emptyLooks = 0, changedAt = clock.now(); emptyLooks < 2 && clock.now() - changedAt < patienceMs(); ) {
+  const timeoutMs = () => (api.wasDown ? 2 * STUCK_MS : STUCK_MS);
+  for (let emptyPolls = 0, changedAt = clock.now(); emptyPolls < 2 && clock.now() - changedAt < timeoutMs(); ) {
     const before = left.length;
     left = await objectsOf(api, scope);
     if (left.length < before) changedAt = clock.now();
-    emptyLooks = left.length === 0 ? emptyLooks + 1 : 0;
+    emptyPolls = left.length === 0 ? emptyPolls + 1 : 0;
     for (const object of left) seen.add(objectId(scope.namespace, object));
-    const kinds = new Set(left.filter(({ isLeaving }) => !isLeaving).map(({ kind }) => kind));
-    // The Lease goes last, so that `clean` finds a run whose sweep broke off.
+    const kinds = new Set(left.filter(({ isTerminating }) => !isTerminating).map(({ kind }) => kind));
+    // The Lease goes last, so that `clean` can still find the run if the sweep is interrupted.
     if (left.some(({ kind }) => kind !== "Lease")) kinds.delete("Lease");
     for (const kind of kinds) {
       if (kind === "Namespace") await deleteObject(api, kind, scope.namespace, scope.namespace);
       else await deleteLabelled(api, kind, scope.namespace, selectorOf(scope));
     }
-    if (left.length > 0) await clock.sleep(Math.min(2_000, LOOK_MS + 10 * seen.size));
+    if (left.length > 0) await clock.sleep(Math.min(2_000, POLL_MS + 10 * seen.size));
   }
   return {
     removed: seen.size - left.length,

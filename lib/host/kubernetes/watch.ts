@@ -3,7 +3,7 @@ import { pause, withDeadline } from "../../core/wait.ts";
 import type { KubeApi } from "./api.ts";
 
 const RETRY_MS = 250;
-/** The server ends each watch after this time. One that lasts longer has lost its connection unnoticed. */
+/** The server ends each watch after this time. If a watch lasts longer, its connection has silently died. */
 const WATCH_SECONDS = 60;
 
 interface Watched {
@@ -11,7 +11,7 @@ interface Watched {
 }
 
 export interface WatchListener<T> {
-  /** Gets all objects, at first and after each break that may have hidden changes. */
+  /** Receives the full list at the start, and again after each disconnect that may have hidden changes. */
   all(objects: readonly T[]): void;
   changed(object: T, isDeleted: boolean): void;
 }
@@ -31,10 +31,8 @@ export async function watchObjects<T extends Watched>(
   let version: string | undefined;
   const follow = async (inner: AbortSignal) => {
     const query = `watch=1&allowWatchBookmarks=true&timeoutSeconds=${WATCH_SECONDS}&resourceVersion=${version}`;
-    for await (const { type, object } of api.stream<{ type: string; object: T }>(what, {
-      path: `${path}&${query}`,
-      signal: inner,
-    })) {
+    const request = { path: `${path}&${query}`, signal: inner };
+    for await (const { type, object } of api.stream<{ type: string; object: T }>(what, request)) {
       version = object.metadata?.resourceVersion;
       if (type === "ERROR") return;
       if (type !== "BOOKMARK") listener.changed(object, type === "DELETED");
@@ -46,12 +44,11 @@ export async function watchObjects<T extends Watched>(
       version = list.metadata?.resourceVersion;
       listener.all(list.items);
     }
-    await withDeadline({ clock: api.clock, what, timeoutMs: (WATCH_SECONDS + 10) * 1_000, signal }, follow).catch(
-      () => {
-        // The next list either works or reports the cause.
-        version = undefined;
-      },
-    );
+    const limit = { clock: api.clock, what, timeoutMs: (WATCH_SECONDS + 10) * 1_000, signal };
+    await withDeadline(limit, follow).catch(() => {
+      // List again, which either recovers or reports the cause.
+      version = undefined;
+    });
     await pause(api.clock, RETRY_MS, signal);
   }
 }

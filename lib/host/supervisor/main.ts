@@ -10,10 +10,10 @@ import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./protocol.t
 import { supervisorServer } from "./server.ts";
 import { SupervisedProgram, type SupervisorWorld } from "./supervised-program.ts";
 
-/** It outlasts a restart of the container, but not the pod. */
+/** This file survives a restart of the container, but not the replacement of the pod. */
 const STARTED_MARK = "/tmp/.nomos-run-started";
 /** Time for the last output to reach the runner. */
-const FAREWELL_MS = 100;
+const FLUSH_MS = 100;
 
 /**
  * Runs `nomos-run supervise`, the first process of a pod. That process can't be paused or killed from inside its
@@ -58,7 +58,7 @@ export async function runSupervisor(
   program.signal("SIGTERM");
   program.signal("SIGCONT");
   await program.changes.until(() => !program.isRunning);
-  await systemClock.sleep(FAREWELL_MS);
+  await systemClock.sleep(FLUSH_MS);
   return 0;
 }
 
@@ -67,7 +67,7 @@ function readSecret(name: string): Buffer | null {
   return existsSync(path) ? readFileSync(path) : null;
 }
 
-/** Reads the first start. Replaces placeholders with the addresses of Services, which the kubelet passes as variables. */
+/** Reads the boot instructions. Replaces placeholders with Service addresses, which the kubelet passes as variables. */
 function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
   const packed = readSecret(SECRET.boot);
   if (!packed) return null;
@@ -89,7 +89,8 @@ function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
 function install(folder: string): number {
   copyFileSync(process.execPath, join(folder, "nomos-run"));
   for (const library of new Set(readFileSync("/proc/self/maps", "utf8").match(/\/\S+\.so[.\d]*$/gm))) {
-    // A library of a distribution has its whole version in its name, but programs ask for the first number only.
+    // A distribution's libraries have the full version in their names, but programs link against the major version
+    // only.
     const name = basename(library).replace(/(\.so\.\d+)[.\d]*$/, "$1");
     copyFileSync(library, join(folder, name.startsWith("ld-") ? "ld.so" : name));
   }

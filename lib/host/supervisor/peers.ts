@@ -7,7 +7,9 @@ const ANSWER_MS = 400;
 const RETRY_MS = 100;
 const kept = new Agent({ keepAlive: true, maxSockets: 1 });
 
-/** Asks another supervisor whether it is there, or has started its program. No answer counts as no. */
+/**
+ * Asks another supervisor whether it is up, or whether it has started its program. Returns false if it doesn't respond.
+ */
 export function askPeer(
   host: string,
   question: Boot["after"]["are"],
@@ -21,12 +23,12 @@ export function askPeer(
   });
 }
 
-/** Waits for other supervisors. The runner has the deadline, since only it can tell what keeps their pods. */
+/** Waits for other supervisors. The runner enforces the timeout, since only it can find out why a pod is stuck. */
 export async function awaitPeers({ hosts, are }: Boot["after"], signal: AbortSignal): Promise<void> {
   const began = systemClock.now();
   for (const host of hosts) {
     while (!signal.aborted && !(await askPeer(host, are))) {
-      // In a large network, which takes long to come up, the first node couldn't answer everybody so often.
+      // Back off over time: a large network starts slowly, and constant polling would overload the first node.
       await pause(systemClock, Math.min(2_000, Math.max(RETRY_MS, (systemClock.now() - began) / 50)), signal);
     }
   }

@@ -4,14 +4,14 @@ import type { ProcessSignal } from "../../model/spawner.ts";
 
 /** The port of the supervisor in every pod: HTTP over TCP, and a time server over UDP. */
 export const SUPERVISOR_PORT = 18_083;
-/** The API server removes `Authorization` from the requests that it passes on. */
+/** A custom header, because the API server strips `Authorization` from proxied requests. */
 export const TOKEN_HEADER = "x-nomos-run-token";
 /** The folder with the pod's Secret, and the files in it. */
 export const SECRET = { folder: "/etc/nomos-run", token: "token", boot: "boot.json.gz" } as const;
 
 /**
- * When a supervisor starts its program by itself: `never`, `once` in the life of its pod, or `always`. With `always`, it
- * ends with the program, so that Kubernetes restarts both.
+ * Controls whether a supervisor starts its program unprompted: `never`, `once` per pod, or `always`. With `always`, it
+ * exits together with the program, so that Kubernetes restarts both.
  */
 export type Autostart = "never" | "once" | "always";
 
@@ -24,7 +24,7 @@ export interface Launch {
   readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
 }
 
-/** The first start of a node. */
+/** The instructions for a node's first start. */
 export interface Boot {
   readonly launch: Launch;
   /** The pod is ready when this port accepts connections. */
@@ -34,7 +34,7 @@ export interface Boot {
    * own chain. So the first node waits until all others are `there`, and they wait until it has `started`.
    */
   readonly after: { readonly hosts: readonly string[]; readonly are: "there" | "started" };
-  /** In an exported network, the names of nodes by the placeholders for their addresses. */
+  /** In an exported network, maps each placeholder address to a node name. */
   readonly placeholders?: Readonly<Record<string, string>>;
 }
 
@@ -47,41 +47,44 @@ export interface ProgramExit {
 export interface ProgramState {
   /** The number of the latest start; 0 before the first. */
   readonly start: number;
-  /** The end of that start; null until then. */
+  /** How the program of that start exited; null while it is running. */
   readonly exit: ProgramExit | null;
 }
 
-/** A place in a supervisor's output. A restarted supervisor has another id and counts from 0. */
+/** A position in a supervisor's output. A restarted supervisor has a new id and counts from 0 again. */
 export interface OutputPlace {
   readonly id: string;
   readonly offset: number;
 }
 
-/** A line of the answer to `/follow`: the output up to a place, and the program's state at that point. */
-export interface News {
+/** One line of the response to `/follow`: the output up to a position, and the program's state at that point. */
+export interface Update {
   readonly base64: string;
   readonly place: OutputPlace;
   readonly state: ProgramState;
 }
 
-/** A supervisor's calls. Each is a POST of JSON to its name, and may be repeated. */
+/** A supervisor's API. Each call is an idempotent POST with a JSON body to `/NAME`. */
 export interface SupervisorCalls {
   start(body: { start: number; launch: Launch }): null;
   /** Returns false if that start has ended. */
   signal(body: { start: number; signal: ProcessSignal }): boolean;
-  /** Asks the kernel about the program; null if it isn't running. */
+  /** Returns the state of the program's process; null if it isn't running. */
   look(body: null): { paused: boolean; identity: string; usage: ProcessUsage | null } | null;
-  /** Tells whether any of these paths exists. */
+  /** Returns true if any of these paths exists. */
   has(body: { paths: readonly string[] }): boolean;
   /** Empties the folder. */
   wipe(body: null): null;
   /** Lists the files below a path. `/file?path=` returns one of them. */
   list(body: { path: string }): readonly string[];
-  /** Tells whether another supervisor answers: on a new connection, or on one that is kept from call to call. */
+  /** Returns true if another supervisor responds, over either a new or a persistent connection. */
   reach(body: { host: string; connection: "new" | "kept" }): boolean;
 }
 
-/** Converts files for a {@link Launch}. */
+export type CallName = keyof SupervisorCalls;
+export type CallBody<Name extends CallName> = Parameters<SupervisorCalls[Name]>[0];
+export type CallResult<Name extends CallName> = ReturnType<SupervisorCalls[Name]>;
+
 export function launchFiles(files: readonly RenderedFile[]): Launch["files"] {
   return files.map(({ path, content }) =>
     typeof content === "string"

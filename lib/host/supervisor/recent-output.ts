@@ -1,14 +1,14 @@
-/** Enough for the minute that an API server may be away. It counts against the pod's memory. */
-const MOST_BYTES = 8 * 2 ** 20;
+/** Large enough to cover a one-minute outage of the API server. It counts towards the pod's memory limit. */
+const MAX_BYTES = 8 * 2 ** 20;
 
-/** The newest output of a program, so that a reader who reconnects continues without a gap. */
+/** A ring buffer of a program's latest output, so that a reader can reconnect without missing any. */
 export class RecentOutput {
   readonly #ring: Buffer;
   /** The number of bytes written so far. */
   end = 0;
 
-  constructor(mostBytes = MOST_BYTES) {
-    this.#ring = Buffer.allocUnsafe(mostBytes);
+  constructor(maxBytes = MAX_BYTES) {
+    this.#ring = Buffer.allocUnsafe(maxBytes);
   }
 
   append(bytes: Buffer): void {
@@ -19,7 +19,7 @@ export class RecentOutput {
     }
   }
 
-  /** Returns everything from an offset on. A note replaces what is no longer there. */
+  /** Returns the output from an offset on. A note replaces any part that has been overwritten. */
   from(offset: number): Buffer {
     const size = this.#ring.length;
     const first = Math.max(offset, this.end - size);

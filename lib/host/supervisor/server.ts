@@ -9,24 +9,27 @@ import { pipeline } from "node:stream/promises";
 import { errorText } from "../../core/errors.ts";
 import { systemClock } from "../machine/system-clock.ts";
 import { askPeer } from "./peers.ts";
-import { type News, type OutputPlace, type SupervisorCalls, TOKEN_HEADER } from "./protocol.ts";
+import {
+  type CallBody,
+  type CallName,
+  type CallResult,
+  type OutputPlace,
+  TOKEN_HEADER,
+  type Update,
+} from "./protocol.ts";
 import type { SupervisedProgram } from "./supervised-program.ts";
 
-/** Load balancers close connections that stay silent. */
+/** Heartbeats keep load balancers from closing an idle connection. */
 const HEARTBEAT_MS = 15_000;
-/** Collects the output of a busy program into fewer messages. */
+/** This delay batches the output of a busy program into fewer messages. */
 const GATHER_MS = 20;
 
-type Handlers = {
-  readonly [Name in keyof SupervisorCalls]: (
-    body: Parameters<SupervisorCalls[Name]>[0],
-  ) => ReturnType<SupervisorCalls[Name]> | Promise<ReturnType<SupervisorCalls[Name]>>;
-};
+type Handlers = { readonly [Name in CallName]: (body: CallBody<Name>) => CallResult<Name> | Promise<CallResult<Name>> };
 
 interface Served {
   readonly program: SupervisedProgram;
   readonly folder: string;
-  /** Without one, nobody can control the program. */
+  /** Without a token, nobody can control the program. */
   readonly token: Buffer | null;
   /** The port that shows whether the program is ready. */
   readonly port: number | undefined;
@@ -53,10 +56,10 @@ export function supervisorServer({ program, folder, token, port }: Served): Serv
     if (given.length !== token?.length || !timingSafeEqual(given, token)) throw new Error("the token is wrong");
     if (name === "follow")
       return follow(program, { id, offset: query.get("id") === id ? Number(query.get("offset")) : 0 }, response);
-    // With another type, the API server would rewrite the links in the report's page.
+    // With any other content type, the API server would rewrite the links in the HTML report.
     response.setHeader("content-type", "application/octet-stream");
     if (name === "file") return pipeline(createReadStream(join(folder, query.get("path") ?? "")), response);
-    if (!Object.hasOwn(handlers, name)) throw new Error(`there is no call ${name}`);
+    if (!Object.hasOwn(handlers, name)) throw new Error(`unknown call ${name}`);
     return response.end(JSON.stringify(await handlers[name as keyof Handlers]((await json(request)) as never)));
   };
 
@@ -79,7 +82,7 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
     look: () => program.look(),
     has: ({ paths }) => paths.some((path) => existsSync(join(folder, path))),
     wipe() {
-      // That folder belongs to the file system of a volume.
+      // `lost+found` belongs to the volume's file system.
       const names = readdirSync(folder).filter((name) => name !== "lost+found");
       for (const name of names) rmSync(join(folder, name), { recursive: true });
       return null;
@@ -95,22 +98,22 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
   };
 }
 
-/** Sends output and states as they come, until the reader leaves. */
+/** Streams output and state changes until the client disconnects. */
 async function follow(program: SupervisedProgram, from: OutputPlace, response: ServerResponse): Promise<void> {
   const { output, changes } = program;
   response.writeHead(200, { "content-type": "application/x-ndjson" });
   for (let { offset } = from; !response.destroyed; ) {
     const { state } = program;
-    const news: News = {
+    const update: Update = {
       base64: output.from(offset).toString("base64"),
       place: { id: from.id, offset: output.end },
       state,
     };
     offset = output.end;
-    await new Promise((written) => response.write(`${JSON.stringify(news)}\n`, written));
+    await new Promise((written) => response.write(`${JSON.stringify(update)}\n`, written));
     await systemClock.sleep(GATHER_MS);
-    const hasNews = () => output.end > offset || program.state !== state;
-    await changes.until(hasNews, AbortSignal.timeout(HEARTBEAT_MS)).catch(() => undefined); // A heartbeat is due.
+    const hasUpdate = () => output.end > offset || program.state !== state;
+    await changes.until(hasUpdate, AbortSignal.timeout(HEARTBEAT_MS)).catch(() => undefined); // A heartbeat is due.
   }
 }
 

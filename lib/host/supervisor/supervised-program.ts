@@ -14,10 +14,10 @@ import { RecentOutput } from "./recent-output.ts";
 
 /** A shell's exit code for a program that doesn't exist. */
 const NOT_STARTED = 127;
-/** Time for the last output after the exit. A process that left the group may hold the pipes for ever. */
+/** How long to wait for output after the exit. A process that left the group could keep the pipes open forever. */
 const DRAIN_MS = 500;
 
-/** The program of a pod, over all its starts. */
+/** The program in a pod, across all its restarts. */
 export class SupervisedProgram {
   readonly output = new RecentOutput();
   /** Reports new output and new states. */
@@ -34,7 +34,7 @@ export class SupervisedProgram {
     return this.state.start > 0 && this.state.exit === null;
   }
 
-  /** Writes the files and starts the program, unless this start was made before. */
+  /** Writes the files and starts the program. Ignores a repeated request with the same start number. */
   start(start: number, { program, args, env, files }: Launch): void {
     if (start <= this.state.start) return;
     if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
@@ -57,7 +57,7 @@ export class SupervisedProgram {
     for (const pipe of pipes) pipe.on("data", (bytes: Buffer) => this.#print(bytes));
     child.once("error", (error) => this.#print(Buffer.from(`[nomos-run] can't start the program: ${error.message}\n`)));
     child.once("exit", () => {
-      // Its own children would keep its ports.
+      // Kill any remaining children, which would keep the ports open.
       this.signal("SIGKILL");
       this.#pid = undefined;
       void systemClock.sleep(DRAIN_MS).then(() => pipes.map((pipe) => pipe.destroy()));
@@ -96,7 +96,7 @@ export class SupervisedProgram {
   }
 }
 
-/** A supervisor's connections to its process. */
+/** The environment, working folder and standard output of the supervisor's process. */
 export interface SupervisorWorld {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly folder: string;

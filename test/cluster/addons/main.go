@@ -1,4 +1,4 @@
-// Addons holds what the test cluster needs beside Kubernetes: etcd, an enforcer of network policies and a volume
+// Addons bundles what the test cluster needs besides Kubernetes: etcd, a network policy enforcer and a volume
 // provisioner. The first argument names the program.
 package main
 

@@ -25,7 +25,7 @@ func init() {
 	programs["volumes"] = newVolumesCommand
 }
 
-// newVolumesCommand gives each claim of the class a folder of the node, and removes the folder with the claim.
+// newVolumesCommand gives each claim of the class a folder on the node, and removes the folder with the claim.
 // Kubernetes' own provisioner of this kind makes folders that only root can write to.
 func newVolumesCommand() *cobra.Command {
 	var kubeconfig, node, folder string

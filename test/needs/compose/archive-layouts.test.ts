@@ -70,7 +70,7 @@ test("loads the image from archives of every layout and compression", async (t) 
   docker("image", "rm", "-f", built.id);
   const layout = (name: string) => new Layout(join(cwd, name));
 
-  // The layout of Docker 25 and newer: blobs instead of named files, and both tables of contents.
+  // The layout of Docker 25 and newer: blobs instead of named files, with both manifest.json and index.json.
   const newer = layout("newer");
   const blobs = {
     config: newer.blob(`${OCI}.config.v1+json`, config),
@@ -148,9 +148,9 @@ test("loads the image from archives of every layout and compression", async (t) 
   const partial = layout("partial").write("c.json", config);
   partial.write("manifest.json", [{ Config: "c.json", RepoTags: null, Layers: ["gone.tar"] }]);
   const refused: readonly [archive: string, why: RegExp][] = [
-    [join(cwd, "plain.tar"), /plain\.tar is not an image archive: its end is missing/],
-    [join(cwd, "copy.tar.gz"), /copy\.tar\.gz is not an image archive: its end is missing/],
-    [join(cwd, "several.tar.zst"), /several\.tar\.zst is not an image archive: its end is missing/],
+    [join(cwd, "plain.tar"), /plain\.tar is not an image archive: it is truncated/],
+    [join(cwd, "copy.tar.gz"), /copy\.tar\.gz is not an image archive: it is truncated/],
+    [join(cwd, "several.tar.zst"), /several\.tar\.zst is not an image archive: it is truncated/],
     [join(cwd, "odd.tar.xz"), /is not an image archive: it is compressed with xz$/],
     [partial.pack(join(cwd, "partial.tar")), /it is incomplete: gone\.tar is missing/],
     [
@@ -163,7 +163,7 @@ test("loads the image from archives of every layout and compression", async (t) 
   }
 });
 
-test("recognises an archive by its name, even with a browser's copy mark", (t) => {
+test("recognises an archive by its name, even if a browser has added a suffix such as (1)", (t) => {
   const files = [
     "a.tar",
     "a (1).tar",

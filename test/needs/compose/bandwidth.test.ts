@@ -13,12 +13,12 @@ import { openTransport, startOn } from "../../unit/deployers/processes/start-on.
 
 const run = promisify(execFile);
 const RATE_KBIT = 2_000;
-/** Least rate of an unlimited connection, even on an overloaded machine. */
+/** An unlimited connection reaches at least this rate, even on an overloaded machine. */
 const FREE_KBIT = 10 * RATE_KBIT;
 
 /**
- * Measures the kbit/s that a connection to the first argument receives, over this many ms from the first byte on. A
- * node that has just started may not listen yet, so refused connections are tried again.
+ * Connects to the address in its first argument and measures the download rate in kbit/s for a given time after the
+ * first byte. Retries refused connections, since a node that has just started may not be listening yet.
  */
 const RECEIVER = `
 const [host, port, ms] = process.argv.slice(1);

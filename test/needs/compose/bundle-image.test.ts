@@ -74,7 +74,7 @@ test("builds an image of real nodes from a bundle, with and without a base image
   assert.equal(docker("ps", "-aq", "--filter", `ancestor=${image}:bundle`), "");
 });
 
-test("says why a bundle can't become an image", async (t) => {
+test("explains why an image can't be built from an unusable bundle", async (t) => {
   const cwd = scratch(t);
   const rows: readonly [what: string, args: readonly string[], says: RegExp][] = [
     ["no bundle", [], /^error NR-TASK-OPTION: task build-image needs a bundle/],

@@ -6,7 +6,7 @@ import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { listenAt, openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 import { sshServer, virtualEngine } from "./ways-to-engine.ts";
 
-/** More than sshd allows as simultaneous logins, or as sessions in one connection. */
+/** This exceeds sshd's limits for concurrent logins and for sessions per connection. */
 const NODES = 12;
 
 test(`runs and removes ${NODES} nodes in an engine over ssh with one login`, async (t) => {
@@ -32,7 +32,7 @@ test("waits for an engine in a virtual machine to free a restarting node's port"
   const forwarder = await listenAt(run.cluster.node("validator-0").bound);
   const started = control.start("validator-0");
   const began = systemClock.now();
-  // Longer than any engine on this machine's own kernel needs.
+  // A native engine never holds a port for this long.
   await systemClock.sleep(6_000);
   await forwarder[Symbol.asyncDispose]();
   await started;

@@ -38,7 +38,7 @@ test("connects to this machine's engine and reads its version", async () => {
   assert.equal(typeof info.Containers, "number");
 });
 
-test("tells missing and silent engines apart, and reports a missing one within a second", async (t) => {
+test("distinguishes a missing engine from an unresponsive one, and reports a missing one within a second", async (t) => {
   const folder = folderOf(t);
   const at = (name: string) => connectEngine(engineAddress({ DOCKER_HOST: `unix://${folder}/${name}` }), systemClock);
   const closed = `tcp://127.0.0.1:${await freePort()}`;
@@ -54,7 +54,7 @@ test("tells missing and silent engines apart, and reports a missing one within a
   for (const socket of connections) socket.destroy();
 });
 
-test("gives each refusal of an engine its own error code", async () => {
+test("maps each kind of engine error to its own error code", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const missing = () =>
     engine.does("create a container", (docker) => docker.createContainer({ Image: "nomos-run-none:1" }));
@@ -69,7 +69,7 @@ test("gives each refusal of an engine its own error code", async () => {
   }
 });
 
-test("finds the engine in contexts and variables like Docker's own client", (t) => {
+test("resolves the engine's address from contexts and variables as the Docker CLI does", (t) => {
   const folder = folderOf(t);
   const id = createHash("sha256").update("far").digest("hex");
   mkdirSync(join(folder, "contexts/meta", id), { recursive: true });

@@ -33,7 +33,7 @@ function median({ trips }: Measured, peer: number): number {
   return sorted[50] ?? Number.NaN;
 }
 
-// This machine's kernel may lack netem, so the test runs one that has it as a program.
+// This machine's kernel may lack netem, so the test boots a user-mode Linux that has it.
 test("delays packets only to the chosen peers and keeps them in order", {
   skip: !existsSync(KERNEL) && "needs user-mode-linux",
 }, (t) => {
@@ -90,7 +90,7 @@ test("delays packets only to the chosen peers and keeps them in order", {
       trips.map((_, i) => i),
     );
   }
-  // The bytes alone take 1.6 s.
+  // At this bandwidth, the transfer alone takes 1.6 s.
   t.diagnostic(`200 kB: ${[before, under, after].map(({ stream }) => Math.round(stream)).join(", ")} ms`);
   assert.ok(under.stream > 1_500 && before.stream < 1_000 && after.stream < 1_000);
 });

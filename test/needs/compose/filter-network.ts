@@ -21,7 +21,7 @@ import type { InventoryItem } from "../../../lib/model/inventory.ts";
 
 const run = promisify(execFile);
 
-/** Runs Docker's own program. */
+/** Runs the Docker CLI. */
 export async function docker(...args: string[]): Promise<string> {
   const { stdout } = await run("docker", args);
   return stdout.trim();
@@ -80,7 +80,7 @@ export class Peer {
     return this.#ask(`talk?to=${to.address}&number=${ms}`) as Promise<string>;
   }
 
-  /** Does the same over a new connection. */
+  /** Sends a byte to another peer and back over a new connection. */
   dial(to: Peer, ms: number): Promise<string> {
     return this.#ask(`dial?to=${to.address}&number=${ms}`) as Promise<string>;
   }
@@ -168,7 +168,7 @@ export async function toolsLeft({ runId }: Pick<PeerNetwork, "runId">): Promise<
 }
 
 export interface PeerCapture extends AsyncDisposable {
-  /** Returns the packets between the two so far, each as a line with protocol, source, destination and length. */
+  /** Returns the packets captured so far, one per line with protocol, source, destination and length. */
   lines(): Promise<readonly string[]>;
 }
 

@@ -24,14 +24,14 @@ function serve(apiPort: number, peerPort: number): void {
     const from = socket.remoteAddress?.replace("::ffff:", "") ?? "";
     socket.on("data", (bytes) => {
       tcp[from] = (tcp[from] ?? 0) + bytes.length;
-      // Returns a single byte; discards longer data.
+      // Echoes a single byte and discards anything longer.
       if (bytes.length === 1) socket.write(bytes);
     });
     socket.once("end", () => socket.end("whole"));
     socket.on("error", () => socket.destroy());
   }).listen(peerPort);
 
-  /** Returns what has arrived, including datagrams that this process hasn't read yet because it stood still. */
+  /** Returns what has arrived, including datagrams that this process hasn't read yet because it was stalled. */
   async function got(): Promise<object> {
     for (let before = -1; before !== read; await nextTurn()) before = read;
     return { udp, tcp };
@@ -52,7 +52,7 @@ function serve(apiPort: number, peerPort: number): void {
     return { sent, errors: [...errors] };
   }
 
-  /** Sends a byte and waits for its return, over the existing connection or a new one. */
+  /** Sends a byte and waits for the echo, over the existing connection or a new one. */
   async function talk(to: string, ms: number, isNew: boolean): Promise<string> {
     if (isNew || !kept.has(to)) {
       const opened = connect(peerPort, to);

@@ -110,9 +110,9 @@ test("shapes traffic only to delayed or limited peers", () => {
   ];
   assert.deepEqual(shapingOf({ incoming: [], outgoing }).split("\n"), [
     "qdisc add root handle 1: htb",
-    // Uniform from 300 to 400 ms.
+    // The delay is uniformly distributed between 300 and 400 ms.
     ...ofClass("1:1", "netem limit 10000 delay 350000us 50000us rate 10000000kbit", "198.19.4.10"),
-    // 20 ms of 20 Mbit/s.
+    // The burst holds 20 ms of traffic at 20 Mbit/s.
     ...ofClass("1:2", "tbf rate 20000kbit burst 50000b limit 550000b", "198.19.4.11"),
     ...ofClass("1:3", "netem limit 10000 delay 500us 0us rate 64kbit", "198.19.4.13"),
     "",

@@ -27,7 +27,7 @@ test("limits the bandwidth to one peer only", async (t) => {
   // Runs separately, because its acknowledgements would wait in the limited queue.
   await streamsFast(b, a);
   t.diagnostic(`400 kB in ${Math.round(slow)} ms at 500 kbit/s`);
-  // The bytes alone take 6.4 s, minus the first burst.
+  // At this bandwidth, the transfer takes 6.4 s, minus the first burst.
   assert.ok(slow > 5_800 && slow < 30_000, `${slow} ms`);
 
   await docker("restart", "-t", "1", a.container);
@@ -57,7 +57,7 @@ test("refuses a bandwidth limit that the kernel or the tools don't support", asy
   });
 });
 
-test("delays packets, or refuses to if the kernel can't", async (t) => {
+test("delays packets, or reports that the kernel doesn't support it", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const kernel = await kernelCan(network.engine, { ...network, clock: systemClock });

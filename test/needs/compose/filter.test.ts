@@ -13,7 +13,7 @@ const CLEAR: Traffic = { incoming: [], outgoing: [] };
 /** Time limit for an echo before it counts as lost. */
 const SOON_MS = 300;
 
-/** Number of datagrams that a peer's buffer holds while the peer stands still. */
+/** Number of datagrams that a peer's buffer holds while the peer is stalled. */
 const BATCH = 200;
 
 /** Returns rules that block all packets from and to a peer. */
@@ -36,7 +36,7 @@ async function timed(t: test.TestContext, what: string, work: () => Promise<unkn
   t.diagnostic(`${what}: ${Math.round(performance.now() - from)} ms`);
 }
 
-/** Waits for an echo over the existing connection, which sends lost bytes again. */
+/** Waits for an echo over the existing connection, which retransmits lost bytes. */
 async function heals(from: Peer, to: Peer): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -79,7 +79,7 @@ test("blocks every packet between two peers without errors or effects on others"
     a.talk(c, 5_000),
     c.talk(b, 5_000),
   ]);
-  // Datagrams count as sent, as in any network.
+  // As on a real network, the sender gets no error for dropped datagrams.
   const sent = { sent: 100, errors: [] };
   assert.deepEqual(heard, ["silence", "silence", "silence", "silence", sent, sent, "echo", "echo"]);
   const after = await b.got();
@@ -87,7 +87,7 @@ test("blocks every packet between two peers without errors or effects on others"
   if (seen) assert.deepEqual(await seen.lines(), []);
   const inForce = await filters.inForce(a.container);
   assert.deepEqual(inForce?.incoming, [{ from: b.address, loss: 1, seen: 0, dropped: 0 }], "b itself sent nothing");
-  // 100 datagrams, and attempts over two connections.
+  // The count includes 100 datagrams and the attempts on two connections.
   assert.ok((inForce?.outgoing[0]?.dropped ?? 0) >= 102, `${inForce?.outgoing[0]?.dropped} packets`);
 
   await timed(t, "healed", () => Promise.all([a, b].map(({ container }) => filters.apply(container, CLEAR))));
@@ -134,7 +134,7 @@ test("loses about 30 % of 2,000 datagrams at a loss of 0.3", async (t) => {
   assert.ok(Math.abs((rule?.dropped ?? 0) - 600) <= 123, `${rule?.dropped} of 2000 were lost`);
 });
 
-test("uses the older iptables if the newer one doesn't work", async (t) => {
+test("falls back to legacy iptables if the nftables variant doesn't work", async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own) || !own.files.some(({ path }) => path.endsWith("/xtables-legacy-multi"))) {
     return t.skip("this machine has no older one");
@@ -158,7 +158,7 @@ test("uses the older iptables if the newer one doesn't work", async (t) => {
   await nothingIsLeft(network);
 });
 
-test("keeps a restarted peer cut off through the other side's rules until its own are back", async (t) => {
+test("the other side's rules keep a restarted peer cut off until its own rules are restored", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -179,7 +179,7 @@ test("keeps a restarted peer cut off through the other side's rules until its ow
   await nothingIsLeft(network);
 });
 
-test("skips unchanged rules, and accepts paused and ended containers", async (t) => {
+test("doesn't reapply unchanged rules, and handles paused and exited containers", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -188,7 +188,7 @@ test("skips unchanged rules, and accepts paused and ended containers", async (t)
   await a.send(b, 10);
   const counted = await filters.inForce(b.container);
   assert.equal(counted?.incoming[0]?.seen, 10);
-  // Rules that were applied again would count from 0.
+  // Reapplying the rules would have reset the counters.
   assert.equal(await filters.apply(b.container, cutOff(a)), true);
   assert.deepEqual(await filters.inForce(b.container), counted);
   await docker("unpause", b.container);
@@ -207,7 +207,7 @@ test("skips unchanged rules, and accepts paused and ended containers", async (t)
   for (const { item, gone } of network.inventory) assert.equal(await gone(), true, item.id);
 });
 
-test("applies the latest rules to five containers at once", async (t) => {
+test("applies the latest rules to five containers concurrently", async (t) => {
   const network = await startPeers(t, ["a", "b", "c", "d", "e"]);
   const { filters, peers } = network;
   const others = (peer: Peer) => peers.filter((other) => other !== peer);
@@ -236,7 +236,7 @@ test("applies the latest rules to five containers at once", async (t) => {
   await nothingIsLeft(network);
 });
 
-test("reports rules that the kernel refuses, and applies later ones completely", async (t) => {
+test("reports rules that the kernel rejects, and applies the next rules in full", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -246,7 +246,7 @@ test("reports rules that the kernel refuses, and applies later ones completely",
     code: "NR-DOCKER-FILTER",
     message: /^the packet filter of \S+-a refused the rules: .*probability/s,
   });
-  // The current rules are unknown now, so clear rules are applied too.
+  // The current rules are unknown after the failure, so even an empty rule set is applied.
   assert.equal(await filters.apply(a.container, CLEAR), true);
   await docker("network", "disconnect", network.network, a.container);
   await assert.rejects(filters.apply(a.container, { incoming: [], outgoing: [limited] }), {

@@ -28,7 +28,7 @@ const run = (program: string, ...args: string[]) => execFileSync(program, args, 
 const docker = (...args: string[]) => run("docker", ...args);
 const target = { name: `linux-${process.arch}`, platform: "linux", arch: process.arch };
 
-test("builds an archive without an engine that build-image and docker can load", async (t) => {
+test("build-image and docker can load an archive that was built without an engine", async (t) => {
   const cwd = scratch(t);
   const version = run(EXECUTABLE, "--version");
   const build = /nomos-run (\S+ \(.*\))/.exec(version)?.[1] ?? assert.fail(version);
@@ -44,7 +44,7 @@ test("builds an archive without an engine that build-image and docker can load",
   assert.match(again.stdout + again.stderr, /:archive already exists: sha256:/);
   assert.equal(docker("run", "--rm", "--network=none", tag, "--version"), version);
 
-  // Docker's own client loads it too.
+  // The Docker CLI can load it too.
   const name = /Loaded image: (\S+)/.exec(docker("load", "-i", path))?.[1] ?? assert.fail("it has no name");
   t.after(() => docker("image", "rm", "-f", name));
   assert.match(name, /^nomos-run-node:[0-9a-f]{12}$/);
@@ -64,7 +64,7 @@ test("builds an archive without an engine that build-image and docker can load",
   assert.deepEqual(licences, ["ca-certificates", "libc6", "libgcc-s1", "libstdc++6"]);
 });
 
-test("refuses archives for another engine or program before loading them", async (t) => {
+test("rejects an archive for another architecture or build before loading it", async (t) => {
   const folder = scratch(t);
   const engine = await connectEngine(engineAddress({}), systemClock);
   const text = (path: string, content: string): TarEntry => {

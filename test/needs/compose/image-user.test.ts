@@ -122,7 +122,7 @@ test("runs nodes as their image's user", async (t) => {
     code: "NR-DOCKER-IMAGE",
     message: `the image ${unknown} runs as the user nobody-here, who is not in its /etc/passwd`,
   });
-  // Some distributions have links into a store instead of files.
+  // Some distributions, such as NixOS, use symlinks into a store instead of regular files.
   const linked = withUser(t, base, "app", (container) => {
     const link = `mkdir -p etc node store && docker cp ${container}:/etc/passwd store/users && ln -s ../store/users etc/passwd`;
     execFileSync("sh", ["-c", `cd $(mktemp -d) && ${link} && tar c . | docker cp - ${container}:/ && rm -r "$PWD"`]);

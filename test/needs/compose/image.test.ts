@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { NodeImages } from "../../../lib/deployers/compose/node-images.ts";
+import { nodeImages } from "../../../lib/deployers/compose/node-images.ts";
 import { runOnce } from "../../../lib/host/docker/containers/run-once.ts";
 import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
@@ -15,7 +15,7 @@ import { runProgram } from "../../unit/tasks/processes/support/program.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" });
 
-test("builds an image with only the program and its libraries, and without root", async (t) => {
+test("builds a non-root image that contains only the program and its libraries", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const files = await rootFilesOf({ file: process.execPath, path: "/usr/bin/node" }, systemClock);
   const wanted = { name: `nomos-run-test-${process.pid}`, files, command: ["/usr/bin/node"] };
@@ -37,7 +37,7 @@ test("builds an image with only the program and its libraries, and without root"
   assert.deepEqual(own.toSorted(), ["usr/bin/node", ...libraries.map((path) => path.slice(1))].toSorted());
 });
 
-test("builds an image of this program once and finds it again", async (t) => {
+test("builds the nomos-run image once and then reuses it", async (t) => {
   const tag = `nomos-run-test-${process.pid}:task`;
   t.after(() => docker("image", "rm", "-f", tag));
   const cwd = scratch(t);
@@ -52,13 +52,13 @@ test("builds an image of this program once and finds it again", async (t) => {
   );
 });
 
-test("keeps a library beside the program that it came with", async (t) => {
+test("keeps a bundled library next to its program", async (t) => {
   const folder = scratch(t);
   const compile = (...args: string[]) => execFileSync("cc", args, { cwd: folder });
   writeFileSync(join(folder, "own.c"), "int own(void) { return 0; }\n");
   writeFileSync(join(folder, "main.c"), "int own(void);\nint main(void) { return own(); }\n");
   compile("-shared", "-fPIC", "-o", "libown.so", "own.c");
-  // An engine refuses an image with several spellings of one folder.
+  // An engine rejects an image that refers to one folder by several paths.
   for (const place of ["$ORIGIN", "$ORIGIN/."]) {
     compile("-o", "program", "main.c", "-L.", "-lown", `-Wl,-rpath,${place}`);
     const files = await rootFilesOf({ file: join(folder, "program"), path: "/usr/bin/program" }, systemClock);
@@ -67,16 +67,14 @@ test("keeps a library beside the program that it came with", async (t) => {
   }
 });
 
-test("adds the files that a node needs to its image, with the libraries of programs among them", async (t) => {
+test("adds a node's extra files to its image, including the libraries that extra programs need", async (t) => {
   const engine = await connectEngine(engineAddress(process.env), systemClock);
   const folder = scratch(t);
   // The second program needs a library that the first doesn't.
   copyFileSync("/bin/grep", join(folder, "prover"));
   writeFileSync(join(folder, "key"), "the key\n");
   const extras = { "/opt/circuits": folder, "/opt/single": join(folder, "key") };
-  const { image } = await new NodeImages(engine, systemClock, "extras").of({
-    program: { path: "/usr/bin/env", extras },
-  });
+  const { image } = await nodeImages(engine, systemClock, "extras")({ path: "/usr/bin/env", extras });
   t.after(() => engine.docker.getImage(image).remove());
   const Cmd = ["/opt/circuits/prover", "key", "/opt/circuits/key", "/opt/single"];
   const settings = { name: `nomos-run-extras-${process.pid}`, Image: image, Cmd, HostConfig: { NetworkMode: "none" } };

@@ -26,7 +26,8 @@ import { openTransport, startOn } from "../../unit/deployers/processes/start-on.
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
 /**
- * Prints numbers: first more than the engine keeps, then some at a time without end. Restarts from 0 after each start.
+ * Prints consecutive numbers: first more than the engine retains, then a few at a time forever. Starts from 0 again
+ * after each restart.
  */
 const COUNTS = `
 const fs = require("fs");
@@ -103,7 +104,7 @@ test("keeps a running container's log complete despite long output and restarts"
   );
 });
 
-test("removes only the oldest lines of a full log and notes it", async (t) => {
+test("removes only the oldest lines of a full log and adds a note about it", async (t) => {
   const folder = scratch(t);
   const path = join(folder, "a.log");
   writeFileSync(path, "what an earlier start said\n");

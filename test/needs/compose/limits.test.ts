@@ -22,7 +22,7 @@ interface HeldTo {
   readonly NanoCpus: number;
 }
 
-/** Returns the limits of a node's container according to Docker's own program. */
+/** Returns the limits of a node's container according to the Docker CLI. */
 function heldTo(cluster: Cluster, name: string): HeldTo {
   const node = cluster.node(name);
   const container = node.state === "running" ? node.handle.replace("container ", "") : assert.fail(node.why);
@@ -63,7 +63,7 @@ test("limits memory and processors, and reports a node that runs out of memory",
   const { why, expected } = ended as unknown as { why: string; expected: boolean };
   assert.equal(why, "SIGKILL, out of memory: its container's limit is 160.5 MiB");
   assert.equal(expected, false);
-  // The next end has its own reason.
+  // The next exit must not be blamed on memory too.
   await cluster.control.start("validator-1");
   await cluster.control.kill("validator-1");
   const again = events.filter((event) => event.type === "node.ended").at(-1);

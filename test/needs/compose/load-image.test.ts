@@ -69,7 +69,7 @@ test("loads an image into containerd, which runs it", {
   assert.equal(ctr("run", "--rm", `docker.io/library/${image}`, "said", "/usr/bin/echo", "here"), "here\n");
 });
 
-test("loads an image into each kind of cluster with its own program", async (t) => {
+test("loads an image into each kind of cluster with that cluster's tool", async (t) => {
   const cwd = scratch(t);
   const image = await smallImage(t);
   const rows = [
@@ -126,7 +126,7 @@ test("refuses a missing or ambiguous cluster before it saves the image", async (
     [
       ["image=no/such:image"],
       tools(cwd, ["k3d"]),
-      /NR-DOCKER-IMAGE: the engine doesn't have the image no\/such:image\n {2}nomos-run downloads no images/,
+      /NR-DOCKER-IMAGE: the engine doesn't have the image no\/such:image\n {2}nomos-run doesn't pull images/,
     ],
     [["to=containerd", "address=/no/socket", "archive=none.tar"], PATH, /NR-HOST-COMMAND: .*ctr .*none.tar/],
   ];

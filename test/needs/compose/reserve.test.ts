@@ -30,7 +30,7 @@ function runOf(runId: string) {
   };
 }
 
-test("gives each cell enough separate ports below the ephemeral range", () => {
+test("each address set has enough unique ports below the ephemeral range", () => {
   const names = Array.from({ length: MOST_NODES }, (_, i) => `validator-${i}`);
   const all = [...candidatesOf("a", names, "127.0.0.1")];
   const places = all.flatMap(({ nodes }) => nodes.flatMap(({ reach }) => [reach?.apiPort, reach?.testingPort]));
@@ -75,7 +75,7 @@ test("skips addresses whose ports or subnets are in use", async () => {
   const run = runOf(`taken-${process.pid}`);
   const candidates = [...candidatesOf(run.runId, run.names, "127.0.0.1")];
   const [first, second] = candidates;
-  // Other runs may already use either of these, or later ones. Any of that is fine here.
+  // Other runs may already be using these addresses or later ones, which doesn't affect this test.
   const thief = createServer().listen({ host: "127.0.0.1", port: first?.nodes[1]?.reach?.testingPort ?? 0 });
   await once(thief, "listening").catch((thrown: unknown) => assert.equal(systemCode(thrown), "EADDRINUSE"));
   const foreign = `nomos-run-foreign-${process.pid}`;

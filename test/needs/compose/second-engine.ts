@@ -35,7 +35,7 @@ export class OwnEngine {
       this.#holder.stdin?.end();
       // Unmounts what a killed engine had mounted.
       for (const mount of mountsBelow(this.#folder)) execFileSync("umount", [mount]);
-      // Must come last: an engine without its folder doesn't end.
+      // Must come last: an engine hangs on shutdown if its folder is gone.
       rmSync(this.#folder, { recursive: true });
     });
   }

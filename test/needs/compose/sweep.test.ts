@@ -12,7 +12,7 @@ test("waits for pending requests during a sweep and removes what they create", a
   const engine = await connectEngine(engineAddress(process.env), systemClock);
   const runId = `sweep-test-${process.pid}`;
   const make = async () => {
-    // Later than two checks that find nothing.
+    // This is long enough for the sweep to find nothing twice in a row.
     await systemClock.sleep(700);
     await engine.docker.createNetwork({ Name: runId, Labels: { [RUN_LABEL]: runId } });
     throw new Error("a failed request may have created something");

@@ -31,7 +31,7 @@ test("builds the tools' image once, with iptables, tc and their libraries", asyn
   assert.ok(bytes < 20e6, `${bytes} bytes`);
 });
 
-test("gives the tools only the right to administer their network, and removes them", async (t) => {
+test("runs the tools with only CAP_NET_ADMIN, and removes their containers", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const { name: image } = await toolsImage(engine, { clock: systemClock });
   const options = { runId: `tools-${process.pid}`, image, clock: systemClock };

@@ -24,7 +24,7 @@ test("reports a node's usage after every start, and none while it is stopped", a
   }
 });
 
-test("reports no usage for an ended container, whichever fields its statistics have", () => {
+test("reports no usage for an exited container, whichever fields its statistics have", () => {
   const cpu_stats = { cpu_usage: { total_usage: 2e9 } };
   const first = { stats: { total_rss: 5, total_mapped_file: 1, rss: 4 } };
   const second = { stats: { anon: 7, file_mapped: 2 } };

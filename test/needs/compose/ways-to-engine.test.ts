@@ -86,7 +86,7 @@ test("reads DOCKER_CLIENT_TIMEOUT as a time limit in seconds", async () => {
   }
 });
 
-test("reads addresses like Docker, and refuses a password without repeating it", () => {
+test("parses addresses as Docker does, and rejects a password without printing it", () => {
   const at = (url: string) => tcpPlace(engineAddress({ DOCKER_HOST: url }));
   assert.deepEqual(at("tcp://[::1]:80"), { host: "::1", port: 80 });
   assert.deepEqual(at("tcp://far.example"), { host: "far.example", port: 2375 });
@@ -126,7 +126,7 @@ async function podman(t: TestContext): Promise<string> {
   return url;
 }
 
-test("refuses Podman by name, also in doctor, and never searches it for runs", async (t) => {
+test("reports Podman as unsupported, in doctor too, and never searches it for runs", async (t) => {
   // Podman checks the versions of other programs before it answers.
   const env = { DOCKER_HOST: await podman(t), DOCKER_CLIENT_TIMEOUT: "60" };
   await refused(env, "NR-DOCKER-OTHER", /is Podman Engine \d\S*, not the Docker Engine$/);

@@ -98,7 +98,7 @@ export async function secureEngine(t: TestContext): Promise<SecureEngine> {
   return { url: `tcp://127.0.0.1:${await listening(t, server)}`, certificates };
 }
 
-/** Creates a context for Docker's own client. @returns the variables that select it */
+/** Creates a context for the Docker CLI. @returns the variables that select it */
 export function contextOf(t: TestContext, { url, certificates }: SecureEngine): Record<string, string> {
   const folder = scratch(t);
   const id = createHash("sha256").update("secure").digest("hex");

@@ -29,7 +29,7 @@ test("ends with an error when the cluster loses the machine of a pod", INSIDE, a
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
   await clusterScript("inside", "pkill", "-STOP", "kubelet");
   try {
-    // The cluster waits 50 s for a silent machine.
+    // The cluster waits 50 s for an unresponsive machine.
     await awaitEvent(cwd, "the error", ({ type }) => type === "error", 90_000);
   } finally {
     await clusterScript("inside", "pkill", "-CONT", "kubelet");
@@ -37,7 +37,7 @@ test("ends with an error when the cluster loses the machine of a pod", INSIDE, a
     await kubectl("wait --for=condition=Ready node --all --timeout=60s");
   }
   const { code, stdout } = await running;
-  assert.match(stdout, /NR-K8S-MACHINE.*the cluster has lost the machine of validator-\d/);
+  assert.match(stdout, /NR-K8S-MACHINE.*the cluster has lost the machine that runs validator-\d/);
   assert.equal(code, 3);
   await assertGone(basename(latestRun(cwd)));
 });
@@ -48,7 +48,7 @@ test("survives a restart of the API server without a gap in the logs", INSIDE, (
     const calls = `.enableNodeControl().withRunDuration("280s").chaosWith((chaos) => chaos.restart({ at: "200s", targets: "validator-1" }))`;
     const restarting = async () => {
       await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
-      // The script that restarts it waits meanwhile, so that it is away on fast machines too.
+      // Pause the script that restarts it, so that the outage is noticeable on fast machines too.
       await clusterScript(
         "inside",
         "sh",

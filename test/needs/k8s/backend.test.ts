@@ -84,7 +84,7 @@ describe("pods", { concurrency: 2 }, () => {
     });
   }
 
-  it("shows a pause in the process's state, and takes no orders without the token", async () => {
+  it("reports a paused process, and rejects commands without the token", async () => {
     await using run = await startWith({}, standInPlan(1));
     const node = await firstNode(run, 1);
     const state = () => inPod(node, `console.log(fs.readFileSync("/proc/" + ${PID} + "/status", "utf8"))`);
@@ -103,7 +103,7 @@ describe("pods", { concurrency: 2 }, () => {
     }
   });
 
-  it("names the limit of a node that runs out of memory, and can start it again", async () => {
+  it("reports the memory limit when a node exceeds it, and can restart the node", async () => {
     const plan = standInPlan(1);
     await using run = await startWith({}, { ...plan, topology: { ...plan.topology, limits: { memoryMiB: 200 } } });
     const { bound } = await firstNode(run, 1);
@@ -114,7 +114,7 @@ describe("pods", { concurrency: 2 }, () => {
     await firstNode(run, 2);
   });
 
-  it("leaves a node down whose container the cluster has restarted", async () => {
+  it("keeps a node stopped after the cluster restarts its container", async () => {
     await using run = await startWith({}, standInPlan(1));
     const node = await firstNode(run, 1);
     const ended = new Promise<NodeEnd>((resolve) => run.cluster.onEnd(resolve));

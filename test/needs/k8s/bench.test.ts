@@ -6,7 +6,7 @@ import { KUBECONFIG } from "../../cluster/cluster.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";
 
-test("knows of ready nodes within 1 s of a watch, and no later than Helm", async (t) => {
+test("detects ready nodes within 1 s of a watch, and no later than Helm", async (t) => {
   const program = [process.execPath, join(import.meta.dirname, "../../../bench/kubernetes.ts")] as const;
   // It measures by how much the worse of the two figures exceeds its limit.
   await takesLessThan(1, async () => {

@@ -10,7 +10,7 @@ import type { Finished } from "../../support/program.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { markedProcesses } from "../../support/world.ts";
 
-/** Runs kubectl or helm, which look at the cluster without the product's code. */
+/** Runs kubectl or helm, to inspect the cluster independently of our code. */
 async function tool(name: string, args: readonly string[], input = ""): Promise<string> {
   const running = promisify(execFile)(name, args, { env: CLUSTER_ENV, timeout: 120_000, maxBuffer: 2 ** 28 });
   running.child.stdin?.on("error", () => undefined).end(input);
@@ -22,7 +22,7 @@ export const helm = (line: string) => tool("helm", line.split(" "));
 
 export const ON_K8S = ["--deployer", "k8s"];
 export const FAST = [...ON_K8S, "--profile", "fast"];
-/** Options of a test that reaches into the cluster's machine. */
+/** Options for a test that needs access to the cluster's machine. */
 export const INSIDE = { skip: !IS_TEST_CLUSTER && "needs the test cluster" };
 
 const ALL_KINDS =
@@ -64,7 +64,7 @@ export function withKubeconfig(
   return nomosRun(t, args, { cwd, env: { ...CLUSTER_ENV, ...env } });
 }
 
-/** Makes a run that must pass and leave nothing. */
+/** Runs a scenario, and checks that it passes and leaves nothing behind. */
 export async function passes(t: TestContext, cwd: string, args: readonly string[], env: Record<string, string> = {}) {
   const { code, stdout, stderr } = await withKubeconfig(t, cwd, args, env);
   assert.equal(code, 0, stdout + stderr);
@@ -75,7 +75,7 @@ export async function passes(t: TestContext, cwd: string, args: readonly string[
   return { stdout, folder, events: readEvents(folder) };
 }
 
-/** Writes a scenario of three validators with these further calls. */
+/** Writes a scenario with three validators and these additional builder calls. */
 export function threeNodes(cwd: string, calls = ""): string {
   const path = join(cwd, "three.scenario.ts");
   writeFileSync(
@@ -112,7 +112,7 @@ export async function tokenWithRights(t: TestContext, namespace: string, ...opti
     `account=${namespace}:default`,
     ...options,
   ]);
-  // The cluster may have a role of the usual name.
+  // The cluster may already have a role with the default name.
   const objects = stdout.replaceAll("name: nomos-run", `name: ${namespace}`);
   t.after(() => kubectl("delete --ignore-not-found -f -", objects));
   await kubectl("apply -f -", objects);

@@ -54,7 +54,7 @@ test("keeps a network up as a release that attach, logs, helm and down can use",
       assert.match(await objectsIn(name), /^ServiceAccount +default +\d+$/),
     );
   } finally {
-    // The run's folder tells which kubeconfig it used.
+    // The run folder records which kubeconfig it used.
     assert.equal((await nomosRun(t, ["down", runId], { cwd })).code, 0);
   }
   const { created, removed } = readReport(folder).inventory;

@@ -25,7 +25,7 @@ async function begun(t: TestContext, until: string, flags: string[] = [], env: R
 
 describe("a runner that is killed at a random moment", { concurrency: 3 }, () => {
   for (let n = 0; n < KILLS; n++) {
-    it(`leaves nothing, ${n}`, async (t) => {
+    it(`leaves nothing behind (attempt ${n})`, async (t) => {
       const env = n % 2 === 0 ? {} : { K8S_RUNNER_NAMESPACE: await givenNamespace(t) };
       const { child, runId } = await begun(
         t,
@@ -42,7 +42,7 @@ describe("a runner that is killed at a random moment", { concurrency: 3 }, () =>
   }
 });
 
-describe("other ends", { concurrency: 2 }, () => {
+describe("other ways for a run to end", { concurrency: 2 }, () => {
   it("removes a Job and its network after a kill", async (t) => {
     const { child, runId } = await begun(t, "deploy: done", ["--in-cluster"], {
       K8S_RUNNER_NAMESPACE: await givenNamespace(t),

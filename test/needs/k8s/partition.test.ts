@@ -25,7 +25,7 @@ async function enforce(t: TestContext, packets: "all" | "none"): Promise<void> {
   await clusterScript("policies", packets);
 }
 
-test("lets no byte across a partition, and still reaches every node", INSIDE, async (t) => {
+test("blocks all traffic across a partition while the runner still reaches every node", INSIDE, async (t) => {
   const { registry } = builtIn();
   const written = build("cut")
     .topologyWith((nodes) => nodes.networkFull().validators(3))
@@ -46,7 +46,7 @@ test("lets no byte across a partition, and still reaches every node", INSIDE, as
     );
   await havePeers([2, 2, 2]);
 
-  // This counter comes after the policies, so it has the packets that are delivered.
+  // This counter comes after the policies, so it counts only delivered packets.
   const [alone, ...others] = (await kubectl(`get pods -n ${namespace} -o jsonpath={.items[*].status.podIP}`)).split(
     " ",
   );
@@ -75,7 +75,7 @@ test("lets no byte across a partition, and still reaches every node", INSIDE, as
   await havePeers([2, 2, 2]);
 });
 
-test("uses the nodes' own links where policies have no effect", INSIDE, async (t) => {
+test("falls back to partitioning inside the nodes if NetworkPolicies have no effect", INSIDE, async (t) => {
   await enforce(t, "none");
   await undisturbed(t, async (cwd) =>
     assert.match(
@@ -90,7 +90,7 @@ import { etcd, puts } from "./kind.ts";
 export default scenario("cut").topologyWith((t) => t.nodes(3)).withNodeKind(etcd).enableNodeControl().withWorkload(puts)
   .chaosWith((chaos) => chaos.partition({ at: "3s", for: "6s", targets: "validator-1" })).withRunDuration("23s").build();`;
 
-test("partitions other programs only where policies cut open connections", INSIDE, async (t) => {
+test("partitions other node kinds only if NetworkPolicies apply to open connections", INSIDE, async (t) => {
   await loadImage("program=/usr/bin/etcd");
   const files = scratch(t);
   copyFileSync(scenario("custom-node-kind"), join(files, "kind.ts"));
@@ -98,7 +98,7 @@ test("partitions other programs only where policies cut open connections", INSID
   const args = [join(files, "cut.scenario.ts"), ...ON_K8S];
   assert.match(
     (await withKubeconfig(t, files, args)).stdout,
-    /NR-K8S-PARTITION in reserve: .*leave open connections alone/,
+    /NR-K8S-PARTITION in reserve: .*don't apply to open connections/,
   );
   await enforce(t, "all");
   await undisturbed(t, async (cwd) =>

@@ -24,7 +24,9 @@ import {
   withKubeconfig,
 } from "./cluster-world.ts";
 
-/** Makes a run that must end with this error and leave nothing. Returns the time of the error. */
+/**
+ * Runs a scenario, and checks that it fails with this error and leaves nothing behind. Returns the time of the error.
+ */
 async function refused(t: TestContext, says: RegExp, env: Record<string, string>, options = "{}"): Promise<number> {
   const cwd = scratch(t);
   const { code, stdout, stderr } = await withKubeconfig(
@@ -43,7 +45,7 @@ async function refused(t: TestContext, says: RegExp, env: Record<string, string>
 
 const quickly = (...args: Parameters<typeof refused>) => takesLessThan(5_000, () => refused(...args));
 
-test("reports a cluster that can't be used within 5 s", async (t) => {
+test("reports an unusable cluster within 5 s", async (t) => {
   const cwd = scratch(t);
   const silent = createServer((socket) => socket.on("error", () => undefined).resume());
   t.after(() => silent.close());
@@ -51,7 +53,7 @@ test("reports a cluster that can't be used within 5 s", async (t) => {
   const server = `https://127.0.0.1:${(silent.address() as AddressInfo).port}`;
   const powerless = await kubectl(`create token default -n ${await givenNamespace(t)}`);
   const rows: readonly [RegExp, user: object, cluster?: object][] = [
-    [/NR-K8S-UNREACHABLE.*its answer took longer than 3s/, {}, { server }],
+    [/NR-K8S-UNREACHABLE.*the request took longer than 3s/, {}, { server }],
     [/NR-K8S-UNREACHABLE.*certificate.*Check certificate-authority/, {}, { "certificate-authority-data": undefined }],
     [/NR-K8S-CREDENTIALS.*may have expired/, { token: "expired" }],
     [/NR-K8S-CREDENTIALS.*its plugin no-such-login is not installed/, { exec: { command: "no-such-login" } }],
@@ -88,14 +90,14 @@ for (const quota of ["services=2", "requests.memory=200Mi"]) {
   });
 }
 
-test("explains pods that can't become ready", async (t) => {
+test("explains why pods can't become ready", async (t) => {
   const namespace = await givenNamespace(t);
   await kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
   const rows: readonly [RegExp, options: string][] = [
     [/NR-K8S-POLICY.*violates PodSecurity "restricted/, 'security: "baseline"'],
     [/NR-K8S-UNSCHEDULABLE.*didn't match Pod's node affinity\/selector/, 'nodeSelector: { pool: "none" }'],
     [/NR-K8S-UNSCHEDULABLE.*unbound immediate PersistentVolumeClaims/, 'storageClass: "none"'],
-    [/NR-K8S-IMAGE.*can't get its image localhost:1\/nomos-run-node.*docker push/, 'registry: "localhost:1"'],
+    [/NR-K8S-IMAGE.*can't pull its image localhost:1\/nomos-run-node.*docker push/, 'registry: "localhost:1"'],
     ...(IS_TEST_CLUSTER
       ? [[/NR-K8S-POD.*keeps crashing.*no such file/, 'image: "localhost/busybox:1"'] as [RegExp, string]]
       : []),
@@ -107,7 +109,7 @@ test("explains pods that can't become ready", async (t) => {
   }
 });
 
-test("explains a namespace whose policy keeps the pods apart", INSIDE, async (t) => {
+test("reports a NetworkPolicy in the namespace that isolates the pods", INSIDE, async (t) => {
   const namespace = await givenNamespace(t);
   const spec = { podSelector: {}, policyTypes: ["Egress"] };
   await kubectl(`create -n ${namespace} -f -`, JSON.stringify(kubeObject("NetworkPolicy", { name: "deny" }, { spec })));
@@ -141,7 +143,7 @@ test("reports an admission webhook that is down", async (t) => {
   await quickly(t, /NR-K8S-REFUSED.*failed calling webhook "down.example.test"/, { K8S_RUNNER_NAMESPACE: namespace });
 });
 
-test("leaves a foreign claim, Secret and release of the same name untouched", async (t) => {
+test("leaves an existing volume claim, Secret or Helm release with the same name untouched", async (t) => {
   const namespace = await givenNamespace(t);
   const chart = scratch(t);
   writeFileSync(join(chart, "Chart.yaml"), "{apiVersion: v2, name: theirs, version: 1.0.0}");
@@ -167,7 +169,7 @@ test("leaves a foreign claim, Secret and release of the same name untouched", as
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("refuses a denied context and impossible flags before the run has a folder", async (t) => {
+test("refuses a denied context and invalid flags before creating a run folder", async (t) => {
   const cwd = scratch(t);
   const rows: readonly [RegExp, ...flags: string[]][] = [
     [/NR-K8S-DENIED/, ...ON_K8S],

@@ -62,7 +62,7 @@ test("runs with only the Role in a restricted namespace, and leaves it as it was
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("lets the Role send requests of every method to a node", async (t) => {
+test("the Role allows requests to a node with every HTTP method", async (t) => {
   const namespace = await givenNamespace(t);
   const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
   const api = await KubeApi.connect({ KUBECONFIG: await kubeconfigOf(scratch(t), { token }) }, systemClock);
@@ -91,7 +91,7 @@ test("runs as a Job, shows its events and fetches its folder", async (t) => {
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("logs in by plugin through a proxy, and again when the token has expired", async (t) => {
+test("logs in with a credential plugin through a proxy, and renews an expired token", async (t) => {
   const cwd = scratch(t);
   const token = await tokenWithRights(t, await givenNamespace(t));
   const entry = await clusterEntry();

@@ -3,7 +3,7 @@ import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { FAST, passes } from "./cluster-world.ts";
 
-/** The others are in the tests of chaos, load, node kinds and rights. */
+/** The remaining scenarios are covered by the tests for chaos, load, node kinds and rights. */
 const SHIPPED = [
   "data-availability",
   "rolling-restart",

@@ -46,7 +46,7 @@ async function controlPlane(t: TestContext) {
 
 /** Reports each new pod as ready. Their address accepts connections and stays silent, as an idle supervisor would. */
 async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
-  // The API server passes nothing on to a loopback address.
+  // The API server refuses to proxy to a loopback address.
   const podIP = must(
     networkInterfaces()["nomos-kube"]?.find(({ family }) => family === "IPv4"),
     "the link to the test cluster",
@@ -75,7 +75,7 @@ async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
   );
 }
 
-test("deploys, sees and removes 1,000 nodes with little memory and few requests", INSIDE, async (t) => {
+test("deploys, watches and removes 1,000 nodes with little memory and few requests", INSIDE, async (t) => {
   const { env, api } = await controlPlane(t);
   await simulateKubelet(t, api);
   const cwd = scratch(t);
@@ -84,7 +84,7 @@ test("deploys, sees and removes 1,000 nodes with little memory and few requests"
     cwd,
     env: { ...env, K8S_RUNNER_DEBUG: "1" },
   });
-  // No node exists that could answer the next stage.
+  // There are no real nodes, so the next stage can't succeed.
   child.stdout?.on("data", (text: string) => text.includes("deploy: done") && child.kill("SIGINT"));
   let peakMB = 0;
   const measuring = setInterval(() => {

@@ -43,7 +43,7 @@ async function podOf(plan: Plan) {
   return { release, shape };
 }
 
-test("puts the settings into the pod: a flag's, else the environment's, else the scenario's", async () => {
+test("pod settings come from flags first, then the environment, then the scenario", async () => {
   const tolerations = [{ key: "tests", operator: "Exists" as const }];
   const options = {
     pullPolicy: "Never",
@@ -72,7 +72,7 @@ test("puts the settings into the pod: a flag's, else the environment's, else the
   );
 });
 
-test("refuses invalid settings with their source", async () => {
+test("rejects invalid settings and names their source", async () => {
   const says = async (work: () => unknown) => (await problemsOf("", work)).join("\n");
   assert.match(
     await says(() => planOf({ outages: "vm" as "pod" })),
@@ -89,7 +89,7 @@ test("refuses invalid settings with their source", async () => {
   }
 });
 
-test("leaves the plans of other backends as they are", () => {
+test("Kubernetes settings don't affect the plans of other backends", () => {
   assert.ok(
     !(
       "kubernetes" in
@@ -98,7 +98,7 @@ test("leaves the plans of other backends as they are", () => {
   );
 });
 
-test("refuses files beyond the size of a Secret, and shortens a release that would exceed it", async () => {
+test("rejects files that don't fit into a Secret, and shrinks a Helm release that wouldn't fit", async () => {
   const plan = planOf({});
   const { release, shape } = await podOf(plan);
   const files = launchFiles([{ path: "noise", content: randomBytes(MOST_SECRET_BYTES) }]);

@@ -5,13 +5,13 @@ import type { NodeDriver, NodeExit } from "../../../lib/deployers/managed/driver
 import { ManagedNode } from "../../../lib/deployers/managed/managed-node.ts";
 import { createNodeClient } from "../../../lib/nodes/client/node-client.ts";
 
-test("leaves a node down for as long as its kind needs, unless the run is being removed", async () => {
+test("delays a restart by the node kind's minimum downtime, and cancels it at teardown", async () => {
   const silent = { request: () => Promise.reject(new Error("no answer")), close: async () => undefined };
   const clock = {
     time: 0,
     now: () => clock.time,
     async sleep(ms: number, signal?: AbortSignal) {
-      // Whoever races against this wait comes first.
+      // Yield first, so that anything racing against this sleep wins.
       await macrotask();
       signal?.throwIfAborted();
       clock.time += ms;

@@ -2,13 +2,13 @@ import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * Environment variable that carries a node's files into its container. Copying files into a container costs the Docker
- * Engine 80 ms of processor time, a variable nothing. Only this program reads it.
+ * The environment variable that carries a node's files into its container. Copying files would cost the Docker Engine
+ * 80 ms of processor time, while a variable is free. Only nomos-run reads it.
  */
 const CARRIED_FILES = "NOMOS_RUN_FILES";
 
 /** The kernel allows 128 KiB for a variable, including its name and the terminating zero. */
-const MOST_BYTES = 128 * 1024 - CARRIED_FILES.length - 2;
+const MAX_BYTES = 128 * 1024 - CARRIED_FILES.length - 2;
 
 interface File {
   readonly path: string;
@@ -19,7 +19,7 @@ interface File {
 export function carrying(files: readonly File[]): Readonly<Record<string, string>> | null {
   if (files.some(({ path, content }) => typeof content !== "string" || path.includes("/"))) return null;
   const text = JSON.stringify(Object.fromEntries(files.map(({ path, content }) => [path, content])));
-  return Buffer.byteLength(text) <= MOST_BYTES ? { [CARRIED_FILES]: text } : null;
+  return Buffer.byteLength(text) <= MAX_BYTES ? { [CARRIED_FILES]: text } : null;
 }
 
 /** Writes the files that this process was started with to `folder`. Keeps existing files, which are newer. */

@@ -9,11 +9,17 @@ import type { ContainerSpec } from "./container.ts";
 export const CONTAINER_SETTINGS = {
   droppedCapabilities: ["ALL"],
   securityOptions: ["no-new-privileges"],
-  /** Only for `docker logs`: the run folder has the whole log. */
+  /** These limits affect only `docker logs`; the run folder has the complete log. */
   log: { driver: "json-file", options: { "max-size": "16m", "max-file": "2" } },
 } as const;
 
-/** A container port that is published on the engine's machine. */
+/** The security settings of all our containers, with the field names of the engine's API. */
+export const UNPRIVILEGED = {
+  CapDrop: [...CONTAINER_SETTINGS.droppedCapabilities],
+  SecurityOpt: [...CONTAINER_SETTINGS.securityOptions],
+};
+
+/** A container port that is published on the Docker host. */
 export interface PublishedPort {
   readonly containerPort: number;
   readonly hostIp: string;
@@ -23,7 +29,7 @@ export interface PublishedPort {
 /** Returns a node's published ports; none if the runner uses the same address as the node's peers. */
 export function publishedPorts({ apiPort, testingPort, reach }: BoundNode): readonly PublishedPort[] {
   if (!reach) return [];
-  // On another machine the port must be reachable from outside.
+  // A remote engine must publish the port on all interfaces.
   const hostIp = ["127.0.0.1", "localhost"].includes(reach.host) ? "127.0.0.1" : "0.0.0.0";
   return [
     { containerPort: apiPort, hostIp, hostPort: reach.apiPort },
@@ -35,7 +41,7 @@ export function publishedPorts({ apiPort, testingPort, reach }: BoundNode): read
 export function containerOptions(spec: ContainerSpec, name: string, carried: Readonly<Record<string, string>>) {
   const { runId, bound, networks, image, entrypoint, args, stopSignal, folder, memoryBytes, cpus } = spec;
   const env = { ...spec.env, ...carried };
-  const { droppedCapabilities, securityOptions, log } = CONTAINER_SETTINGS;
+  const { log } = CONTAINER_SETTINGS;
   const ports = publishedPorts(bound).map(
     ({ containerPort, hostIp, hostPort }) =>
       [`${containerPort}/tcp`, [{ HostIp: hostIp, HostPort: String(hostPort) }]] as const,
@@ -55,16 +61,12 @@ export function containerOptions(spec: ContainerSpec, name: string, carried: Rea
       Memory: memoryBytes,
       MemorySwap: memoryBytes,
       ...(cpus !== undefined && { NanoCpus: Math.round(cpus * 1e9) }),
-      CapDrop: [...droppedCapabilities],
-      SecurityOpt: [...securityOptions],
+      ...UNPRIVILEGED,
       LogConfig: { Type: log.driver, Config: log.options },
     },
   };
   const configHash = createHash("sha256").update(JSON.stringify(options)).digest("hex");
-  const body: Docker.ContainerCreateOptions = {
-    ...options,
-    Labels: containerLabels(runId, bound.name, { folder, configHash }),
-  };
-  // Without these two, the library puts the whole body into the URL as well, with the node's files.
-  return { name, _query: { name }, _body: body };
+  const body = { ...options, Labels: containerLabels(runId, bound.name, { folder, configHash }) };
+  // Without `_query` and `_body`, the library also puts the whole body into the URL, including the node's files.
+  return { name, _query: { name }, _body: body satisfies Docker.ContainerCreateOptions };
 }

@@ -9,18 +9,18 @@ import type { ProcessUsage } from "../../../model/cluster.ts";
 import type { RenderedFile } from "../../../model/node-kind.ts";
 import type { ProcessSignal } from "../../../model/spawner.ts";
 import type { Engine } from "../engine/engine.ts";
-import { ifThere, statusOf } from "../engine/errors.ts";
+import { ifThere } from "../engine/errors.ts";
 import { homeArchive } from "../images/home-archive.ts";
 import type { ImageUser } from "../images/image-user.ts";
 import { IMAGE_HOME } from "../images/root-files.ts";
 import { NodeLog } from "../logs/node-log.ts";
-import { framesOf } from "../logs/said.ts";
+import { framesOf } from "../logs/output.ts";
 import { projectOf } from "../runs/labels.ts";
+import { identityOf, inspectContainer } from "../runs/things.ts";
 import { carrying } from "./carried-files.ts";
 import { containerOptions } from "./container-settings.ts";
 import { usageOf } from "./container-usage.ts";
 
-/** The settings of a node's container. */
 export interface ContainerSpec {
   readonly runId: string;
   readonly bound: BoundNode;
@@ -35,11 +35,11 @@ export interface ContainerSpec {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly RenderedFile[];
-  /** True if its program is this one, which can read small files from its environment. */
+  /** True if the program is nomos-run, which can receive small files through its environment. */
   readonly takesCarried?: boolean;
   /** Paths of the node's state, relative to its folder. */
   readonly state: readonly string[];
-  /** Signal that asks the program to end; SIGTERM by default. */
+  /** The signal for a graceful shutdown; SIGTERM by default. */
   readonly stopSignal?: "SIGINT" | "SIGKILL";
   /** Memory limit; the container gets no swap. */
   readonly memoryBytes: number;
@@ -52,7 +52,6 @@ export interface ContainerSpec {
   readonly onLogCut: () => void;
 }
 
-/** The end of a container. */
 export interface ContainerExit {
   readonly code: number | null;
   readonly signal: string | null;
@@ -60,7 +59,6 @@ export interface ContainerExit {
   readonly memoryBytes?: number;
 }
 
-/** One start of a container. */
 export interface StartedContainer {
   /**
    * Resolves when the container has ended and its log is complete. Rejects if the engine is gone or the log can't be
@@ -70,10 +68,10 @@ export interface StartedContainer {
 }
 
 const SIGNALS = new Map(Object.entries(constants.signals).map(([name, number]) => [number, name]));
-/** The signal with which the kernel kills a container that exceeds its memory limit. */
-const KILLED = "SIGKILL";
-/** A higher exit code is this number plus that of a signal. */
+/** A process that is killed by a signal exits with this code plus the signal's number. */
 const SIGNAL_BASE = 128;
+/** The engine responds with these statuses if a container was removed or has stopped in the meantime. */
+const ENDED = [404, 409];
 
 /**
  * A node's container. The node's state is in the container's own layer, so it survives stops, kills and starts but not
@@ -90,7 +88,7 @@ export class NodeContainer {
   #id: string | null = null;
   /** Bytes of the container's output that are in its log, counted since it was created. */
   #logged = 0;
-  #letGo: () => Promise<void> = async () => undefined;
+  #detach: () => Promise<void> = async () => undefined;
 
   constructor(engine: Engine, spec: ContainerSpec) {
     this.#engine = engine;
@@ -105,7 +103,7 @@ export class NodeContainer {
     return this.#id;
   }
 
-  /** Creates the container without starting it, and returns the engine's id of it. @throws CodedError NR-DOCKER-* */
+  /** Creates the container without starting it, and returns its id. @throws CodedError NR-DOCKER-* */
   async create(): Promise<string> {
     const carried = this.#spec.takesCarried ? carrying(this.#files) : null;
     this.#isCarrying = carried !== null;
@@ -134,7 +132,7 @@ export class NodeContainer {
    * already in the log; null if there is no container.
    */
   async leaveLog(): Promise<{ readonly id: string; readonly logged: number } | null> {
-    await this.#letGo();
+    await this.#detach();
     return this.#id === null ? null : { id: this.#id, logged: this.#logged };
   }
 
@@ -164,28 +162,29 @@ export class NodeContainer {
   async start(): Promise<StartedContainer> {
     const log = new NodeLog(this.#spec.logFile, this.#spec.onLogCut);
     const unwritable = once(log, "error").then(([error]) => Promise.reject(error));
-    unwritable.catch(() => undefined); // The promise of the exit reports it.
-    const said = await this.#engine.does(`read the output of ${this.name}`, () =>
+    unwritable.catch(() => undefined); // `exited` reports the error.
+    const output = await this.#engine.does(`read the output of ${this.name}`, () =>
       this.#container.attach({ stream: true, stdout: true, stderr: true }),
     );
-    const silent = this.#record(said as Duplex, log);
-    this.#letGo = async () => {
-      (said as Duplex).destroy();
-      await silent;
+    const recorded = this.#record(output as Duplex, log);
+    this.#detach = async () => {
+      (output as Duplex).destroy();
+      await recorded;
     };
     try {
       await this.#engine.does(`start ${this.name}`, () => this.#container.start());
     } catch (thrown) {
-      await this.#letGo();
+      await this.#detach();
       throw thrown;
     }
     const exited = this.#engine
       .does(`wait for ${this.name}`, () => this.#container.wait({ condition: "not-running" }))
       .then(async ({ StatusCode: code }: { StatusCode: number }) => {
-        await Promise.race([silent, unwritable]);
+        await Promise.race([recorded, unwritable]);
         const signal = code > SIGNAL_BASE ? (SIGNALS.get(code - SIGNAL_BASE) ?? null) : null;
-        if (signal !== KILLED) return { code: signal === null ? code : null, signal };
-        const ended = await this.#inspect();
+        if (signal !== "SIGKILL") return { code: signal === null ? code : null, signal };
+        // The kernel may have killed it for exceeding its memory limit.
+        const ended = await inspectContainer(this.#engine, this.name);
         return { code: null, signal, ...(ended?.State.OOMKilled && { memoryBytes: this.#spec.memoryBytes }) };
       });
     return { exited: Promise.race([exited, unwritable]) };
@@ -198,52 +197,39 @@ export class NodeContainer {
   async signal(signal: ProcessSignal): Promise<boolean> {
     const look = await this.look();
     if (!look) return false;
-    try {
-      if (signal === "SIGSTOP") await this.#container.pause();
-      else {
-        // The engine can't signal a paused container.
-        if (look.paused) await this.#container.unpause();
-        const sent = signal === "SIGTERM" ? (this.#spec.stopSignal ?? signal) : signal;
-        if (sent !== "SIGCONT") await this.#container.kill({ signal: sent });
-      }
-      return true;
-    } catch (thrown) {
-      // It has ended since.
-      if (statusOf(thrown) === 409 || statusOf(thrown) === 404) return false;
-      throw await this.#engine.does(`send ${signal} to ${this.name}`, () => Promise.reject(thrown as Error));
-    }
+    const send = async () => {
+      if (signal === "SIGSTOP") return void (await this.#container.pause());
+      // The engine can't signal a paused container.
+      if (look.paused) await this.#container.unpause();
+      const sent = signal === "SIGTERM" ? (this.#spec.stopSignal ?? signal) : signal;
+      if (sent !== "SIGCONT") await this.#container.kill({ signal: sent });
+    };
+    return (await this.#engine.does(`send ${signal} to ${this.name}`, () => ifThere(send(), ENDED))) !== null;
   }
 
   /** Returns the container's current state; null if it isn't running. */
   async look(): Promise<{ readonly paused: boolean; readonly identity: string } | null> {
-    const seen = await this.#inspect();
-    if (!seen?.State.Running) return null;
-    return { paused: seen.State.Paused, identity: `${seen.Id.slice(0, 12)} @ ${seen.State.StartedAt}` };
+    const seen = await inspectContainer(this.#engine, this.name);
+    return seen?.State.Running ? { paused: seen.State.Paused, identity: identityOf(seen) } : null;
   }
 
-  /** Returns true if any of the node's state exists. */
   async hasState(): Promise<boolean> {
-    const looks = this.#spec.state.map((path) =>
+    const checks = this.#spec.state.map((path) =>
       this.#engine.does(`check the state in ${this.name}`, async () => {
         const answer = await ifThere(this.#container.infoArchive({ path: posix.join(IMAGE_HOME, path) }));
         answer?.resume(); // An unread answer would keep its connection busy.
         return answer !== null;
       }),
     );
-    return (await Promise.all(looks)).includes(true);
+    return (await Promise.all(checks)).includes(true);
   }
 
   /** Returns the container's resource usage; null if it isn't running. */
   async usage(): Promise<ProcessUsage | null> {
     return await this.#engine.does(`read the resource usage of ${this.name}`, async () => {
       if (!(await this.look())) return null;
-      try {
-        return usageOf(await this.#container.stats({ stream: false, "one-shot": true }));
-      } catch (thrown) {
-        // It has been removed since.
-        if (statusOf(thrown) === 404 || statusOf(thrown) === 409) return null;
-        throw thrown;
-      }
+      const statistics = await ifThere(this.#container.stats({ stream: false, "one-shot": true }), ENDED);
+      return statistics && usageOf(statistics);
     });
   }
 
@@ -254,17 +240,17 @@ export class NodeContainer {
   }
 
   /** Writes the container's output to the log. Resolves when the output has ended and everything is written. */
-  async #record(said: Duplex, log: NodeLog): Promise<void> {
+  async #record(output: Duplex, log: NodeLog): Promise<void> {
     try {
-      for await (const frames of framesOf(said)) {
+      for await (const frames of framesOf(output)) {
         for (const frame of frames) {
           this.#logged += frame.length;
-          // Pauses output that arrives faster than the disk can write, which would fill our memory.
+          // Apply backpressure, or output that arrives faster than the disk can write would fill the memory.
           if (!log.write(frame)) await once(log, "drain");
         }
       }
     } catch {
-      // The promise of the exit reports these errors.
+      // `exited` reports these errors.
     }
     log.end();
     await finished(log).catch(() => undefined);
@@ -273,9 +259,5 @@ export class NodeContainer {
   async #putFiles(): Promise<void> {
     const tar = homeArchive(this.#files, this.#spec.user.uid);
     await this.#engine.does(`copy files into ${this.name}`, () => this.#container.putArchive(tar, { path: "/" }));
-  }
-
-  async #inspect(): Promise<Docker.ContainerInspectInfo | null> {
-    return await this.#engine.does(`inspect ${this.name}`, () => ifThere(this.#container.inspect()));
   }
 }

@@ -7,16 +7,17 @@ import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
 import { homeArchive } from "../images/home-archive.ts";
 import { IMAGE_USER } from "../images/root-files.ts";
-import { saidBy } from "../logs/said.ts";
+import { outputOf } from "../logs/output.ts";
+import { UNPRIVILEGED } from "./container-settings.ts";
 
-/** Such a program needs milliseconds, but a busy engine may take long to start it. */
+/** The programs finish in milliseconds, but a busy engine may be slow to start them. */
 const RUN_MS = 30_000;
 
 /**
  * Runs a program in a container of its own and removes the container.
- * @param settings the container's settings; it gets no rights except those
- * @param options.files are in its folder, which must be that of nodes
- * @param options.code the error code if it takes too long; NR-CORE-DEADLINE by default
+ * @param settings the container's settings; all capabilities are dropped unless these add them
+ * @param options.files files to copy into the nodes' working folder
+ * @param options.code the error code for a timeout; NR-CORE-DEADLINE by default
  * @returns the exit code and the whole output, including standard error
  * @throws CodedError NR-DOCKER-*
  */
@@ -28,29 +29,21 @@ export async function runOnce(
   const { name, Image, HostConfig } = settings;
   const container = engine.docker.getContainer(name);
   const what = `${name} in the network of ${HostConfig?.NetworkMode}`;
-  const closed = {
-    CapDrop: ["ALL"],
-    SecurityOpt: ["no-new-privileges"],
-    // The engine's default log driver may not support reading.
-    LogConfig: { Type: "json-file", Config: {} },
-  };
+  // The engine's default log driver may not support reading.
+  const defaults = { ...UNPRIVILEGED, LogConfig: { Type: "json-file", Config: {} } };
   try {
-    return await withDeadline({ ...options, what: `the work of ${what}`, timeoutMs: RUN_MS }, async () => {
+    return await withDeadline({ ...options, what: `running ${what}`, timeoutMs: RUN_MS }, async () => {
       await engine.does(`create a container from ${Image}`, (docker) =>
-        docker.createContainer({ ...settings, HostConfig: { ...closed, ...HostConfig } }),
+        docker.createContainer({ ...settings, HostConfig: { ...defaults, ...HostConfig } }),
       );
-      const { files } = options;
-      if (files) {
-        await engine.does(`copy files into ${name}`, () =>
-          container.putArchive(homeArchive(files, IMAGE_USER), { path: "/" }),
-        );
+      if (options.files) {
+        const tar = homeArchive(options.files, IMAGE_USER);
+        await engine.does(`copy files into ${name}`, () => container.putArchive(tar, { path: "/" }));
       }
       await engine.does(`start ${what}`, () => container.start());
-      const { StatusCode: code } = await engine.does(
-        `wait for ${name}`,
-        (): Promise<{ StatusCode: number }> => container.wait({ condition: "not-running" }),
-      );
-      return { code, said: await engine.does(`read the output of ${name}`, () => saidBy(container)) };
+      const exit = await engine.does(`wait for ${name}`, () => container.wait({ condition: "not-running" }));
+      const { StatusCode: code } = exit as { StatusCode: number };
+      return { code, said: await engine.does(`read the output of ${name}`, () => outputOf(container)) };
     });
   } finally {
     await engine.does(`remove ${name}`, () => ifThere(container.remove({ force: true, v: true })));

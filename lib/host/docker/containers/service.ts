@@ -7,21 +7,22 @@ import { type Look, waitFor } from "../../../core/wait.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
 import { fileEntries, folderEntry, tarOf } from "../images/tar-stream.ts";
-import { saidBy } from "../logs/said.ts";
+import { outputOf } from "../logs/output.ts";
 import { runLabels } from "../runs/labels.ts";
+import { UNPRIVILEGED } from "./container-settings.ts";
 
 /** Label with the name of a server that keeps running between runs. */
 const SERVICE_LABEL = "nomos-run.service";
 
-const LOOK_INTERVAL_MS = 100;
+const POLL_MS = 100;
 const READY_MS = 60_000;
 const ANSWER_MS = 2_000;
 /** Number of a failed server's last lines to show in the error. */
 const LAST_LINES = 5;
 
 /**
- * A server's network: that of the engine's machine, that of another server, or its own with published ports. With its
- * own, it can also join a run's network.
+ * A server can share the network of the Docker host or of another server, or have its own with published ports. In the
+ * last case it can also join a run's network.
  */
 export type ServicePlace =
   | { readonly kind: "machine" }
@@ -34,7 +35,7 @@ export type ServicePlace =
       readonly joins?: string;
     };
 
-/** Host name of the engine's machine for a server with its own network. */
+/** The name under which a server with its own network reaches the Docker host. */
 export const MACHINE_NAME = "host.docker.internal";
 
 /** A server in a container that keeps running between runs. */
@@ -49,9 +50,11 @@ export interface Service {
   /** Absolute paths of folders that everyone can write to. */
   readonly folders: readonly string[];
   readonly place: ServicePlace;
-  /** The run with which the server is removed; a run's network can't be removed before it. */
+  /**
+   * The server is removed together with this run, because the run's network can't be removed while the server uses it.
+   */
   readonly runId?: string;
-  /** Answers with a status below 300 once the server is ready. */
+  /** A URL that returns a status below 300 once the server is ready. */
   readonly readyUrl: string;
 }
 
@@ -68,14 +71,9 @@ export async function startService(
 ): Promise<void> {
   const { name, image, args, env, files, folders, place, runId, readyUrl } = service;
   await removeService(engine, name);
-  if ((await answer(readyUrl)) !== null) {
-    throw new CodedError(
-      "NR-DOCKER-PORT",
-      `another program already answers at ${new URL(readyUrl).origin}, the address of ${name}`,
-      {
-        hint: "Stop that program, or choose another port.",
-      },
-    );
+  if ((await httpStatus(readyUrl)) !== null) {
+    const message = `another program already answers at ${new URL(readyUrl).origin}, the address of ${name}`;
+    throw new CodedError("NR-DOCKER-PORT", message, { hint: "Stop that program, or choose another port." });
   }
   const container = engine.docker.getContainer(name);
   try {
@@ -89,7 +87,7 @@ export async function startService(
         ...(place.kind === "own" && {
           ExposedPorts: Object.fromEntries(place.ports.map((port) => [`${port}/tcp`, {}])),
         }),
-        HostConfig: { ...networkOf(place), CapDrop: ["ALL"], SecurityOpt: ["no-new-privileges"] },
+        HostConfig: { ...networkOf(place), ...UNPRIVILEGED },
       }),
     );
     const joins = place.kind === "own" ? place.joins : undefined;
@@ -98,25 +96,19 @@ export async function startService(
         docker.getNetwork(joins).connect({ Container: name }),
       );
     }
-    const entries = [
-      ...folders.map((path) => folderEntry(`${path.slice(1)}/`, 0o1777, 0)),
-      ...fileEntries(
-        files.map(({ path, content }) => ({ path: path.slice(1), content })),
-        0,
-      ),
-    ];
-    await engine.does(`copy files into ${name}`, () =>
-      container.putArchive(Readable.from(tarOf(entries)), { path: "/" }),
-    );
+    const folderEntries = folders.map((path) => folderEntry(`${path.slice(1)}/`, 0o1777, 0));
+    const relativeFiles = files.map(({ path, content }) => ({ path: path.slice(1), content }));
+    const tar = Readable.from(tarOf([...folderEntries, ...fileEntries(relativeFiles, 0)]));
+    await engine.does(`copy files into ${name}`, () => container.putArchive(tar, { path: "/" }));
     await engine.does(`start ${name}`, () => container.start());
     await waitFor({
       clock,
       what: `${name} to be ready at ${readyUrl}`,
       timeoutMs: READY_MS,
-      intervalMs: LOOK_INTERVAL_MS,
+      intervalMs: POLL_MS,
       signal,
       code: "NR-DOCKER-SERVICE",
-      look: () => look(engine, service, container),
+      look: () => checkReady(engine, service),
     });
   } catch (thrown) {
     await removeService(engine, name);
@@ -146,29 +138,28 @@ export async function removeService(engine: Engine, name: string): Promise<boole
   return found.length > 0;
 }
 
-async function look(engine: Engine, { name, readyUrl }: Service, container: Docker.Container): Promise<Look<null>> {
+async function checkReady(engine: Engine, { name, readyUrl }: Service): Promise<Look<null>> {
+  const container = engine.docker.getContainer(name);
   const { State } = await engine.does(`inspect ${name}`, () => container.inspect());
   if (!State.Running) {
-    const said = await engine.does(`read the output of ${name}`, () => saidBy(container, LAST_LINES));
-    const lines = said.split("\n").map((line) => line.trim());
-    throw new CodedError(
-      "NR-DOCKER-SERVICE",
-      `${name} exited with code ${State.ExitCode}: ${lines.filter(Boolean).join(" | ")}`,
-    );
+    const output = await engine.does(`read the output of ${name}`, () => outputOf(container, LAST_LINES));
+    const lines = output.split("\n").map((line) => line.trim());
+    const message = `${name} exited with code ${State.ExitCode}: ${lines.filter(Boolean).join(" | ")}`;
+    throw new CodedError("NR-DOCKER-SERVICE", message);
   }
-  const status = await answer(readyUrl);
+  const status = await httpStatus(readyUrl);
   if (status !== null && status < 300) return { done: true, value: null };
   return { done: false, seen: status === null ? "no answer" : `HTTP ${status}` };
 }
 
-/** Returns the HTTP status of the answer; null if there is none. Never uses a proxy. */
-function answer(url: string): Promise<number | null> {
+/** Returns null if there is no response. Never uses a proxy. */
+function httpStatus(url: string): Promise<number | null> {
   const { promise, resolve } = Promise.withResolvers<number | null>();
   const request = get(url, { agent: new Agent(), timeout: ANSWER_MS }, (response) => {
     response.destroy();
     resolve(response.statusCode ?? null);
   });
-  // Refused, cut off or late: the caller tries again.
+  // The caller retries if the connection is refused, reset or times out.
   request.on("timeout", () => request.destroy()).on("error", () => resolve(null));
   return promise;
 }

@@ -10,9 +10,9 @@ export interface EngineAddress {
   readonly url: string;
   /** Folder with `ca.pem`, `cert.pem` and `key.pem` if the engine uses TLS. */
   readonly certificates?: string;
-  /** The source of the address, for messages: a variable, a context or "the usual place". */
+  /** The source of the address, for messages: a variable, a context or "the default location". */
   readonly from: string;
-  /** Time limit for an answer in ms, if the user set one. */
+  /** The timeout from DOCKER_CLIENT_TIMEOUT, if it is set. */
   readonly patienceMs?: number;
 }
 
@@ -21,16 +21,16 @@ type Environment = Readonly<Record<string, string | undefined>>;
 /** Default TCP ports of an engine, without and with TLS. */
 const PLAIN_PORT = "2375";
 const TLS_PORT = "2376";
-/** The longest time limit accepted: anything above is probably a mistake. */
-const MOST_SECONDS = 3_600;
+/** A longer timeout is probably a mistake. */
+const MAX_SECONDS = 3_600;
 
 /**
- * Returns the address of the engine that Docker's own programs would use: DOCKER_HOST, then the context in
- * DOCKER_CONTEXT or in the user's configuration, then the usual sockets, including that of a rootless engine.
+ * Returns the address of the engine that the Docker CLI would use: DOCKER_HOST, then the context in DOCKER_CONTEXT or
+ * in the user's configuration, then the default sockets, including the rootless one.
  * @throws CodedError NR-DOCKER-ADDRESS for an unknown context or an invalid address
  */
 export function engineAddress(env: Environment): EngineAddress {
-  const patienceMs = patienceOf(env);
+  const patienceMs = clientTimeoutOf(env);
   return { ...namedAddress(env), ...(patienceMs !== undefined && { patienceMs }) };
 }
 
@@ -39,7 +39,7 @@ function namedAddress(env: Environment): EngineAddress {
   const configuration = env["DOCKER_CONFIG"] || join(env["HOME"] ?? "", ".docker");
   if (host !== "") {
     const isSecure = (env["DOCKER_TLS_VERIFY"] ?? "") !== "" || host.endsWith(`:${TLS_PORT}`);
-    // Absolute because processes in other folders use it too.
+    // The path must be absolute because processes with other working folders use it too.
     const certificates = resolve(env["DOCKER_CERT_PATH"] || configuration);
     return checked({ url: host, from: "DOCKER_HOST", ...(isSecure && host.startsWith("tcp:") && { certificates }) });
   }
@@ -50,7 +50,7 @@ function namedAddress(env: Environment): EngineAddress {
     join(env["XDG_RUNTIME_DIR"] ?? "/nonexistent", "docker.sock"),
     join(env["HOME"] ?? "/nonexistent", ".docker/run/docker.sock"),
   ];
-  return { url: `unix://${usual.find((path) => existsSync(path)) ?? usual[0]}`, from: "the usual place" };
+  return { url: `unix://${usual.find((path) => existsSync(path)) ?? usual[0]}`, from: "the default location" };
 }
 
 /** Returns the host in an engine's address; 127.0.0.1 for a local socket. */
@@ -87,14 +87,9 @@ function checked(address: EngineAddress): EngineAddress {
     });
   }
   if (place && place.hostname !== "") return address;
-  throw new CodedError(
-    "NR-DOCKER-ADDRESS",
-    `${address.from}: ${JSON.stringify(url)} is not the address of a Docker Engine`,
-    {
-      hint: "Write unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST.",
-      at: address.from,
-    },
-  );
+  const message = `${address.from}: ${JSON.stringify(url)} is not the address of a Docker Engine`;
+  const hint = "Write unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST.";
+  throw new CodedError("NR-DOCKER-ADDRESS", message, { hint, at: address.from });
 }
 
 /** Returns the host without the brackets that URLs put around IPv6 addresses. */
@@ -103,31 +98,27 @@ function hostOf({ hostname }: URL): string {
 }
 
 /** Reads DOCKER_CLIENT_TIMEOUT, which Docker's Python tools introduced, in seconds. */
-function patienceOf(env: Environment): number | undefined {
+function clientTimeoutOf(env: Environment): number | undefined {
   const written = env["DOCKER_CLIENT_TIMEOUT"] ?? "";
   if (written === "") return undefined;
   const seconds = Number(written);
-  if (seconds > 0 && seconds <= MOST_SECONDS) return seconds * 1_000;
+  if (seconds > 0 && seconds <= MAX_SECONDS) return seconds * 1_000;
   throw new CodedError(
     "NR-DOCKER-ADDRESS",
-    `DOCKER_CLIENT_TIMEOUT must be a number of seconds above 0 and up to ${MOST_SECONDS}, not ${JSON.stringify(written)}`,
+    `DOCKER_CLIENT_TIMEOUT must be a number of seconds above 0 and up to ${MAX_SECONDS}, not ${JSON.stringify(written)}`,
     { hint: "Set it to how long the engine may take to answer, such as 60, or unset it.", at: "DOCKER_CLIENT_TIMEOUT" },
   );
 }
 
 function currentContext(configuration: string): string {
-  const text = readOrNull(join(configuration, "config.json"));
-  if (text === null) return "";
-  const { currentContext: name } = asJson(text, join(configuration, "config.json")) as { currentContext?: unknown };
+  const name = readJson<{ currentContext?: unknown }>(join(configuration, "config.json"))?.currentContext;
   return typeof name === "string" ? name : "";
 }
 
 function contextAddress(configuration: string, name: string): EngineAddress {
   const id = createHash("sha256").update(name).digest("hex");
   const path = join(configuration, "contexts/meta", id, "meta.json");
-  const text = readOrNull(path);
-  const meta = text === null ? {} : (asJson(text, path) as { Endpoints?: { docker?: { Host?: unknown } } });
-  const url = meta.Endpoints?.docker?.Host;
+  const url = readJson<{ Endpoints?: { docker?: { Host?: unknown } } }>(path)?.Endpoints?.docker?.Host;
   if (typeof url !== "string") {
     throw new CodedError("NR-DOCKER-ADDRESS", `the Docker context ${JSON.stringify(name)} doesn't exist`, {
       hint: `Create it, or choose another with DOCKER_CONTEXT or "docker context use". Its settings would be in ${path}.`,
@@ -137,27 +128,37 @@ function contextAddress(configuration: string, name: string): EngineAddress {
   return checked({ url, from: `context ${name}`, ...(existsSync(certificates) && { certificates }) });
 }
 
-function readOrNull(path: string): string | null {
+/** Returns null if the file is missing or unreadable. */
+function readJson<T>(path: string): T | null {
   try {
-    return readFileSync(path, "utf8");
+    return JSON.parse(readFileSync(path, "utf8")) as T;
   } catch (error) {
     if (["ENOENT", "ENOTDIR", "EACCES"].includes(systemCode(error) ?? "")) return null;
-    throw error;
-  }
-}
-
-function asJson(text: string, path: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch (error) {
+    if (!(error instanceof SyntaxError)) throw error;
     throw new CodedError("NR-DOCKER-ADDRESS", `${path} is not valid JSON: ${errorText(error)}`, {
-      hint: "Docker's own programs can't read it either. Fix or remove it.",
+      hint: "Fix or remove the file; the Docker CLI can't read it either.",
       cause: error,
     });
   }
 }
 
-/** File in the folder of each run that uses a Docker Engine. */
+/** Command-line options that pass an engine's address to a helper process. */
+export const ENGINE_OPTIONS = { engine: { type: "string" }, certificates: { type: "string" } } as const;
+
+export function engineArguments({ url, certificates }: EngineAddress): readonly string[] {
+  return ["--engine", url, ...(certificates === undefined ? [] : ["--certificates", certificates])];
+}
+
+export function addressFromOptions({
+  engine = "",
+  certificates,
+}: {
+  engine?: string;
+  certificates?: string;
+}): EngineAddress {
+  return { url: engine, from: "the run", ...(certificates !== undefined && { certificates }) };
+}
+
 const ENGINE_FILE = "engine.json";
 
 /** Records a run's engine in its folder, so `down` finds it even after the environment or the context has changed. */

@@ -13,8 +13,7 @@ import { SshConnections } from "./ssh.ts";
 const IDLE_MS = 5_000;
 
 /**
- * Creates the HTTP agent for an engine. It connects directly, whatever proxies the environment names.
- *
+ * Creates the HTTP agent for an engine. It connects directly and ignores proxy variables.
  * @throws CodedError NR-DOCKER-ADDRESS for certificates that are missing or invalid
  */
 export function engineAgent(address: EngineAddress): EngineAgent {
@@ -36,7 +35,7 @@ export function engineAgent(address: EngineAddress): EngineAgent {
 
 class EngineAgent extends Agent {
   readonly #open: () => Duplex | Promise<Duplex>;
-  /** Returns the reason for a slow connection, which is known after the first request. */
+  /** Explains why connections are slow, if they are. Known only after the first request. */
   readonly remark: () => string | undefined;
 
   constructor(open: () => Duplex | Promise<Duplex>, remark: () => string | undefined = () => undefined) {
@@ -56,8 +55,8 @@ class EngineAgent extends Agent {
   }
 
   /**
-   * Describes the agent in a few characters. The library formats its options before each request, for a log that is
-   * usually off. The agent with all its connections would take tens of milliseconds each time.
+   * Keeps the agent's debug output short. The library formats its options before each request even if debugging is off,
+   * and formatting the agent with all its connections would take tens of milliseconds.
    */
   [inspect.custom](): string {
     return "EngineAgent";

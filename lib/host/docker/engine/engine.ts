@@ -9,16 +9,16 @@ import { type EngineAddress, engineAddress } from "./address.ts";
 import { engineAgent } from "./connections.ts";
 import { engineError } from "./errors.ts";
 
-/** The oldest API version with everything that we use: Docker 20.10's. */
-const LEAST_API = [1, 41] as const;
-/** The newest API version that this program knows; it uses this one with newer engines. */
+/** The oldest API version that has everything we use. It belongs to Docker 20.10. */
+const OLDEST_API = [1, 41] as const;
+/** The newest API version that nomos-run knows. It is also used with newer engines. */
 const NEWEST_API = [1, 47] as const;
-/** Time limit for an engine's first answer, which takes milliseconds unless the machine is overloaded. */
+/** Timeout for an engine's first response, which takes milliseconds unless the machine is overloaded. */
 const HELLO_MS = 3_000;
-/** The same over ssh, which has to log in first. */
+/** The first response takes longer over ssh, which has to log in. */
 const SSH_HELLO_MS = 15_000;
 
-/** A Docker Engine that answered. */
+/** A connected Docker Engine. */
 export interface Engine {
   readonly address: EngineAddress;
   readonly docker: Docker;
@@ -26,11 +26,11 @@ export interface Engine {
   readonly version: string;
   /** The API version in use: `1.41`. */
   readonly api: string;
-  /** `amd64`, `arm64`. */
+  /** Docker's name for the processor architecture, such as `amd64` or `arm64`. */
   readonly architecture: string;
   /** True if containers share this machine's kernel; false for a virtual machine or another host. */
   readonly isNative: boolean;
-  /** The reason for a slow connection; absent if it isn't slow. */
+  /** Explains why connections are slow, if they are. */
   readonly remark?: string;
   /**
    * Runs `work` and turns its errors into coded ones.
@@ -41,44 +41,39 @@ export interface Engine {
 }
 
 /**
- * Connects to an engine and agrees with it on an API version. For a local engine, every error except NR-DOCKER-SILENT
- * is known within a second.
+ * Connects to an engine and negotiates an API version. For a local engine, every error except NR-DOCKER-SILENT is
+ * reported within a second.
  * @throws CodedError NR-DOCKER-ADDRESS, NR-DOCKER-ABSENT, NR-DOCKER-RIGHTS, NR-DOCKER-SILENT, NR-DOCKER-OLD,
- *   NR-DOCKER-OTHER
+ * NR-DOCKER-OTHER
  */
 export async function connectEngine(address: EngineAddress, clock: Clock): Promise<Engine> {
-  // Loaded here because few runs need it and it would slow every command down.
+  // Loaded lazily, because few runs need it and it would slow down every command.
   const { default: Library } = await import("dockerode");
   const agent = engineAgent(address);
   const hello = openDocker(Library, agent);
   const timeoutMs = address.patienceMs ?? (address.url.startsWith("ssh://") ? SSH_HELLO_MS : HELLO_MS);
   const what = `the answer of the Docker Engine at ${address.url}`;
-  const said = await withDeadline({ clock, what, timeoutMs, code: "NR-DOCKER-SILENT" }, () => hello.version()).catch(
+  const info = await withDeadline({ clock, what, timeoutMs, code: "NR-DOCKER-SILENT" }, () => hello.version()).catch(
     (thrown: unknown) => {
       throw engineError("ask the engine for its version", address, thrown);
     },
   );
-  refuseOthers(address, said);
-  const api = agreedApi(said.ApiVersion, said.MinAPIVersion ?? said.ApiVersion);
+  refuseOthers(address, info);
+  const api = agreedApi(info.ApiVersion, info.MinAPIVersion ?? info.ApiVersion);
   if (api === null) {
-    const message = `the Docker Engine ${said.Version} at ${address.url} supports API ${said.ApiVersion}`;
-    throw new CodedError(
-      "NR-DOCKER-OLD",
-      `${message}; nomos-run needs a version from ${LEAST_API.join(".")} to ${NEWEST_API.join(".")}`,
-      {
-        hint: "Install Docker 20.10 or newer.",
-      },
-    );
+    const message = `the Docker Engine ${info.Version} at ${address.url} supports API ${info.ApiVersion}`;
+    const needed = `nomos-run needs a version from ${OLDEST_API.join(".")} to ${NEWEST_API.join(".")}`;
+    throw new CodedError("NR-DOCKER-OLD", `${message}; ${needed}`, { hint: "Install Docker 20.10 or newer." });
   }
   const docker = openDocker(Library, agent, `v${api}`);
   const remark = agent.remark();
   return {
     address,
     docker,
-    version: said.Version,
+    version: info.Version,
     api,
-    architecture: said.Arch,
-    isNative: said.KernelVersion === release(),
+    architecture: info.Arch,
+    isNative: info.KernelVersion === release(),
     ...(remark !== undefined && { remark }),
     does: async (what, work) => {
       try {
@@ -94,7 +89,7 @@ export async function connectEngine(address: EngineAddress, clock: Clock): Promi
 export function agreedApi(newest: string, oldest: string): string | null {
   const [most, least] = [versionOf(newest), versionOf(oldest)];
   const agreed = isBefore(most, NEWEST_API) ? most : NEWEST_API;
-  return isBefore(agreed, LEAST_API) || isBefore(agreed, least) ? null : agreed.join(".");
+  return isBefore(agreed, OLDEST_API) || isBefore(agreed, least) ? null : agreed.join(".");
 }
 
 type Version = readonly [number, number];
@@ -109,29 +104,25 @@ function isBefore([a, b]: Version, [c, d]: Version): boolean {
 }
 
 /** Refuses Podman and other engines with Docker's API: their differences would show only in the middle of a run. */
-function refuseOthers({ url }: EngineAddress, said: Partial<Docker.DockerVersion>): void {
-  const components = said.Components ?? [];
+function refuseOthers({ url }: EngineAddress, info: Partial<Docker.DockerVersion>): void {
+  const components = info.Components ?? [];
   const [first] = components;
   if (!first || components.some(({ Name }) => Name === "Engine")) return;
-  throw new CodedError(
-    "NR-DOCKER-OTHER",
-    `the engine at ${url} is ${first.Name} ${first.Version}, not the Docker Engine`,
-    {
-      hint: "Install Docker 20.10 or newer and name it with DOCKER_HOST, or use --deployer local, which needs no engine.",
-    },
-  );
+  const message = `the engine at ${url} is ${first.Name} ${first.Version}, not the Docker Engine`;
+  throw new CodedError("NR-DOCKER-OTHER", message, {
+    hint: "Install Docker 20.10 or newer and point DOCKER_HOST at it, or use --deployer local, which needs no engine.",
+  });
 }
 
 function openDocker(Library: typeof Docker, agent: Agent, version?: string): Docker {
-  // The agent knows the address. With any path set, the library doesn't parse the address with a deprecated function of
-  // Node.
+  // The agent has the real address. A dummy socket path keeps the library from calling a deprecated URL parser.
   const options = { socketPath: "/", protocol: "http" as const, agent, ...(version !== undefined && { version }) };
   return withoutVariable("DOCKER_HOST", () => new Library(options));
 }
 
 /**
- * Hides an environment variable from code that would always read it. With this one, the library would open the files in
- * DOCKER_CERT_PATH even if they aren't needed.
+ * Hides an environment variable while `work` runs. If the library sees DOCKER_HOST, it opens the files in
+ * DOCKER_CERT_PATH even when they aren't needed.
  */
 function withoutVariable<T>(name: string, work: () => T): T {
   // oxlint-disable-next-line no-restricted-properties -- hides the variable from the library and reads nothing

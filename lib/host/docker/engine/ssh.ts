@@ -12,7 +12,9 @@ import { lineSplitter } from "../../guardian/protocol.ts";
 import { systemClock } from "../../machine/system-clock.ts";
 import { type EngineAddress, engineHost, sshPlace } from "./address.ts";
 
-/** Settings of every ssh connection to an engine: never ask for a password, and notice a broken connection. */
+const run = promisify(execFile);
+
+/** Settings of every ssh connection to an engine: never ask for a password, and detect a broken connection. */
 const SETTINGS = ["BatchMode=yes", "ConnectTimeout=10", "ServerAliveInterval=15", "ServerAliveCountMax=3"];
 
 /** Returns the arguments with which ssh runs a command on an engine's machine. */
@@ -20,9 +22,18 @@ function sshArguments(url: string, options: readonly string[], command: string):
   return ["-T", ...SETTINGS.flatMap((each) => ["-o", each]), ...options, ...sshPlace(url).destination, command];
 }
 
-/** Creates the error for a failed ssh. @param said its standard error */
-function sshFailure(code: number | null, said: string): Error {
-  const last = said.trim().split("\n").slice(-3).join("; ");
+/** Spawns in a separate session, so that Ctrl-C in the terminal doesn't kill ssh before the run is removed. */
+function spawnSsh(command: string, args: readonly string[]) {
+  const child = spawn(command, args, { detached: true, stdio: ["pipe", "pipe", "pipe"] });
+  let stderr = "";
+  child.stderr.setEncoding("utf8").on("data", (text: string) => {
+    stderr = (stderr + text).slice(-2_000);
+  });
+  return { child, stderr: () => stderr };
+}
+
+function sshFailure(code: number | null, stderr: string): Error {
+  const last = stderr.trim().split("\n").slice(-3).join("; ");
   return new Error(`ssh exited with code ${code}: ${last || "no message"}`);
 }
 
@@ -33,11 +44,11 @@ function sshFailure(code: number | null, said: string): Error {
 export async function publishedHost(address: EngineAddress): Promise<string> {
   const named = engineHost(address);
   if (!address.url.startsWith("ssh://")) return named;
-  const settings = await promisify(execFile)("ssh", ["-G", ...sshPlace(address.url).destination]);
+  const settings = await run("ssh", ["-G", ...sshPlace(address.url).destination]);
   return /^hostname (\S+)$/m.exec(settings.stdout)?.[1] ?? named;
 }
 
-/** Most simultaneous logins when each connection needs its own: sshd drops some above 10 (MaxStartups). */
+/** Maximum number of concurrent logins. By default, sshd starts dropping them above 10 (MaxStartups). */
 const LOGINS = 4;
 
 /**
@@ -50,7 +61,7 @@ export class SshConnections {
   /** The local path of the engine's forwarded socket, while the shared connection is open. */
   #tunnel: Promise<string> | undefined;
   /** True if the connections can share one ssh; undefined before the first. */
-  #isOne: boolean | undefined;
+  #canShare: boolean | undefined;
   #loggingIn = 0;
   readonly #waiting: (() => void)[] = [];
 
@@ -58,22 +69,22 @@ export class SshConnections {
     this.#url = url;
   }
 
-  /** The reason for slow connections; undefined if they aren't slow. */
+  /** Explains why connections are slow, if they are. */
   get remark(): string | undefined {
-    return this.#isOne === false
+    return this.#canShare === false
       ? "its sshd doesn't forward sockets, so each connection needs its own login"
       : undefined;
   }
 
   async open(): Promise<Duplex> {
-    if (this.#isOne !== false) {
+    if (this.#canShare !== false) {
       try {
         const socket = await this.#tunnelled();
-        this.#isOne = true;
+        this.#canShare = true;
         return connect(socket);
       } catch (thrown) {
-        if (this.#isOne) throw thrown;
-        this.#isOne = false;
+        if (this.#canShare) throw thrown;
+        this.#canShare = false;
       }
     }
     return await this.#dialled();
@@ -97,18 +108,16 @@ export class SshConnections {
   }
 }
 
-const run = promisify(execFile);
-
-/** The engine's socket unless the docker command on its machine names another. */
-const USUAL_SOCKET = "/var/run/docker.sock";
-/** Marks the end of the other machine's answer. */
-const TOLD = "nomos-run: that is all";
-/** Prints the engine address that Docker's own programs use there, then waits until this program has ended. */
-const TELL = `docker context inspect --format '{{.Endpoints.docker.Host}}'; echo '${TOLD}'; cat`;
+/** Used unless the remote Docker CLI reports another socket. */
+const DEFAULT_SOCKET = "/var/run/docker.sock";
+/** Marks the end of the remote command's output. */
+const END_MARK = "nomos-run: that is all";
+/** Prints the address that the remote Docker CLI uses, then blocks until this process exits. */
+const PRINT_ADDRESS = `docker context inspect --format '{{.Endpoints.docker.Host}}'; echo '${END_MARK}'; cat`;
 /** Runs ssh, then removes its sockets, even if this program was killed. */
-const HOLD = 'ssh "$@"; code=$?; rm -rf -- "$0"; exit $code';
+const SSH_WRAPPER = 'ssh "$@"; code=$?; rm -rf -- "$0"; exit $code';
 /** Overrides user settings that would share the connection, keep it open, or forward ports that are in use. */
-const ALONE = ["ControlMaster=yes", "ControlPersist=no", "ClearAllForwardings=yes", "PermitLocalCommand=no"];
+const OVERRIDES = ["ControlMaster=yes", "ControlPersist=no", "ClearAllForwardings=yes", "PermitLocalCommand=no"];
 
 /**
  * Forwards an engine's socket to this machine through one ssh connection; the socket accepts any number of connections.
@@ -119,88 +128,78 @@ const ALONE = ["ControlMaster=yes", "ControlPersist=no", "ClearAllForwardings=ye
 async function openTunnel(url: string, ended: () => void): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-ssh-"));
   const [control, socket] = [join(folder, "control"), join(folder, "engine")];
-  const options = ["-S", control, ...ALONE.flatMap((each) => ["-o", each])];
-  const args = ["-c", HOLD, folder, ...sshArguments(url, options, TELL)];
-  // In a separate session: Ctrl-C in the terminal must not end it before the run is removed.
-  const child = spawn("/bin/sh", args, { detached: true, stdio: ["pipe", "pipe", "pipe"] });
+  const options = ["-S", control, ...OVERRIDES.flatMap((each) => ["-o", each])];
+  const args = ["-c", SSH_WRAPPER, folder, ...sshArguments(url, options, PRINT_ADDRESS)];
+  const { child, stderr } = spawnSsh("/bin/sh", args);
   // The tunnel doesn't keep this program running.
   child.unref();
   for (const pipe of [child.stdin, child.stdout, child.stderr]) (pipe as Socket).unref();
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    said = (said + text).slice(-2_000);
-  });
   const failed = once(child, "close").then(([code]: (number | null)[]) => {
     ended();
-    throw sshFailure(code ?? null, said);
+    throw sshFailure(code ?? null, stderr());
   });
-  failed.catch(() => undefined); // The races below report it; after them, the broken connections do.
+  failed.catch(() => undefined); // Reported by the races below, or later by the connections that break.
   try {
-    const there = await Promise.race([socketThere(url, child.stdout), failed]);
+    const there = await Promise.race([remoteSocket(url, child.stdout), failed]);
     const forward = ["-S", control, "-O", "forward", "-L", `${socket}:${there}`, "engine"];
     // User settings must not change a request to an open connection.
     await Promise.race([run("ssh", ["-F", "/dev/null", ...forward]), failed]);
-    await Promise.race([isAnswered(socket), failed]);
+    await Promise.race([ping(socket), failed]);
   } catch (thrown) {
     child.stdin.end();
-    throw new Error(`${errorText(thrown)}: ${said.trim()}`, { cause: thrown });
+    throw new Error(`${errorText(thrown)}: ${stderr().trim()}`, { cause: thrown });
   }
   return socket;
 }
 
-/** Returns the path of the engine's socket on its own machine. */
-async function socketThere(url: string, said: Readable): Promise<string> {
+/** Returns the path of the engine's socket on the remote machine. */
+async function remoteSocket(url: string, stdout: Readable): Promise<string> {
   const lines: string[] = [];
-  const told = Promise.withResolvers<void>();
-  const split = lineSplitter((line) => (line === TOLD ? told.resolve() : lines.push(line)));
-  said.setEncoding("utf8").on("data", split);
-  await told.promise;
+  const printed = Promise.withResolvers<void>();
+  const split = lineSplitter((line) => (line === END_MARK ? printed.resolve() : lines.push(line)));
+  stdout.setEncoding("utf8").on("data", split);
+  await printed.promise;
   const { socket } = sshPlace(url);
   if (socket !== null) return socket;
   const named = lines.findLast((line) => /^[a-z]+:\/\//.test(line));
-  if (named === undefined) return USUAL_SOCKET;
+  if (named === undefined) return DEFAULT_SOCKET;
   if (named.startsWith("unix://")) return named.slice("unix://".length);
-  throw new Error(`the engine there is at ${named}, which is not a socket`);
+  throw new Error(`the remote engine is at ${named}, which is not a socket`);
 }
 
-/** Sends one request: only a connection shows if sshd forwards sockets and finds this one. */
-async function isAnswered(socket: string): Promise<void> {
+/** Only an actual request shows whether sshd forwards sockets and whether the remote socket exists. */
+async function ping(socket: string): Promise<void> {
   const request = get({ socketPath: socket, path: "/_ping", agent: new Agent() }, (response) => response.resume());
   await once(request, "response");
 }
 
-/** After this time a silent ssh counts as logged in: the answer to its request may just be slow. */
+/** After this time ssh is assumed to have logged in even without output, since the response may just be slow. */
 const LOGIN_MS = 5_000;
 
 /**
- * Opens one connection to an engine through its own ssh, as Docker's own client does: `ssh HOST docker system
+ * Opens one connection to an engine with a separate ssh process, as the Docker CLI does: `ssh HOST docker system
  * dial-stdio`.
  * @param loggedIn called once, when ssh has logged in or ended
  */
 function dialThrough(url: string, loggedIn: () => void): Duplex {
   const { socket } = sshPlace(url);
   const command = `docker ${socket === null ? "" : `--host unix://${socket} `}system dial-stdio`;
-  // In a separate session: Ctrl-C in the terminal must not end it before the run is removed.
-  const child = spawn("ssh", sshArguments(url, [], command), { detached: true, stdio: ["pipe", "pipe", "pipe"] });
+  const { child, stderr } = spawnSsh("ssh", sshArguments(url, [], command));
   const over = new AbortController();
-  const tell = () => over.abort("it has logged in, or ended");
+  const endLogin = () => over.abort("it has logged in, or ended");
   systemClock.sleep(LOGIN_MS, over.signal).then(loggedIn, loggedIn);
-  let said = "";
-  child.stderr.setEncoding("utf8").on("data", (text: string) => {
-    said = (said + text).slice(-2_000);
-  });
   // The connection ends only after ssh has, so the error can quote ssh's message.
   const [incoming, outgoing] = [new PassThrough(), new PassThrough()];
-  child.stdout.once("data", tell).pipe(incoming, { end: false });
+  child.stdout.once("data", endLogin).pipe(incoming, { end: false });
   outgoing.pipe(child.stdin.on("error", () => undefined));
   const connection = Duplex.from({ readable: incoming, writable: outgoing });
   child.once("error", (error) => {
-    tell();
+    endLogin();
     connection.destroy(systemCode(error) === "ENOENT" ? new Error("ssh is not on the PATH") : error);
   });
   child.once("close", (code) => {
-    tell();
-    if (code) connection.destroy(sshFailure(code, said));
+    endLogin();
+    if (code) connection.destroy(sshFailure(code, stderr()));
     else incoming.end();
   });
   connection.once("close", () => child.kill());

@@ -1,8 +1,8 @@
 import { EventEmitter, on } from "node:events";
-import { existsSync, readdirSync, statSync } from "node:fs";
-import { open } from "node:fs/promises";
+import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { list } from "tar";
 import { CodedError, errorText } from "../../../core/errors.ts";
 import { BUILD, isSameBuild } from "../../runtime/build-stamp.ts";
@@ -11,10 +11,10 @@ import { BUILD_LABEL, type BuiltImage, INPUTS_LABEL, imageOfInputs, madeImage, p
 import { type ArchivedImage, entryName, imagesOf } from "./image-layout.ts";
 import { fileEntries, type TarEntry, tarOf } from "./tar-stream.ts";
 
-/** `.tar`, ` (1).tar`, `.tar (1).gz`. */
+/** Matches endings such as `.tar`, ` (1).tar` and `.tar (1).gz`. */
 const ARCHIVE_END = /^( ?\(\d+\))?\.tar( ?\(\d+\))?(\.gz|\.zst)?$/;
-/** First bytes of compressed formats that this program can't unpack. */
-const FOREIGN_PACKING = { bzip2: "425a68", xz: "fd377a585a00" };
+/** Magic numbers of the compression formats that nomos-run can't unpack. */
+const UNSUPPORTED_FORMATS = { bzip2: "425a68", xz: "fd377a585a00" };
 
 /**
  * Loads an archive of the embedded node's image into an engine, unless the engine has that image.
@@ -52,9 +52,8 @@ export async function loadImage(engine: Engine, path: string): Promise<BuiltImag
 export function archiveBeside(path: string): string | null {
   const folder = dirname(path);
   const names = existsSync(folder) ? readdirSync(folder) : [];
-  const own = names.filter(
-    (name) => name.startsWith(basename(path, ".tar")) && ARCHIVE_END.test(name.slice(basename(path, ".tar").length)),
-  );
+  const stem = basename(path, ".tar");
+  const own = names.filter((name) => name.startsWith(stem) && ARCHIVE_END.test(name.slice(stem.length)));
   const paths = own.map((name) => join(folder, name));
   return paths.toSorted((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)[0] ?? null;
 }
@@ -109,16 +108,16 @@ async function* filesOf(path: string, names: ReadonlySet<string>): AsyncGenerato
   }
 }
 
-/** Finds the image for the engine's machine in an archive. */
+/** Finds the image in an archive that matches the engine's architecture. */
 async function imageFor({ architecture }: Engine, path: string): Promise<ArchivedImage> {
   const images = await imagesOf(path).catch(async (thrown: unknown) => {
-    const packing = await foreignPacking(path);
+    const format = await unsupportedFormat(path);
     const text = errorText(thrown).replace(/^TAR_\w+: /, "");
-    const isCut = /truncated|unexpected end/i.test(text);
-    const why = packing ? `it is compressed with ${packing}` : isCut ? `its end is missing (${text})` : text;
+    const isTruncated = /truncated|unexpected end/i.test(text);
+    const why = format ? `it is compressed with ${format}` : isTruncated ? `it is truncated (${text})` : text;
     throw new CodedError("NR-DOCKER-ARCHIVE", `${path} is not an image archive: ${why}`, {
-      hint: packing
-        ? `Decompress it first: ${packing} -d FILE.`
+      hint: format
+        ? `Decompress it first: ${format} -d FILE.`
         : "Create one with docker save, or use nomos-run-image-linux-x64.tar or -arm64.tar from a release.",
       cause: thrown,
     });
@@ -129,16 +128,10 @@ async function imageFor({ architecture }: Engine, path: string): Promise<Archive
   throw refused(`${path} is for ${others}, but the engine's machine is ${architecture}`);
 }
 
-async function foreignPacking(path: string): Promise<string | null> {
-  const file = await open(path).catch(() => null); // The caller reports why it can't be read.
-  if (!file) return null;
-  try {
-    const { buffer } = await file.read(Buffer.alloc(6)).catch(() => ({ buffer: Buffer.alloc(0) }));
-    const first = buffer.toString("hex");
-    return Object.entries(FOREIGN_PACKING).find(([, bytes]) => first.startsWith(bytes))?.[0] ?? null;
-  } finally {
-    await file.close();
-  }
+async function unsupportedFormat(path: string): Promise<string | null> {
+  // The caller reports why the file can't be read.
+  const head = await buffer(createReadStream(path, { end: 5 })).catch(() => null);
+  return Object.entries(UNSUPPORTED_FORMATS).find(([, magic]) => head?.toString("hex").startsWith(magic))?.[0] ?? null;
 }
 
 /** Returns the image's name; an unnamed image is named after its digest. */

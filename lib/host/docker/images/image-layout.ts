@@ -2,14 +2,14 @@ import { posix } from "node:path";
 import { list } from "tar";
 
 /** Larger files in an archive are layers, not documents. */
-const MOST_DOCUMENT_BYTES = 2 ** 20;
-/** Indexes nested deeper than this are taken for a cycle. */
-const MOST_DEPTH = 8;
+const MAX_DOCUMENT_BYTES = 2 ** 20;
+/** Indexes that are nested deeper than this are treated as a cycle. */
+const MAX_DEPTH = 8;
 
 export interface ArchivedImage {
   /** Null when the image has no name. */
   readonly name: string | null;
-  /** `amd64`, `arm64`. */
+  /** Docker's name for the processor architecture, such as `amd64` or `arm64`. */
   readonly architecture: string;
   readonly labels: Readonly<Record<string, string>>;
   /** Path of the image's configuration in the archive. */
@@ -19,7 +19,7 @@ export interface ArchivedImage {
 }
 
 interface Contents {
-  /** Texts of small files by name. */
+  /** The contents of small files, by name. */
   readonly documents: ReadonlyMap<string, string>;
   readonly files: ReadonlySet<string>;
   /** Link targets by name: `docker save` writes identical layers only once. */
@@ -35,8 +35,8 @@ export async function imagesOf(path: string): Promise<readonly ArchivedImage[]> 
   const contents = await contentsOf(path);
   const images = [...listedByDocker(contents), ...listedByIndex(contents)];
   const lacks = ({ layers }: ArchivedImage) => layers.find((layer) => !contents.files.has(layer));
-  const whole = images.filter((image) => lacks(image) === undefined);
-  if (whole.length > 0) return whole;
+  const complete = images.filter((image) => lacks(image) === undefined);
+  if (complete.length > 0) return complete;
   const [partial] = images;
   if (partial) throw new Error(`it is incomplete: ${lacks(partial)} is missing`);
   const hasRoot = [...contents.files].some((file) => /^(etc|usr|bin)\//.test(file));
@@ -61,7 +61,7 @@ async function contentsOf(file: string): Promise<Contents> {
       if (entry.type === "SymbolicLink") links.set(name, posix.join(posix.dirname(name), entry.linkpath ?? ""));
       else if (entry.type === "Link") links.set(name, entryName(entry.linkpath ?? ""));
       else files.add(name);
-      if (entry.size === 0 || entry.size > MOST_DOCUMENT_BYTES) return;
+      if (entry.size === 0 || entry.size > MAX_DOCUMENT_BYTES) return;
       const text = entry.concat().then(String);
       text.catch(() => undefined); // The list reports this error.
       texts.set(name, text);
@@ -98,7 +98,7 @@ function* listedByIndex(
     readonly config?: Descriptor;
     readonly layers?: readonly Descriptor[];
   } | null;
-  if (document === null || depth > MOST_DEPTH) return;
+  if (document === null || depth > MAX_DEPTH) return;
   const { manifests = [], config, layers = [] } = document;
   if (config) yield* imageOf(contents, named, blob(config), layers.map(blob));
   for (const each of manifests) yield* listedByIndex(contents, blob(each), nameOf(each) ?? named, depth + 1);
@@ -121,15 +121,15 @@ function* imageOf(
   config: string,
   layers: readonly string[],
 ): Generator<ArchivedImage> {
-  const said = documentOf(contents, config) as {
+  const document = documentOf(contents, config) as {
     readonly architecture?: string;
     readonly config?: { readonly Labels?: Readonly<Record<string, string>> | null };
   } | null;
-  if (!said?.architecture || said.architecture === "unknown") return;
+  if (!document?.architecture || document.architecture === "unknown") return;
   yield {
     name,
-    architecture: said.architecture,
-    labels: said.config?.Labels ?? {},
+    architecture: document.architecture,
+    labels: document.config?.Labels ?? {},
     config: fileOf(contents, config),
     layers: layers.map((layer) => fileOf(contents, layer)),
   };

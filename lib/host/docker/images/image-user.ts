@@ -12,9 +12,7 @@ import { IMAGE_HOME, IMAGE_USER } from "./root-files.ts";
 export interface ImageUser {
   /** The user id, which owns the node's files. */
   readonly uid: number;
-  /**
-   * True if the user can write to the node's folder: root always can, others only if the folder in the image is theirs.
-   */
+  /** True if the user can write to the node's folder. Root always can; other users must own the folder in the image. */
   readonly hasHome: boolean;
 }
 
@@ -23,7 +21,7 @@ export const OWN_USER: ImageUser = { uid: IMAGE_USER, hasHome: true };
 
 const ROOT: ImageUser = { uid: 0, hasHome: true };
 /** A longer chain of links is treated as a cycle. */
-const MOST_LINKS = 8;
+const MAX_LINKS = 8;
 const USERS = "/etc/passwd";
 
 /**
@@ -34,15 +32,15 @@ export async function imageUser(engine: Engine, image: string, runId: string): P
   const { Config } = await neededImage(engine, image);
   const [user = ""] = Config.User.split(":");
   if (["", "0", "root"].includes(user)) return ROOT;
-  return await engine.does(`look for the user ${user} in ${image}`, async (docker) => {
+  return await engine.does(`look up the user ${user} in ${image}`, async (docker) => {
     // This container is never started; we only read its files.
     const made = { Image: image, Entrypoint: ["none"], Labels: runLabels(runId), HostConfig: { NetworkMode: "none" } };
     const container = await docker.createContainer(made);
     try {
-      const uid = /^\d+$/.test(user) ? Number(user) : uidOf(user, (await lookAt(container, USERS))?.text ?? "");
+      const uid = /^\d+$/.test(user) ? Number(user) : uidOf(user, (await readPath(container, USERS))?.text ?? "");
       if (uid === null) throw unknownUser(image, user);
       if (uid === 0) return ROOT;
-      return { uid, hasHome: (await lookAt(container, IMAGE_HOME))?.uid === uid };
+      return { uid, hasHome: (await readPath(container, IMAGE_HOME))?.uid === uid };
     } finally {
       await container.remove({ force: true });
     }
@@ -51,55 +49,45 @@ export async function imageUser(engine: Engine, image: string, runId: string): P
 
 /** Looks up a user's id in the text of `/etc/passwd`; null if the user isn't there. */
 function uidOf(name: string, users: string): number | null {
-  const [, , uid] =
-    users
-      .split("\n")
-      .find((line) => line.startsWith(`${name}:`))
-      ?.split(":") ?? [];
+  const line = users.split("\n").find((each) => each.startsWith(`${name}:`));
+  const uid = line?.split(":")[2];
   return uid !== undefined && /^\d+$/.test(uid) ? Number(uid) : null;
 }
 
 /** Reads a file or folder in a container, following links; null if it doesn't exist. */
-async function lookAt(container: Docker.Container, path: string, links = 0): Promise<Looked | null> {
-  const looked = await firstEntry(container, path);
-  if (looked?.leadsTo === undefined) return looked;
-  if (links === MOST_LINKS) return null;
-  return await lookAt(container, posix.resolve(posix.dirname(path), looked.leadsTo), links + 1);
+async function readPath(container: Docker.Container, path: string, links = 0): Promise<Entry | null> {
+  const entry = await firstEntry(container, path);
+  if (entry?.linkTarget === undefined) return entry;
+  if (links === MAX_LINKS) return null;
+  return await readPath(container, posix.resolve(posix.dirname(path), entry.linkTarget), links + 1);
 }
 
-interface Looked {
+interface Entry {
   readonly uid: number | undefined;
   /** Set only for a link. */
-  readonly leadsTo?: string | undefined;
+  readonly linkTarget?: string | undefined;
   readonly text: string;
 }
 
 /** Reads the first entry in the engine's archive of a path, which is the file or folder itself. */
-async function firstEntry(container: Docker.Container, path: string): Promise<Looked | null> {
+async function firstEntry(container: Docker.Container, path: string): Promise<Entry | null> {
   const archive = await ifThere(container.getArchive({ path }));
   if (archive === null) return null;
-  const first: { entry?: ReadEntry; isWhole: boolean } = { isWhole: false };
+  const first: { entry?: ReadEntry } = {};
   const bytes: Buffer[] = [];
   const parser = new Parser({
     onReadEntry(entry) {
-      if (first.entry) {
-        entry.resume();
-        return;
-      }
+      if (first.entry) return void entry.resume();
       first.entry = entry;
-      entry
-        .on("data", (part) => bytes.push(part))
-        .on("end", () => {
-          first.isWhole = true;
-        });
+      entry.on("data", (part) => bytes.push(part));
     },
   });
   for await (const chunk of archive) {
     parser.write(chunk as Buffer);
-    if (first.isWhole) break;
+    if (first.entry?.emittedEnd) break;
   }
   const { entry } = first;
-  return entry ? { uid: entry.uid, leadsTo: entry.linkpath, text: Buffer.concat(bytes).toString() } : null;
+  return entry ? { uid: entry.uid, linkTarget: entry.linkpath, text: Buffer.concat(bytes).toString() } : null;
 }
 
 function unknownUser(image: string, user: string): CodedError {

@@ -1,6 +1,5 @@
 import { createHash } from "node:crypto";
 import { createWriteStream } from "node:fs";
-import { posix } from "node:path";
 import { Readable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
@@ -10,12 +9,11 @@ import { writeError } from "../../files/disk-errors.ts";
 import type { Engine } from "../engine/engine.ts";
 import { engineError, ifThere } from "../engine/errors.ts";
 import { contentOf, digestOf, IMAGE_HOME, IMAGE_USER, type RootFile } from "./root-files.ts";
-import { folderEntry, type TarEntry, tarOf } from "./tar-stream.ts";
+import { folderEntry, parentFolders, type TarEntry, tarOf } from "./tar-stream.ts";
 
-/** An image in an engine. */
 export interface BuiltImage {
   readonly name: string;
-  /** `sha256:...` */
+  /** The image's id, in the form `sha256:...`. */
   readonly id: string;
   /** True if the engine already had the image. */
   readonly skipped: boolean;
@@ -27,10 +25,7 @@ export interface BuiltImage {
  * @param options.name a name without a tag, or with a fixed tag to use instead of the digest
  * @throws CodedError NR-DOCKER-*
  */
-export async function buildImage(
-  engine: Engine,
-  options: ImageRecipe & { readonly name: string; readonly force?: boolean },
-): Promise<BuiltImage> {
+export async function buildImage(engine: Engine, options: BuildOptions): Promise<BuiltImage> {
   const inputs = await inputsOf(options);
   return await foundOrBuilt(engine, options, inputs, async (docker, place) => {
     const { Labels, User, WorkingDir, Entrypoint, Env } = configOf(options, inputs);
@@ -51,19 +46,15 @@ export async function buildImage(
  * it.
  * @throws CodedError NR-DOCKER-IMAGE if the engine doesn't have the base image, or has it for another processor
  */
-export async function buildImageOn(
-  engine: Engine,
-  base: string,
-  options: ImageRecipe & { readonly name: string; readonly force?: boolean },
-): Promise<BuiltImage> {
-  const ground = await neededImage(engine, base);
-  if (ground.Architecture !== engine.architecture) {
-    const message = `the image ${base} is for ${ground.Architecture}, but the engine's machine is ${engine.architecture}`;
+export async function buildImageOn(engine: Engine, base: string, options: BuildOptions): Promise<BuiltImage> {
+  const baseImage = await neededImage(engine, base);
+  if (baseImage.Architecture !== engine.architecture) {
+    const message = `the image ${base} is for ${baseImage.Architecture}, but the engine's machine is ${engine.architecture}`;
     throw new CodedError("NR-DOCKER-IMAGE", message, {
       hint: `Fetch the right one: docker pull --platform linux/${engine.architecture} ${base}.`,
     });
   }
-  const inputs = await inputsOf({ ...options, labels: { ...options.labels, base: ground.Id } });
+  const inputs = await inputsOf({ ...options, labels: { ...options.labels, base: baseImage.Id } });
   return await foundOrBuilt(engine, options, inputs, async (docker, place) => {
     const container = await docker.createContainer({ ...configOf(options, inputs), Image: base });
     try {
@@ -77,7 +68,7 @@ export async function buildImageOn(
 
 async function foundOrBuilt(
   engine: Engine,
-  options: { readonly name: string; readonly force?: boolean },
+  options: BuildOptions,
   inputs: string,
   build: (docker: Docker, place: { readonly repo: string; readonly tag: string }) => Promise<void>,
 ): Promise<BuiltImage> {
@@ -121,13 +112,13 @@ export async function neededImage(engine: Engine, name: string): Promise<Docker.
   const found = await imageNamed(engine, name);
   if (found) return found;
   throw new CodedError("NR-DOCKER-IMAGE", `the engine doesn't have the image ${name}`, {
-    hint: `nomos-run downloads no images. Fetch it with docker pull ${name}, or load it from a file with docker load -i FILE.`,
+    hint: `nomos-run doesn't pull images. Fetch it with docker pull ${name}, or load it from a file with docker load -i FILE.`,
   });
 }
 
 /** Returns the details of an image; null if the engine doesn't have it. */
 export async function imageNamed(engine: Engine, name: string): Promise<Docker.ImageInspectInfo | null> {
-  return await engine.does(`look for the image ${name}`, (docker) => ifThere(docker.getImage(name).inspect()));
+  return await engine.does(`inspect the image ${name}`, (docker) => ifThere(docker.getImage(name).inspect()));
 }
 
 /**
@@ -147,7 +138,6 @@ export const INPUTS_LABEL = "nomos-run.inputs";
 /** Label on images of this program, with its build. */
 export const BUILD_LABEL = "nomos-run.build";
 
-/** The contents and settings of an image to build. */
 export interface ImageRecipe {
   readonly files: readonly RootFile[];
   /** Additional folders that the image's user can write to, besides its own and `/tmp`. */
@@ -155,12 +145,12 @@ export interface ImageRecipe {
   /** The program and its first arguments; a container's command follows them. */
   readonly command: readonly string[];
   readonly env?: Readonly<Record<string, string>>;
-  /** Additional labels; that of the contents is always set. */
+  /** Extra labels. The label with the content digest is always added. */
   readonly labels?: Readonly<Record<string, string>>;
 }
 
-/** A recipe with the name of its image. */
 export type NamedRecipe = ImageRecipe & { readonly name: string };
+type BuildOptions = NamedRecipe & { readonly force?: boolean };
 
 /** Returns the SHA-256 of everything that makes up an image, in hexadecimal. Equal images have equal digests. */
 export async function inputsOf({ files, folders = [], command, env = {}, labels = {} }: ImageRecipe): Promise<string> {
@@ -189,7 +179,7 @@ export function configOf({ command, env = {}, labels }: ImageRecipe, inputs: str
   };
 }
 
-/** Returns an image name as it is if it has a tag, else with the start of the digest as its tag. */
+/** Returns the name unchanged if it has a tag. Otherwise uses the start of the digest as the tag. */
 export function taggedName(name: string, inputs: string): string {
   return name.includes(":", name.lastIndexOf("/") + 1) ? name : `${name}:${inputs.slice(0, 12)}`;
 }
@@ -203,16 +193,11 @@ export async function* entriesOf({ files, folders = [] }: ImageRecipe): AsyncGen
     made.add(path.slice(1));
   }
   for (const file of files) {
-    for (const path of foldersOf(file.path)) {
+    for (const path of parentFolders(file.path.slice(1))) {
       if (!made.has(path)) yield folderEntry(`${path}/`, 0o755, 0);
       made.add(path);
     }
     const { size, bytes } = await contentOf(file);
     yield { path: file.path.slice(1), mode: file.mode, owner: 0, size, bytes };
   }
-}
-
-function foldersOf(path: string): string[] {
-  const parts = posix.dirname(path).split("/").slice(1);
-  return parts.map((_, i) => parts.slice(0, i + 1).join("/")).filter((folder) => folder !== "");
 }

@@ -16,18 +16,14 @@ export const NODE_IMAGE = "nomos-run-node";
 /** Path of this program in the image. */
 export const PROGRAM_PATH = "/usr/bin/nomos-run";
 
-/** Node's processor names by Docker's. */
-const PROCESSORS: Readonly<Record<string, string>> = { amd64: "x64", arm64: "arm64" };
-
-/** Returns the recipe of the embedded node's image. */
 export function nodeImageRecipe(files: readonly RootFile[]): ImageRecipe {
   return { files, command: [PROGRAM_PATH] };
 }
 
 /**
- * Builds the embedded node's image from this program and the files that it needs, or finds the existing one. This
- * machine can't provide the files if it doesn't run Linux or has another processor than the engine's. It then uses the
- * engine's image of this build, or else the release's archive beside the program.
+ * Builds the embedded node's image from this executable and its libraries, or finds the existing one. That only works
+ * on Linux with the same architecture as the engine. Otherwise it uses an image of this build that is already in the
+ * engine, or else the release's archive next to the executable.
  * @param options.archive an image archive to load in any case
  * @throws CodedError NR-DOCKER-*
  */
@@ -48,7 +44,7 @@ export async function buildNodeImage(
   if (there) return there;
   const beside = archiveBeside(join(programFolder(), archiveName(engine.architecture)));
   if (beside !== null) return await loadNodeImage(engine, beside, { name, force });
-  const hint = `Put the release's ${archiveName(engine.architecture)} into ${programFolder()}, or name its path: nomos-run task build-image archive=FILE.`;
+  const hint = `Put the release's ${archiveName(engine.architecture)} into ${programFolder()}, or pass its path: nomos-run task build-image archive=FILE.`;
   const message = `can't build a node image for linux/${engine.architecture} from this program on ${process.platform}-${process.arch}`;
   throw new CodedError("NR-DOCKER-PROGRAM", message, { hint });
 }
@@ -58,7 +54,9 @@ export function archiveName(architecture: string): string {
   return `nomos-run-image-linux-${processorOf(architecture)}.tar`;
 }
 
-/** Returns the recipe of this program's image; null if it has no executable for Linux. Sources use the built one. */
+/**
+ * Returns the recipe for the nomos-run image; null if there is no Linux executable. A checkout uses the one in `dist`.
+ */
 export async function ownRecipe(clock: Clock): Promise<NamedRecipe | null> {
   const file = insideExecutable() ? process.execPath : join(programFolder(), "nomos-run");
   if (process.platform !== "linux" || !existsSync(file)) return null;
@@ -75,9 +73,9 @@ export async function programRecipe({ path: file, extras = {} }: NodeProgram, cl
   return { name: `nomos-run-${name}`, files: await rootFilesOf({ file, path }, clock, others.flat()), command: [path] };
 }
 
-/** Returns Node's name for a processor that Docker names. */
+/** Converts Docker's name for a processor architecture to Node's. */
 export function processorOf(architecture: string): string {
-  return PROCESSORS[architecture] ?? architecture;
+  return architecture === "amd64" ? "x64" : architecture;
 }
 
 /** Returns this program's folder; for sources and packages, the folder with the build output. */

@@ -7,6 +7,7 @@ import { checkedDigest } from "../../files/file-digest.ts";
 import { ifExists } from "../../files/paths.ts";
 import { askTool } from "../../programs/ask-tool.ts";
 import { linuxProgram } from "../../programs/elf.ts";
+import { type TarEntry } from "./tar-stream.ts";
 
 /** A file in an image. Its content is a file on this machine or a text. */
 export interface RootFile {
@@ -16,10 +17,10 @@ export interface RootFile {
   readonly content: { readonly file: string } | string;
 }
 
-/** A file of this machine in an image. */
+/** An image file that is copied from this machine. */
 export type CopiedFile = RootFile & { readonly content: { readonly file: string } };
 
-/** The user id of nodes; no machine has a user with this id. */
+/** The user id that nodes run as. It is unlikely to belong to a user on the host. */
 export const IMAGE_USER = 65_532;
 /** A node's working folder. */
 export const IMAGE_HOME = "/node";
@@ -29,7 +30,7 @@ const CERTIFICATES = "/etc/ssl/certs/ca-certificates.crt";
 
 /**
  * Collects everything that a program for this machine's Linux needs in an otherwise empty image: the program, the C
- * libraries that `ldd` lists, the certificates of authorities and a user.
+ * libraries that `ldd` lists, the CA certificates and a user.
  * @param program path of the executable here and in the image
  * @param others more files for the image, which may be programs too
  * @throws CodedError NR-DOCKER-PROGRAM if this machine can't find out what the program needs
@@ -45,7 +46,7 @@ export async function rootFilesOf(
   for (const { content } of others) {
     if (processor && (await linuxProgram(content.file))?.processor === processor) programs.push(content.file);
   }
-  // A program finds libraries that came with it by their place beside it.
+  // A program expects its bundled libraries in its own folder.
   const libraries = (await librariesOf(programs, clock)).map((library) =>
     dirname(library.path) === own ? { ...library, path: join(dirname(program.path), basename(library.path)) } : library,
   );
@@ -61,7 +62,7 @@ export async function filesAt(source: string, place: string): Promise<CopiedFile
   return files.flat().toSorted((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Adds what every otherwise empty image needs: the certificates of authorities and a user. */
+/** Adds what every otherwise empty image needs: the CA certificates and a user. */
 export function rootFiles(own: readonly RootFile[]): readonly RootFile[] {
   return [
     ...own,
@@ -92,10 +93,7 @@ export async function digestOf(files: readonly RootFile[]): Promise<readonly str
   );
 }
 
-/**
- * Digests by file identity and time: a program that deploys repeatedly would otherwise read the same hundred megabytes
- * each time.
- */
+/** Caches digests by file identity and time, so that repeated deployments don't reread the same hundred megabytes. */
 const known = new Map<string, Promise<string>>();
 
 async function fileDigest(file: string): Promise<string> {
@@ -107,16 +105,9 @@ async function fileDigest(file: string): Promise<string> {
   return await digest;
 }
 
-/** Returns the size and the bytes of a file's content. */
-export async function contentOf({ content }: RootFile): Promise<{ size: number; bytes: AsyncIterable<Uint8Array> }> {
-  if (typeof content !== "string") {
-    return { size: (await stat(content.file)).size, bytes: createReadStream(content.file) };
-  }
-  const text = new TextEncoder().encode(content);
-  const bytes = (async function* () {
-    yield text;
-  })();
-  return { size: text.length, bytes };
+export async function contentOf({ content }: RootFile): Promise<Pick<TarEntry, "size" | "bytes">> {
+  if (typeof content === "string") return { size: Buffer.byteLength(content), bytes: [Buffer.from(content)] };
+  return { size: (await stat(content.file)).size, bytes: createReadStream(content.file) };
 }
 
 async function libraryPaths(file: string, clock: Clock): Promise<readonly string[]> {
@@ -128,9 +119,9 @@ async function libraryPaths(file: string, clock: Clock): Promise<readonly string
     timeoutMs: LDD_MS,
   });
   const lines = answer?.code === 0 ? answer.stdout.split("\n") : [];
-  const lost = lines.find((line) => line.includes("not found"));
-  if (answer?.code !== 0 || lost !== undefined) {
-    const why = lost?.trim() ?? (answer?.stderr.trim() || "ldd didn't finish");
+  const missing = lines.find((line) => line.includes("not found"));
+  if (answer?.code !== 0 || missing !== undefined) {
+    const why = missing?.trim() ?? (answer?.stderr.trim() || "ldd didn't finish");
     throw new CodedError("NR-DOCKER-PROGRAM", `can't find out which C libraries ${file} needs: ${why}`, {
       hint: "Build the image on a Linux machine, from a Linux executable for the same processor.",
     });

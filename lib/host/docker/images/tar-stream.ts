@@ -2,8 +2,7 @@ import { posix } from "node:path";
 import { Header } from "tar";
 import { CodedError } from "../../../core/errors.ts";
 
-/** Block size of a tar in bytes. */
-const BLOCK = 512;
+const BLOCK_BYTES = 512;
 
 /** An entry of a tar that is generated as a stream. */
 export interface TarEntry {
@@ -17,7 +16,7 @@ export interface TarEntry {
 }
 
 /**
- * Returns the entry of a folder. If the folder exists, unpacking changes its mode and owner.
+ * If the folder already exists, unpacking this entry changes its mode and owner.
  * @param path ends with a slash
  */
 export function folderEntry(path: string, mode: number, owner: number): TarEntry {
@@ -31,9 +30,8 @@ export function* fileEntries(
 ): Generator<TarEntry> {
   const made = new Set<string>();
   for (const { path, content } of files) {
-    const parts = posix.dirname(path).split("/");
-    for (const folder of parts.map((_, i) => `${parts.slice(0, i + 1).join("/")}/`)) {
-      if (folder !== "./" && !made.has(folder)) yield folderEntry(folder, 0o755, owner);
+    for (const folder of parentFolders(path)) {
+      if (!made.has(folder)) yield folderEntry(`${folder}/`, 0o755, owner);
       made.add(folder);
     }
     const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
@@ -41,7 +39,13 @@ export function* fileEntries(
   }
 }
 
-/** Yields a tar of these entries. It contains no times, so the same entries give the same bytes. */
+/** Returns `["a", "a/b"]` for `a/b/c`. */
+export function parentFolders(path: string): readonly string[] {
+  const parts = posix.dirname(path).split("/");
+  return parts.map((_, i) => parts.slice(0, i + 1).join("/")).filter((folder) => folder !== ".");
+}
+
+/** Yields a tar of these entries. It contains no timestamps, so the same entries always give the same bytes. */
 export async function* tarOf(entries: AsyncIterable<TarEntry> | Iterable<TarEntry>): AsyncGenerator<Uint8Array> {
   for await (const { path, mode, owner, size, bytes } of entries) {
     const type = path.endsWith("/") ? "Directory" : "File";
@@ -51,7 +55,7 @@ export async function* tarOf(entries: AsyncIterable<TarEntry> | Iterable<TarEntr
       throw new CodedError("NR-HOST-ARCHIVE", `${path} can't be the name of a tar entry`);
     yield header.block;
     yield* bytes;
-    if (size % BLOCK > 0) yield new Uint8Array(BLOCK - (size % BLOCK));
+    if (size % BLOCK_BYTES > 0) yield new Uint8Array(BLOCK_BYTES - (size % BLOCK_BYTES));
   }
-  yield new Uint8Array(2 * BLOCK);
+  yield new Uint8Array(2 * BLOCK_BYTES);
 }

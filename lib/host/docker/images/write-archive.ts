@@ -7,13 +7,10 @@ import { writeError } from "../../files/disk-errors.ts";
 import { configOf, entriesOf, inputsOf, type NamedRecipe, taggedName } from "./image.ts";
 import { fileEntries, folderEntry, tarOf } from "./tar-stream.ts";
 
-/** Docker's names for processors, by Node's. */
-const ARCHITECTURES: Readonly<Record<string, string>> = { x64: "amd64", arm64: "arm64" };
-
 /**
  * Builds an image without an engine, as an archive for `docker load`, `ctr images import` and similar commands:
  * https://github.com/moby/moby/blob/master/image/spec/v1.2.md. Equal files give equal archives.
- * @param processor Node's name for it
+ * @param processor the architecture, as in `process.arch`
  * @returns the image's name with its tag
  */
 export async function writeImageArchive(
@@ -22,11 +19,12 @@ export async function writeImageArchive(
   processor: string = process.arch,
 ): Promise<string> {
   const inputs = await inputsOf(recipe);
-  // Created twice instead of kept, since it is as large as the program: first for its digest, then for its content.
+  // The layer is as large as the executable, so it is generated twice instead of buffered: to hash it, then to write
+  // it.
   const layer = () => tarOf(entriesOf(recipe));
   const { digest, size } = await measure(layer());
   const config = JSON.stringify({
-    architecture: ARCHITECTURES[processor] ?? processor,
+    architecture: processor === "x64" ? "amd64" : processor,
     os: "linux",
     created: "1970-01-01T00:00:00Z",
     config: configOf(recipe, inputs),

@@ -1,40 +1,36 @@
 import { once } from "node:events";
-import { open } from "node:fs/promises";
+import { createReadStream } from "node:fs";
+import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
 import { parseArgs } from "node:util";
+import { pause } from "../../../core/wait.ts";
 import { cutWarning } from "../../../model/log-limit.ts";
 import { systemClock } from "../../machine/system-clock.ts";
-import type { EngineAddress } from "../engine/address.ts";
+import { addressFromOptions, ENGINE_OPTIONS, type EngineAddress, engineArguments } from "../engine/address.ts";
 import { connectEngine, type Engine } from "../engine/engine.ts";
 import { isGone } from "../runs/things.ts";
 import { NodeLog } from "./node-log.ts";
-import { framesOf } from "./said.ts";
+import { framesOf } from "./output.ts";
 
-/** Pause after a container's end before checking if it was started again. */
-const LOOK_MS = 500;
+/** How long to wait after a container exits before checking whether it has restarted. */
+const POLL_MS = 500;
 /** Marks a gap in a log: the engine dropped lines before they were read. */
 const LOST = "[nomos-run] lines are missing here: the engine no longer has them";
 
-/** A container whose log another process continues. */
+/** A container whose log is handed over to another process. */
 export interface KeptLog {
   readonly node: string;
   readonly id: string;
   readonly logged: number;
 }
 
-/** Returns the arguments with which this program continues the logs of containers that outlive their runner. */
-export function logsArguments(
-  { url, certificates }: EngineAddress,
-  folder: string,
-  logs: readonly KeptLog[],
-): readonly string[] {
-  const secure = certificates === undefined ? [] : ["--certificates", certificates];
-  return [
-    ...["keep-logs", "--engine", url, ...secure, "--folder", join(folder, "logs")],
-    ...logs.map(({ node, id, logged }) => `${node}=${id}:${logged}`),
-  ];
+/** Returns the arguments for the helper process that collects the logs of containers after their runner has exited. */
+export function logsArguments(address: EngineAddress, folder: string, logs: readonly KeptLog[]): readonly string[] {
+  const containers = logs.map(({ node, id, logged }) => `${node}=${id}:${logged}`);
+  return ["keep-logs", ...engineArguments(address), "--folder", join(folder, "logs"), ...containers];
 }
 
 /**
@@ -46,18 +42,13 @@ export async function runKeptLogs(
   over: AbortSignal,
   say: (line: string) => void,
 ): Promise<void> {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    options: { engine: { type: "string" }, certificates: { type: "string" }, folder: { type: "string" } },
-    allowPositionals: true,
-  });
-  const { engine: url = "", certificates, folder = "" } = values;
-  const address: EngineAddress = { url, from: "the run", ...(certificates !== undefined && { certificates }) };
-  const engine = await connectEngine(address, systemClock);
+  const options = { ...ENGINE_OPTIONS, folder: { type: "string", default: "" } } as const;
+  const { values, positionals } = parseArgs({ args: [...args], options, allowPositionals: true });
+  const engine = await connectEngine(addressFromOptions(values), systemClock);
   const kept = await Promise.allSettled(
     positionals.map(async (written) => {
       const [, node = "", id = "", logged = "0"] = /^(.+)=([0-9a-f]+):(\d+)$/.exec(written) ?? [];
-      const log = new NodeLog(join(folder, `${node}.log`), () => say(cutWarning(node)));
+      const log = new NodeLog(join(values.folder, `${node}.log`), () => say(cutWarning(node)));
       await keep(engine, { node, id, logged: Number(logged) }, log, over);
     }),
   );
@@ -66,21 +57,21 @@ export async function runKeptLogs(
 }
 
 async function keep(engine: Engine, { id, logged }: KeptLog, log: NodeLog, over: AbortSignal): Promise<void> {
-  const found = await findPlace(engine, id, logged, await endOf(log.path));
+  const found = await findPlace(engine, id, logged, await tailOf(log.path));
   log.on("error", () => undefined); // `finished` below reports it.
   if (found === null) log.write(`${LOST}\n`);
   let place = found ?? BEGINNING;
   const take = async (signal?: AbortSignal) => {
-    for await (const said of saidAfter(engine, id, place, signal)) {
-      place = said.place;
-      if (!log.write(said.bytes)) await once(log, "drain");
+    for await (const entry of entriesAfter(engine, id, place, signal)) {
+      place = entry.place;
+      if (!log.write(entry.bytes)) await once(log, "drain");
     }
   };
   while (!over.aborted && !log.errored && (await isThere(engine, id))) {
     await take(over).catch(() => undefined); // The engine may be restarting; the next round tries again.
-    await systemClock.sleep(LOOK_MS, over).catch(() => undefined); // It is over.
+    await pause(systemClock, POLL_MS, over);
   }
-  if (!log.errored && (await isThere(engine, id))) await take().catch(() => undefined); // It was removed just now.
+  if (!log.errored && (await isThere(engine, id))) await take().catch(() => undefined); // It may have just been removed.
   log.end();
   await finished(log);
 }
@@ -90,20 +81,10 @@ async function isThere(engine: Engine, id: string): Promise<boolean> {
   return !(await isGone(engine, { kind: "container", id }).catch(() => false));
 }
 
-async function endOf(path: string): Promise<Buffer> {
-  const file = await open(path);
-  try {
-    const { size } = await file.stat();
-    const { buffer, bytesRead } = await file.read(
-      Buffer.alloc(TAIL_BYTES),
-      0,
-      TAIL_BYTES,
-      Math.max(0, size - TAIL_BYTES),
-    );
-    return buffer.subarray(0, bytesRead);
-  } finally {
-    await file.close();
-  }
+async function tailOf(path: string): Promise<Buffer> {
+  const { size } = await stat(path);
+  const start = Math.max(0, size - TAIL_BYTES);
+  return await buffer(createReadStream(path, { start, end: start + TAIL_BYTES - 1 }));
 }
 
 /** The position in a container's log up to which it has been copied. */
@@ -131,7 +112,7 @@ const TAIL_BYTES = 4_096;
  * Yields the log entries of a container after a position, each with the position that follows it. Ends after the last
  * entry. With a signal, waits for more until the container or the engine ends or the signal aborts.
  */
-async function* saidAfter(
+async function* entriesAfter(
   engine: Engine,
   id: string,
   from: LogPlace,
@@ -165,15 +146,15 @@ async function findPlace(engine: Engine, id: string, logged: number, tail: Buffe
   let recent: Buffer = Buffer.alloc(0);
   let counted: LogPlace | null = logged <= TAIL_BYTES ? { ...BEGINNING, begun: logged } : null;
   let matched: LogPlace | null = null;
-  for await (const { bytes, place } of saidAfter(engine, id, BEGINNING)) {
+  for await (const { bytes, place } of entriesAfter(engine, id, BEGINNING)) {
     total += bytes.length;
     recent = Buffer.concat([recent, bytes]).subarray(-TAIL_BYTES);
     const begun = logged - total;
     if (begun >= 0 && begun < tail.length) {
       counted = endsAlike(recent, tail.subarray(0, tail.length - begun)) ? { ...place, begun } : null;
     }
-    const isWhole = recent.length >= afterLine && afterLine > 0;
-    if (isWhole && endsAlike(recent, tail.subarray(0, afterLine)))
+    const coversTail = recent.length >= afterLine && afterLine > 0;
+    if (coversTail && endsAlike(recent, tail.subarray(0, afterLine)))
       matched = { ...place, begun: tail.length - afterLine };
   }
   return counted ?? matched;
@@ -193,12 +174,12 @@ async function* entriesOf(
   const since =
     time === "" ? {} : { since: `${Math.floor(Date.parse(time) / 1_000)}.${/\.(\d+)/.exec(time)?.[1] ?? 0}` };
   const options = { stdout: true, stderr: true, timestamps: true, ...since };
-  const said = await engine.does("read a node's log", async (docker) => {
+  const output = await engine.does("read a node's log", async (docker) => {
     const container = docker.getContainer(id);
     if (!signal) return [await container.logs({ ...options, follow: false })];
     return (await container.logs({ ...options, follow: true, abortSignal: signal })) as Readable;
   });
-  for await (const frames of framesOf(said)) {
+  for await (const frames of framesOf(output)) {
     for (const frame of frames) {
       const end = frame.indexOf(" ");
       yield { time: frame.toString("latin1", 0, end), bytes: frame.subarray(end + 1) };

@@ -7,25 +7,25 @@ const CHUNK_BYTES = 2 ** 20;
 
 /**
  * Appends to a node's log and limits its size. A full log is replaced by a new file with the newer half of its lines,
- * so readers always see whole lines. Fails with NR-HOST-DISK-FULL or NR-HOST-WRITE.
+ * so readers always see complete lines. Fails with NR-HOST-DISK-FULL or NR-HOST-WRITE.
  */
 export class NodeLog extends Writable {
   readonly path: string;
-  readonly #most: number;
+  readonly #maxBytes: number;
   readonly #onCut: () => void;
   #file: FileHandle | null = null;
   #size = 0;
 
   /** @param onCut called each time older lines are removed */
-  constructor(path: string, onCut: () => void, mostBytes = MOST_LOG_BYTES) {
-    super({ highWaterMark: Math.min(CHUNK_BYTES, mostBytes / 8) });
+  constructor(path: string, onCut: () => void, maxBytes = MOST_LOG_BYTES) {
+    super({ highWaterMark: Math.min(CHUNK_BYTES, maxBytes / 8) });
     this.path = path;
     this.#onCut = onCut;
-    this.#most = mostBytes;
+    this.#maxBytes = maxBytes;
   }
 
   override _construct(done: (error?: Error) => void): void {
-    this.#does(async () => {
+    this.#run(async () => {
       this.#file = await open(this.path, "a");
       this.#size = (await this.#file.stat()).size;
     }, done);
@@ -33,15 +33,11 @@ export class NodeLog extends Writable {
 
   override _writev(parts: readonly { readonly chunk: Buffer }[], done: (error?: Error) => void): void {
     const bytes = Buffer.concat(parts.map(({ chunk }) => chunk));
-    this.#does(async () => {
-      if (this.#size + bytes.length > this.#most) await this.#cut();
+    this.#run(async () => {
+      if (this.#size + bytes.length > this.#maxBytes) await this.#cut();
       await this.#file?.appendFile(bytes);
       this.#size += bytes.length;
     }, done);
-  }
-
-  override _write(chunk: Buffer, _encoding: BufferEncoding, done: (error?: Error) => void): void {
-    this._writev([{ chunk }], done);
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
@@ -52,7 +48,7 @@ export class NodeLog extends Writable {
     );
   }
 
-  #does(work: () => Promise<void>, done: (error?: Error) => void): void {
+  #run(work: () => Promise<void>, done: (error?: Error) => void): void {
     work().then(
       () => done(),
       (thrown: unknown) => done(writeError(this.path, thrown)),
@@ -66,8 +62,8 @@ export class NodeLog extends Writable {
       await rm(made, { force: true }); // Left by a process that was killed at this point.
       const newer = await open(made, "a");
       try {
-        await newer.appendFile(`${cutNote(this.#most)}\n`);
-        const from = Math.max(0, this.#size - Math.floor(this.#most / 2));
+        await newer.appendFile(`${cutNote(this.#maxBytes)}\n`);
+        const from = Math.max(0, this.#size - Math.floor(this.#maxBytes / 2));
         await copyLines(older, newer, from);
         this.#size = (await newer.stat()).size;
         await rename(made, this.path);

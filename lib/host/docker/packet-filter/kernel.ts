@@ -1,22 +1,17 @@
+import { getOrMake } from "../../../core/get-or-make.ts";
 import type { Engine } from "../engine/engine.ts";
 import { shapingOf, tableOf } from "./rules.ts";
 import { runTools, type ToolsOptions, TRY } from "./tools-run.ts";
 import type { ShapedPeer, Traffic } from "./traffic.ts";
 
-/** The network faults that an engine's kernel supports. */
-export interface KernelCan {
-  /** Blocking all packets from a peer or to it. */
+/** The network faults that an engine's kernel supports, and the tools that work with it. */
+export interface Kernel {
+  /** True if it can block all packets to or from a peer. */
   readonly cut: boolean;
-  /** Losing a share of the packets. */
+  /** True if it can drop packets at random. */
   readonly loss: boolean;
-  /** Delaying packets. */
   readonly delay: boolean;
-  /** Limiting the bandwidth. */
   readonly bandwidth: boolean;
-}
-
-/** The same, with details that only the packet filter needs. */
-export interface Kernel extends KernelCan {
   /** The variant of iptables that works. */
   readonly program: string;
   /** Linux capabilities that the program needs. */
@@ -35,7 +30,6 @@ const PROGRAMS: readonly [Tool, Tool] = [
   { program: "xtables-legacy-multi", capabilities: ["NET_ADMIN", "NET_RAW"] },
 ];
 
-/** The script's answer for a supported feature. */
 const WORKS = "works";
 
 const known = new WeakMap<Engine, Promise<Kernel>>();
@@ -46,14 +40,12 @@ const known = new WeakMap<Engine, Promise<Kernel>>();
  * @throws CodedError NR-DOCKER-*
  */
 export function kernelCan(engine: Engine, options: ToolsOptions): Promise<Kernel> {
-  let kernel = known.get(engine);
-  if (!kernel) {
-    kernel = tryAll(engine, options);
-    known.set(engine, kernel);
-    // Allows another attempt after an unrelated failure.
+  return getOrMake(known, engine, () => {
+    const kernel = tryAll(engine, options);
+    // Don't cache a failure, which may be transient.
     kernel.catch(() => known.delete(engine));
-  }
-  return kernel;
+    return kernel;
+  });
 }
 
 async function tryAll(engine: Engine, options: ToolsOptions): Promise<Kernel> {
@@ -64,8 +56,8 @@ async function tryAll(engine: Engine, options: ToolsOptions): Promise<Kernel> {
 
 async function tryWith({ program, capabilities }: Tool, engine: Engine, options: ToolsOptions): Promise<Kernel> {
   const args = [program, ...TRIALS.flat()];
-  const { said } = await runTools(engine, options, { network: "none", capabilities, script: TRY, args });
-  const answers = [...said.matchAll(/^(\w+): (.*)$/gm)].map(([, name = "", answer = ""]) => ({ name, answer }));
+  const { said: output } = await runTools(engine, options, { network: "none", capabilities, script: TRY, args });
+  const answers = [...output.matchAll(/^(\w+): (.*)$/gm)].map(([, name = "", answer = ""]) => ({ name, answer }));
   const can = (name: string) => answers.some((each) => each.name === name && each.answer === WORKS);
   const refused = answers.filter(({ answer }) => answer !== WORKS);
   return {

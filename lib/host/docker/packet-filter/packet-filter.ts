@@ -1,25 +1,20 @@
 import { isDeepStrictEqual } from "node:util";
-import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
 import type { Inventory } from "../../../model/inventory.ts";
 import type { Engine } from "../engine/engine.ts";
-import { ifThere } from "../engine/errors.ts";
+import { identityOf, inspectContainer } from "../runs/things.ts";
 import { type Kernel, kernelCan } from "./kernel.ts";
 import { type FilterState, isDelayed, shapingOf, stateOf, tableOf } from "./rules.ts";
-import { APPLY, READ, runTools } from "./tools-run.ts";
+import { APPLY, READ, runTools, type ToolsOptions } from "./tools-run.ts";
 import type { Traffic } from "./traffic.ts";
 
-export interface FiltersOptions {
-  readonly runId: string;
-  /** Name of the tools' image. */
-  readonly image: string;
+export interface FiltersOptions extends ToolsOptions {
   /** Name of the network that the nodes share. */
   readonly network: string;
-  readonly clock: Clock;
   readonly inventory?: Inventory;
 }
 
-/** One start of a container. */
+/** A running container. Its identity changes with each restart. */
 interface Target {
   readonly container: string;
   readonly identity: string;
@@ -28,7 +23,7 @@ interface Target {
 }
 
 /** The faults that were applied to one start of a container. */
-interface Put {
+interface Applied {
   readonly identity: string;
   readonly traffic: Traffic;
 }
@@ -40,9 +35,9 @@ export class Filters {
   readonly #engine: Engine;
   readonly #options: FiltersOptions;
   /** The faults applied to each container; null if unknown because the last attempt failed. */
-  readonly #put = new Map<string, Put | null>();
+  readonly #applied = new Map<string, Applied | null>();
   /** Container starts whose rules are in the inventory. */
-  readonly #entered = new Set<string>();
+  readonly #recorded = new Set<string>();
   /** The last change to each container; changes run one at a time. */
   readonly #turns = new Map<string, Promise<boolean>>();
 
@@ -68,39 +63,39 @@ export class Filters {
 
   /** Reads the rules that apply to a container now; null if it isn't running. @throws CodedError NR-DOCKER-* */
   async inForce(container: string): Promise<FilterState | null> {
-    const target = await this.#look(container);
+    const target = await this.#inspect(container);
     if (!target) return null;
     const kernel = await kernelCan(this.#engine, this.#options);
     if (!kernel.cut) return { incoming: [], outgoing: [], shaped: [] };
-    const said = await this.#run(target, kernel, READ, []);
-    return said === null ? null : stateOf(said);
+    const output = await this.#run(target, kernel, READ, []);
+    return output === null ? null : stateOf(output);
   }
 
   async #apply(container: string, traffic: Traffic): Promise<boolean> {
     for (;;) {
-      const target = await this.#look(container);
+      const target = await this.#inspect(container);
       if (!target) return false;
-      if (await this.#putUnder(target, traffic)) return true;
+      if (await this.#tryApply(target, traffic)) return true;
     }
   }
 
   /** Returns false if the container ended or restarted in the meantime. */
-  async #putUnder(target: Target, traffic: Traffic): Promise<boolean> {
+  async #tryApply(target: Target, traffic: Traffic): Promise<boolean> {
     const { container, identity, mac } = target;
-    const last = this.#put.get(container);
+    const last = this.#applied.get(container);
     const now = last === null || last?.identity === identity ? last?.traffic : CLEAR;
     if (isDeepStrictEqual(now, traffic)) return true;
     const kernel = await kernelCan(this.#engine, this.#options);
-    refuseWhatItCant(kernel, traffic, this.#engine.address.url);
+    checkKernelSupport(kernel, traffic, this.#engine.address.url);
     const shaping = shapingOf(traffic);
-    const isShapedAnew = !now || shaping !== shapingOf(now);
-    if (shaping !== "" && isShapedAnew && mac === undefined) throw notIn(container, this.#options.network);
-    this.#put.set(container, null);
-    this.#enter(target);
-    const args = [tableOf(traffic, kernel.hasQueue), isShapedAnew ? (mac ?? "") : "", shaping];
+    const hasNewShaping = !now || shaping !== shapingOf(now);
+    if (shaping !== "" && hasNewShaping && mac === undefined) throw notIn(container, this.#options.network);
+    this.#applied.set(container, null);
+    this.#record(target);
+    const args = [tableOf(traffic, kernel.hasQueue), hasNewShaping ? (mac ?? "") : "", shaping];
     if ((await this.#run(target, kernel, APPLY, args)) === null) return false;
-    if ((await this.#look(container))?.identity !== identity) return false;
-    this.#put.set(container, { identity, traffic });
+    if ((await this.#inspect(container))?.identity !== identity) return false;
+    this.#applied.set(container, { identity, traffic });
     return true;
   }
 
@@ -113,55 +108,43 @@ export class Filters {
       const { code, said } = await runTools(this.#engine, this.#options, work);
       if (code === 0) return said;
       throw new CodedError("NR-DOCKER-FILTER", `the packet filter of ${container} refused the rules: ${said.trim()}`, {
-        hint: "The kernel's log may say more: dmesg.",
+        hint: "Check the kernel's log with dmesg.",
       });
     } catch (thrown) {
-      if ((await this.#look(container))?.identity === identity) throw thrown;
+      if ((await this.#inspect(container))?.identity === identity) throw thrown;
       return null;
     }
   }
 
-  async #look(container: string): Promise<Target | null> {
-    const seen = await this.#engine.does(`inspect ${container}`, (docker) =>
-      ifThere(docker.getContainer(container).inspect()),
-    );
+  async #inspect(container: string): Promise<Target | null> {
+    const seen = await inspectContainer(this.#engine, container);
     if (!seen?.State.Running) return null;
     const mac = seen.NetworkSettings.Networks[this.#options.network]?.MacAddress;
-    return { container, identity: `${seen.Id.slice(0, 12)} @ ${seen.State.StartedAt}`, mac };
+    return { container, identity: identityOf(seen), mac };
   }
 
-  #enter({ container, identity }: Target): void {
-    if (this.#entered.has(identity)) return;
-    this.#entered.add(identity);
-    const item = {
-      kind: "filter",
-      id: `filter of ${identity}`,
-      name: `packet filter of ${container}`,
-      by: "fault",
-    } as const;
-    this.#options.inventory?.add(item, async () => {
-      if ((await this.#look(container))?.identity !== identity) return true;
+  #record({ container, identity }: Target): void {
+    if (this.#recorded.has(identity)) return;
+    this.#recorded.add(identity);
+    const name = `packet filter of ${container}`;
+    this.#options.inventory?.add({ kind: "filter", id: `filter of ${identity}`, name, by: "fault" }, async () => {
+      if ((await this.#inspect(container))?.identity !== identity) return true;
       const state = await this.inForce(container);
       return !state || state.incoming.length + state.outgoing.length + state.shaped.length === 0;
     });
   }
 }
 
-/** Refuses faults that the engine's kernel doesn't support. @throws CodedError NR-DOCKER-KERNEL */
-export function refuseWhatItCant(kernel: Kernel, traffic: Traffic, url: string): void {
-  const wants = [
-    { what: "filter packets", can: kernel.cut, is: true },
-    { what: "lose a share of the packets", can: kernel.loss, is: traffic.incoming.some(({ loss }) => loss < 1) },
-    { what: "delay packets", can: kernel.delay, is: traffic.outgoing.some(isDelayed) },
-    {
-      what: "limit bandwidth",
-      can: kernel.bandwidth,
-      is: traffic.outgoing.some(({ bandwidthKbit }) => bandwidthKbit !== undefined),
-    },
-  ];
-  const lacks = wants.find(({ can, is }) => is && !can);
-  if (!lacks) return;
-  throw new CodedError("NR-DOCKER-KERNEL", `the kernel at ${url} can't ${lacks.what}: ${kernel.refusals}`, {
+/** @throws CodedError NR-DOCKER-KERNEL if the engine's kernel doesn't support one of the faults */
+export function checkKernelSupport(kernel: Kernel, { incoming, outgoing }: Traffic, url: string): void {
+  const missing = [
+    !kernel.cut && "filter packets",
+    !kernel.loss && incoming.some(({ loss }) => loss < 1) && "drop packets at random",
+    !kernel.delay && outgoing.some(isDelayed) && "delay packets",
+    !kernel.bandwidth && outgoing.some(({ bandwidthKbit }) => bandwidthKbit !== undefined) && "limit bandwidth",
+  ].find(Boolean);
+  if (!missing) return;
+  throw new CodedError("NR-DOCKER-KERNEL", `the kernel at ${url} can't ${missing}: ${kernel.refusals}`, {
     hint: "Load the kernel module that the message names, or remove such faults from the scenario.",
   });
 }

@@ -30,8 +30,8 @@ export interface Line {
 }
 
 /**
- * A queue that nothing reads, so the kernel drops its packets silently. With DROP in OUTPUT, senders of UDP would get
- * an EPERM, which no real network causes.
+ * Nothing reads this queue, so the kernel drops its packets silently. With DROP in OUTPUT, UDP senders would get EPERM,
+ * which never happens on a real network.
  */
 const UNREAD_QUEUE = "NFQUEUE --queue-num 65535";
 
@@ -56,7 +56,7 @@ const RULE = /^\[(\d+):\d+\] -A (INPUT|OUTPUT) -[sd] ([\d.]+)\/32(?:.* --probabi
 
 const LINE =
   /^qdisc (tbf|netem) .*? parent (\S+) .*?rate (\d+)([KMG]?)bit.*\n Sent (\d+) bytes (\d+) pkt \(dropped (\d+), overlimits (\d+)/gm;
-const WAY = /flowid (\S+).*\n +match ([0-9a-f]{8})\/f{8} at 16$/gm;
+const FLOW = /flowid (\S+).*\n +match ([0-9a-f]{8})\/f{8} at 16$/gm;
 const IN_BIT: Readonly<Record<string, number>> = { "": 1, K: 1e3, M: 1e6, G: 1e9 };
 
 /** Parses the output of `iptables-save -c` and of `tc` for queues and filters. */
@@ -79,7 +79,7 @@ export function stateOf(saved: string): FilterState {
 }
 
 function linesOf(shown: string): readonly Line[] {
-  const addresses = new Map([...shown.matchAll(WAY)].map(([, id = "", hex = ""]) => [id, addressOf(hex)]));
+  const addresses = new Map([...shown.matchAll(FLOW)].map(([, id = "", hex = ""]) => [id, addressOf(hex)]));
   return [...shown.matchAll(LINE)].map(([, kind, id = "", rate, unit = "", bytes, sent, dropped, waited]) => ({
     to: addresses.get(id) ?? id,
     kbit: (Number(rate) * (IN_BIT[unit] ?? 1)) / 1_000,
@@ -103,12 +103,12 @@ const UNLIMITED_KBIT = 10_000_000;
 const FRAME_BYTES = 1_514;
 /** Length of a limited connection's queue in ms at full bandwidth. It always holds a new connection's first burst. */
 const QUEUE_MS = 200;
-const LEAST_QUEUE_BYTES = 10 * FRAME_BYTES;
+const MIN_QUEUE_BYTES = 10 * FRAME_BYTES;
 /** Length of the largest burst in ms at full bandwidth. It always holds a full packet, or none could be sent. */
 const BURST_MS = 20;
-const LEAST_BURST_BYTES = 2 * FRAME_BYTES;
-/** Most packets in transit: enough for large packets at 100 Mbit/s with a delay of 1 s. */
-const UNDER_WAY = 10_000;
+const MIN_BURST_BYTES = 2 * FRAME_BYTES;
+/** Maximum number of packets in flight: enough for large packets at 100 Mbit/s with a delay of 1 s. */
+const MAX_IN_FLIGHT = 10_000;
 
 /**
  * Returns the `tc` commands for the interface to the peers, one per line and without the device. Each peer gets a
@@ -121,7 +121,6 @@ export function shapingOf({ outgoing }: Traffic): string {
   return `${["qdisc add root handle 1: htb", ...classes].join("\n")}\n`;
 }
 
-/** Returns true if packets to the peer are delayed. */
 export function isDelayed({ delayMs, jitterMs }: ShapedPeer): boolean {
   return delayMs > 0 || jitterMs > 0;
 }
@@ -139,14 +138,13 @@ function lineOf(peer: ShapedPeer): string {
   if (isDelayed(peer)) {
     // netem's jitter is centred on the delay; ours only adds to it.
     const half = jitterMs / 2;
-    return `netem limit ${UNDER_WAY} delay ${micros(delayMs + half)} ${micros(half)} rate ${bandwidthKbit}kbit`;
+    return `netem limit ${MAX_IN_FLIGHT} delay ${micros(delayMs + half)} ${micros(half)} rate ${bandwidthKbit}kbit`;
   }
-  const burst = Math.max(LEAST_BURST_BYTES, bytesIn(BURST_MS, bandwidthKbit));
-  const queue = Math.max(LEAST_QUEUE_BYTES, bytesIn(QUEUE_MS, bandwidthKbit));
+  const burst = Math.max(MIN_BURST_BYTES, bytesIn(BURST_MS, bandwidthKbit));
+  const queue = Math.max(MIN_QUEUE_BYTES, bytesIn(QUEUE_MS, bandwidthKbit));
   return `tbf rate ${bandwidthKbit}kbit burst ${burst}b limit ${burst + queue}b`;
 }
 
-/** Returns the number of bytes that a connection sends in the given time. */
 function bytesIn(ms: number, kbit: number): number {
   return Math.ceil((kbit * ms) / 8);
 }

@@ -24,7 +24,7 @@ export async function toolsImage(engine: Engine, options: { readonly clock: Cloc
     return await buildImage(engine, { ...recipe, name: TOOLS_IMAGE });
   }
   const there = await loadedImage(engine);
-  if (there) return { ...there, skipped: true };
+  if (there) return there;
   const tar = join(programFolder(), `${TOOLS_IMAGE}-image-linux-${processorOf(engine.architecture)}.tar`);
   const beside = archiveBeside(tar);
   if (beside !== null) return await loadImage(engine, beside);
@@ -43,18 +43,16 @@ async function ownFiles(engine: Engine, clock: Clock): Promise<ToolsFiles> {
   return await toolsFiles(clock);
 }
 
-/**
- * Finds the engine's newest image of the tools, whatever its tag: the tag depends on the machine that built the image.
- */
-async function loadedImage(engine: Engine): Promise<Omit<BuiltImage, "skipped"> | null> {
+/** Finds the engine's newest tools image. Any tag will do, since it depends on the machine that built the image. */
+async function loadedImage(engine: Engine): Promise<BuiltImage | null> {
   const filters = { reference: [TOOLS_IMAGE] };
-  const images = await engine.does("look for the tools' image", (docker) => docker.listImages({ filters }));
+  const images = await engine.does("list the tools images", (docker) => docker.listImages({ filters }));
   const [newest] = images.toSorted((a, b) => b.Created - a.Created);
   const name = newest?.RepoTags?.find((tag) => tag.startsWith(`${TOOLS_IMAGE}:`));
-  return newest && name !== undefined ? { name, id: newest.Id } : null;
+  return newest && name !== undefined ? { name, id: newest.Id, skipped: true } : null;
 }
 
-/** Folders with administrators' programs; not every user has them in the PATH. */
+/** These folders are searched directly, because not every user has the sbin folders in their PATH. */
 const FOLDERS = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
 /** Variants of iptables. One is enough: the kernel decides later which works. */
 const FILTERS = ["xtables-nft-multi", "xtables-legacy-multi"];
@@ -81,7 +79,7 @@ export async function toolsFiles(clock: Clock): Promise<ToolsFiles> {
   if (filter === undefined) return { lacks: "this machine has no iptables" };
   const extensions = extensionsBeside(await librariesOf([filter], clock));
   if (extensions === null) return { lacks: "this machine has no iptables extensions" };
-  // Extensions need more libraries: statistic uses the mathematical one.
+  // Extensions need libraries of their own; for example, statistic uses libm.
   const libraries = await librariesOf([shell, shaper, ...filters, ...extensions], clock);
   return {
     files: [
@@ -102,8 +100,8 @@ function found(name: string): string | null {
 }
 
 /**
- * Finds the extensions in the folder beside iptables' own library. On some systems only the library's path leads
- * through a link to /usr.
+ * Finds the extensions next to libxtables. On some systems, ldd reports that library under /lib but the extensions
+ * exist only under /usr/lib.
  */
 function extensionsBeside(libraries: readonly RootFile[]): readonly string[] | null {
   const own = libraries.find(({ path }) => path.includes("/libxtables.so"));

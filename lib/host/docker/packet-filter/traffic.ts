@@ -18,7 +18,7 @@ export interface ShapedPeer {
   readonly to: string;
   /** Drops every packet without an error for the sender. */
   readonly cut: boolean;
-  /** Added to the time of every packet. */
+  /** Latency that is added to every packet. */
   readonly delayMs: number;
   /** Largest random extra delay, uniformly distributed; packets stay in order. */
   readonly jitterMs: number;

@@ -1,8 +1,6 @@
 import { hostname } from "node:os";
 
-/**
- * Label with the run's id, on everything that a run creates in an engine. `ps`, `clean` and the guardian search by it.
- */
+/** Label with the run's id on everything that a run creates. `ps`, `clean` and the guardian search for it. */
 export const RUN_LABEL = "nomos-run.run";
 
 /** Label with the host name of the runner's machine, since an engine can be shared. */
@@ -19,40 +17,36 @@ export function projectOf(runId: string): string {
   return `nomos-run-${runId.toLowerCase().replaceAll(/[^a-z0-9_-]/g, "-")}`;
 }
 
-/** Returns the labels of everything that a run creates. */
 export function runLabels(runId: string): Record<string, string> {
   return { [RUN_LABEL]: runId, [FROM_LABEL]: hostname() };
 }
 
-/** Returns a network's labels, which make the compose tools treat it as part of the project. */
-export function networkLabels(runId: string, network: string): Record<string, string> {
+/** Returns labels that make the compose tools treat a network or container as part of the run's project. */
+function projectLabels(runId: string): Record<string, string> {
   return {
     ...runLabels(runId),
     "com.docker.compose.project": projectOf(runId),
-    "com.docker.compose.network": network,
     "com.docker.compose.version": COMPOSE_VERSION,
   };
 }
 
-/**
- * Returns the labels of a node's container, which make the compose tools treat it as the project's service of that
- * name.
- */
+export function networkLabels(runId: string, network: string): Record<string, string> {
+  return { ...projectLabels(runId), "com.docker.compose.network": network };
+}
+
 export function containerLabels(
   runId: string,
   node: string,
   compose: { readonly folder: string; readonly configHash: string },
 ): Record<string, string> {
   return {
-    ...runLabels(runId),
+    ...projectLabels(runId),
     [NODE_LABEL]: node,
-    "com.docker.compose.project": projectOf(runId),
     "com.docker.compose.service": node,
     "com.docker.compose.container-number": "1",
     "com.docker.compose.oneoff": "False",
     "com.docker.compose.config-hash": compose.configHash,
     "com.docker.compose.project.config_files": "docker-compose.yml",
     "com.docker.compose.project.working_dir": compose.folder,
-    "com.docker.compose.version": COMPOSE_VERSION,
   };
 }

@@ -3,11 +3,10 @@ import { lineSplitter } from "../../guardian/protocol.ts";
 import type { Engine } from "../engine/engine.ts";
 import { NODE_LABEL, RUN_LABEL } from "./labels.ts";
 
-/** Receives events from an engine. */
 export interface RemovalListener {
-  /** Called when a node's container was removed, by whatever program. */
+  /** Called when any program has removed a node's container. */
   removed(id: string, name: string): void;
-  /** Called when the engine or the connection to it has ended. */
+  /** Called when the engine has stopped or the connection to it is lost. */
   gone(error: CodedError): void;
 }
 
@@ -36,7 +35,7 @@ export async function watchRemovals(engine: Engine, runId: string, listener: Rem
   const ended = () => {
     if (closed) return;
     closed = true;
-    const message = `the Docker Engine at ${engine.address.url} ended, or the connection to it`;
+    const message = `the Docker Engine at ${engine.address.url} has stopped, or the connection to it was lost`;
     const hint =
       "See the engine's log: journalctl -u docker. A restart of the engine stops all containers unless live-restore is on.";
     listener.gone(new CodedError("NR-DOCKER-ENDED", message, { hint }));

@@ -3,30 +3,28 @@ import type { Clock } from "../../../core/clock.ts";
 import { errorText } from "../../../core/errors.ts";
 import { waitFor } from "../../../core/wait.ts";
 import { systemClock } from "../../machine/system-clock.ts";
-import type { EngineAddress } from "../engine/address.ts";
+import { addressFromOptions, ENGINE_OPTIONS, type EngineAddress, engineArguments } from "../engine/address.ts";
 import { connectEngine, type Engine } from "../engine/engine.ts";
 import { statusOf } from "../engine/errors.ts";
 import { type EngineThing, type ListedThing, shortId, thingsOf } from "./things.ts";
 
-/** Pause between two checks. */
-const LOOK_INTERVAL_MS = 100;
-/** Time limit after the grace period. */
+const POLL_MS = 100;
+/** How long a sweep keeps trying after the grace period. */
 const TIMEOUT_MS = 20_000;
 
-/** The result of a sweep. */
 interface EngineSweep {
   readonly removed: readonly ListedThing[];
   readonly left: readonly ListedThing[];
 }
 
 /**
- * Time that an engine may need to finish a request of a process that has died since, which gets no answer. Creating a
- * network takes a quarter of a second, and several times that on a busy machine.
+ * How long a request that was in flight when the runner died may take to complete. Creating a network takes a quarter
+ * of a second, and several times that on a busy machine.
  */
 export const LANDING_MS = 2_000;
 
 /**
- * Removes everything of a run from an engine until two checks in a row find nothing: the second finds anything that was
+ * Removes a run's objects from an engine until two checks in a row find nothing: the second finds anything that was
  * being created during the first. Reports what can't be removed instead of throwing.
  * @param options.graceMs time from SIGTERM to SIGKILL; 0 kills at once
  * @param options.inFlight work that may still create something; checks count only after it has settled
@@ -42,25 +40,25 @@ export async function sweepEngine(
   },
 ): Promise<EngineSweep> {
   const { runId, clock, graceMs } = options;
-  let isMaking = options.inFlight !== undefined;
-  const made = () => {
-    isMaking = false;
+  let isPending = options.inFlight !== undefined;
+  const settled = () => {
+    isPending = false;
   };
-  options.inFlight?.then(made, made);
+  options.inFlight?.then(settled, settled);
   const deadline = clock.now() + graceMs + TIMEOUT_MS;
   const seen = new Map<string, ListedThing>();
   let left: readonly ListedThing[] = [];
-  for (let emptyLooks = 0; emptyLooks < 2; ) {
-    const wasMaking = isMaking;
+  for (let emptyPolls = 0; emptyPolls < 2; ) {
+    const wasPending = isPending;
     left = await thingsOf(engine, runId);
     for (const thing of left) seen.set(thing.id, thing);
-    emptyLooks = left.length === 0 && !wasMaking ? emptyLooks + 1 : 0;
-    if (emptyLooks === 0 && clock.now() >= deadline) break;
+    emptyPolls = left.length === 0 && !wasPending ? emptyPolls + 1 : 0;
+    if (emptyPolls === 0 && clock.now() >= deadline) break;
     const containers = left.filter(({ kind }) => kind === "container");
     await Promise.all(containers.map((thing) => removeContainer(engine, thing.id, graceMs)));
     const others = left.filter(({ kind }) => kind !== "container");
     await Promise.all(others.map((thing) => removeOther(engine, thing)));
-    if (emptyLooks < 2) await clock.sleep(LOOK_INTERVAL_MS);
+    if (emptyPolls < 2) await clock.sleep(POLL_MS);
   }
   const remaining = new Set(left.map(({ id }) => id));
   return { removed: [...seen.values()].filter(({ id }) => !remaining.has(id)), left };
@@ -69,17 +67,19 @@ export async function sweepEngine(
 async function removeContainer(engine: Engine, id: string, graceMs: number): Promise<void> {
   const container = engine.docker.getContainer(id);
   // The engine can't stop or kill a paused container.
-  await trying(container.inspect().then(({ State }) => State.Paused && container.unpause()));
-  if (graceMs > 0) await trying(container.stop({ t: Math.ceil(graceMs / 1_000) }));
-  await trying(container.remove({ force: true, v: true }));
+  await ignoreRefusal(container.inspect().then(({ State }) => State.Paused && container.unpause()));
+  if (graceMs > 0) await ignoreRefusal(container.stop({ t: Math.ceil(graceMs / 1_000) }));
+  await ignoreRefusal(container.remove({ force: true, v: true }));
 }
 
 async function removeOther(engine: Engine, { kind, id }: EngineThing): Promise<void> {
-  await trying(kind === "network" ? engine.docker.getNetwork(id).remove() : engine.docker.getVolume(id).remove());
+  await ignoreRefusal(
+    kind === "network" ? engine.docker.getNetwork(id).remove() : engine.docker.getVolume(id).remove(),
+  );
 }
 
-/** Ignores the engine's refusals, which the next check reveals, but not a missing engine. */
-async function trying(work: Promise<unknown>): Promise<void> {
+/** Ignores error responses, since the next poll shows what is left. Still throws if the engine is unreachable. */
+async function ignoreRefusal(work: Promise<unknown>): Promise<void> {
   try {
     await work;
   } catch (thrown) {
@@ -87,10 +87,10 @@ async function trying(work: Promise<unknown>): Promise<void> {
   }
 }
 
-/** Pause between two attempts while the engine doesn't answer. */
+/** Delay between retries while the engine is unreachable. */
 const RETRY_MS = 250;
 
-/** Sweeps an engine. If that fails, tries again until the time limit: the engine may be restarting. */
+/** Retries a sweep until the timeout, because the engine may be restarting. */
 export async function sweepWhenBack(
   run: { readonly url: string; readonly runId: string; readonly clock: Clock; readonly timeoutMs: number },
   sweep: () => Promise<EngineSweep>,
@@ -106,16 +106,12 @@ export async function sweepWhenBack(
 
 /** Environment variables that a connection to an engine may need, for ssh and its agent. */
 const VARIABLES = ["PATH", "HOME", "USER", "SSH_AUTH_SOCK", "TMPDIR"];
-/** An engine that restarts is back within this time, or not at all. */
+/** How long the guardian's sweep waits for an engine that is restarting. */
 const BACK_MS = 60_000;
 
-/**
- * Returns the arguments with which this program removes a run from an engine. The guardian starts it when the runner is
- * gone.
- */
-export function sweepArguments(runId: string, { url, certificates }: EngineAddress): readonly string[] {
-  const secure = certificates === undefined ? [] : ["--certificates", certificates];
-  return ["sweep-engine", "--run", runId, "--engine", url, ...secure];
+/** Returns the arguments for the helper process that the guardian starts to remove a run if its runner dies. */
+export function sweepArguments(runId: string, address: EngineAddress): readonly string[] {
+  return ["sweep-engine", "--run", runId, ...engineArguments(address)];
 }
 
 /** Returns the environment that a command with {@link sweepArguments} needs. */
@@ -125,14 +121,10 @@ export function sweepEnvironment(env: Readonly<Record<string, string | undefined
 
 /** Removes a run from an engine and reports what was removed. @returns the exit code: 0 if nothing is left */
 export async function runSweep(args: readonly string[], say: (line: string) => void): Promise<number> {
-  const { values } = parseArgs({
-    args: [...args],
-    options: { run: { type: "string" }, engine: { type: "string" }, certificates: { type: "string" } },
-  });
-  const { run: runId = "", engine: url = "", certificates } = values;
-  const address: EngineAddress = { url, from: "the run", ...(certificates !== undefined && { certificates }) };
+  const { values } = parseArgs({ args: [...args], options: { ...ENGINE_OPTIONS, run: { type: "string" } } });
+  const { run: runId = "", engine: url = "" } = values;
   const { removed, left } = await sweepWhenBack({ url, runId, clock: systemClock, timeoutMs: BACK_MS }, async () => {
-    const engine = await connectEngine(address, systemClock);
+    const engine = await connectEngine(addressFromOptions(values), systemClock);
     const inFlight = systemClock.sleep(LANDING_MS);
     return await sweepEngine(engine, { runId, clock: systemClock, graceMs: 0, inFlight });
   });

@@ -1,3 +1,5 @@
+import type Docker from "dockerode";
+import { type Inventory, type InventoryItem } from "../../../model/inventory.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
 import { FROM_LABEL, NODE_LABEL, RUN_LABEL } from "./labels.ts";
@@ -8,40 +10,55 @@ export interface EngineThing {
   readonly id: string;
 }
 
-/** Length of a shortened id in the output of Docker's own programs. */
-const SHOWN = 12;
+/** Length of a short id in the output of the Docker CLI. */
+const SHORT_ID_LENGTH = 12;
 
-/**
- * Returns a thing's id for the inventory. It includes the engine's address, so the thing can be found after the run.
- */
+/** Returns an object's id for the inventory. It includes the engine's address, so it can be checked after the run. */
 export function itemId({ address }: Engine, { id }: EngineThing): string {
   return `${shortId(id)} @ ${address.url}`;
 }
 
-/** Parses an id from {@link itemId}; null if it isn't that of a thing in an engine. */
+export function recordInInventory(
+  inventory: Pick<Inventory, "add">,
+  engine: Engine,
+  item: InventoryItem & EngineThing,
+): void {
+  inventory.add({ ...item, id: itemId(engine, item) }, () => isGone(engine, item));
+}
+
+/** Parses an id from {@link itemId}; null if it doesn't refer to a Docker object. */
 export function readItemId(item: string): { readonly id: string; readonly url: string } | null {
   const [, id, url] = /^([0-9a-f]{12}) @ ([a-z]+:\/\/.*)$/.exec(item) ?? [];
   return id === undefined || url === undefined ? null : { id, url };
 }
 
-/** Shortens an id as Docker's own programs do. */
 export function shortId(id: string): string {
-  return id.slice(0, SHOWN);
+  return id.slice(0, SHORT_ID_LENGTH);
 }
 
-/** Returns the command that removes the thing by hand. */
+/** Returns the command for removing the object manually. */
 export function removalOf({ kind, id }: EngineThing): string {
   return kind === "container" ? `docker rm -f ${shortId(id)}` : `docker ${kind} rm ${shortId(id)}`;
 }
 
-/** Returns true if the engine no longer has the thing. @throws CodedError NR-DOCKER-* */
+/** Returns true if the engine no longer has the object. @throws CodedError NR-DOCKER-* */
 export async function isGone(engine: Engine, { kind, id }: EngineThing): Promise<boolean> {
-  const found = await engine.does(`look for the ${kind} ${shortId(id)}`, (docker): Promise<unknown> => {
+  const found = await engine.does(`inspect the ${kind} ${shortId(id)}`, (docker): Promise<unknown> => {
     if (kind === "container") return ifThere(docker.getContainer(id).inspect());
     if (kind === "network") return ifThere(docker.getNetwork(id).inspect());
     return ifThere(docker.getVolume(id).inspect());
   });
   return found === null;
+}
+
+/** Returns null if the container doesn't exist. @throws CodedError NR-DOCKER-* */
+export async function inspectContainer(engine: Engine, name: string): Promise<Docker.ContainerInspectInfo | null> {
+  return await engine.does(`inspect ${name}`, (docker) => ifThere(docker.getContainer(name).inspect()));
+}
+
+/** Returns an id that changes each time the container starts. */
+export function identityOf({ Id, State }: Docker.ContainerInspectInfo): string {
+  return `${shortId(Id)} @ ${State.StartedAt}`;
 }
 
 /** A container, network or volume of a run, as listed by an engine. */
@@ -71,19 +88,19 @@ export async function thingsOf(engine: Engine, runId: string): Promise<readonly 
 /** Finds all runs that have anything in this engine, by label. @throws CodedError NR-DOCKER-* */
 export async function engineRuns(engine: Engine): Promise<readonly EngineRun[]> {
   const all = await labelled(engine, RUN_LABEL);
-  return [...Map.groupBy(all, ({ labels }) => labels[RUN_LABEL] ?? "")].map(([runId, listed]) => ({
+  return [...Map.groupBy(all, ({ labels }) => labels[RUN_LABEL] ?? "")].map(([runId, own]) => ({
     runId,
-    from: listed.find(({ labels }) => labels[FROM_LABEL] !== undefined)?.labels[FROM_LABEL] ?? "",
-    things: listed.map(({ thing }) => thing),
+    from: own.find(({ labels }) => labels[FROM_LABEL] !== undefined)?.labels[FROM_LABEL] ?? "",
+    things: own.map(({ thing }) => thing),
   }));
 }
 
-interface Labelled {
-  readonly thing: ListedThing;
-  readonly labels: Readonly<Record<string, string>>;
+function listed(thing: ListedThing, labels: Readonly<Record<string, string>> = {}) {
+  const node = thing.kind === "container" ? labels[NODE_LABEL] : undefined;
+  return { thing: { ...thing, ...(node !== undefined && { node }) }, labels };
 }
 
-async function labelled(engine: Engine, label: string): Promise<readonly Labelled[]> {
+async function labelled(engine: Engine, label: string) {
   const filters = { label: [label] };
   return await engine.does("list the containers, networks and volumes of runs", async (docker) => {
     const [containers, networks, { Volumes: volumes }] = await Promise.all([
@@ -92,25 +109,13 @@ async function labelled(engine: Engine, label: string): Promise<readonly Labelle
       docker.listVolumes({ filters }),
     ]);
     return [
-      ...containers.map(({ Id: id, Names, Labels: labels, State }) => {
-        const node = labels[NODE_LABEL];
-        const thing: ListedThing = {
-          kind: "container",
-          id,
-          name: Names[0]?.slice(1) ?? id,
-          paused: State === "paused",
-          ...(node !== undefined && { node }),
-        };
-        return { thing, labels };
-      }),
-      ...networks.map(({ Id: id, Name: name, Labels: labels = {} }) => {
-        const thing: ListedThing = { kind: "network", id, name, paused: false };
-        return { thing, labels };
-      }),
-      ...(volumes ?? []).map(({ Name: name, Labels: labels }) => {
-        const thing: ListedThing = { kind: "volume", id: name, name, paused: false };
-        return { thing, labels };
-      }),
+      ...containers.map(({ Id, Names, Labels, State }) =>
+        listed({ kind: "container", id: Id, name: Names[0]?.slice(1) ?? Id, paused: State === "paused" }, Labels),
+      ),
+      ...networks.map(({ Id, Name, Labels }) => listed({ kind: "network", id: Id, name: Name, paused: false }, Labels)),
+      ...(volumes ?? []).map(({ Name, Labels }) =>
+        listed({ kind: "volume", id: Name, name: Name, paused: false }, Labels),
+      ),
     ];
   });
 }

@@ -29,7 +29,7 @@ test("passes the chaos scenario in containers and removes all of them", (t) =>
     const runId = folder.split("/").at(-1) ?? "";
     const project = projectOf(runId);
 
-    // Docker's own programs treat the run as one of their projects.
+    // The Docker tools treat the run as a compose project.
     assert.deepEqual(await thingsInEngine(runId), [
       ...NODES.map((node) => `container ${project}_${node}_1`),
       `network ${project}_control`,

@@ -12,7 +12,7 @@ import {
   composeFile,
 } from "../../../../lib/deployers/compose/compose-file.ts";
 import { deliver } from "../../../../lib/deployers/compose/deliver.ts";
-import { NodeImages } from "../../../../lib/deployers/compose/node-images.ts";
+import { nodeImages } from "../../../../lib/deployers/compose/node-images.ts";
 import { reserveNetworks } from "../../../../lib/deployers/compose/reserve.ts";
 import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
@@ -97,9 +97,9 @@ test("boots a finished run's network from its compose file", async (t) => {
     events: { emit: never },
     needs: [],
   };
-  const place = { images: new NodeImages(engine, systemClock, runId), binding, networks: reservation };
+  const place = { imageOf: nodeImages(engine, systemClock, runId), binding, networks: reservation };
   const delivered = await deliver(context, place, new AbortController().signal);
-  // A node whose last start was under a fault.
+  // Simulate a node that was last started during a fault.
   delivered[0]?.files({ links: {}, clockOffsetMs: -HOUR_MS });
   const written = JSON.parse(readFileSync(join(folder, "nodes/validator-0/node.json"), "utf8"));
   assert.equal(written.imposed, undefined, "a network that boots later has no faults");
@@ -168,7 +168,7 @@ async function bootAndEnd(
   assert.deepEqual(left, ["", "", ""]);
 }
 
-test("writes every text so that docker-compose reads it back unchanged", async (t) => {
+test("escapes strings so that docker-compose reads them back unchanged", async (t) => {
   const folder = scratch(t);
   const odd = [
     "=",

@@ -13,7 +13,7 @@ export default scenario("cut").topologyWith((t) => t.nodes(3)).withNodeKind(etcd
 `;
 
 test(
-  "partitions an etcd cluster in containers, which survives",
+  "an etcd cluster in containers survives a partition",
   {
     skip: !existsSync("/usr/bin/etcd") && "needs etcd",
   },

@@ -16,12 +16,12 @@ export async function system(
   return stdout.trim();
 }
 
-/** Runs Docker's own program. */
+/** Runs the Docker CLI. */
 export async function docker(...args: readonly string[]): Promise<string> {
   return await system("docker", args);
 }
 
-/** Lists what a run has in an engine as `kind name`, using Docker's own program and our label. */
+/** Lists what a run has in an engine as `kind name`, using the Docker CLI and our label. */
 export async function thingsInEngine(runId: string, env: Record<string, string> = {}): Promise<string[]> {
   const label = ["--filter", `label=nomos-run.run${runId === "" ? "" : `=${runId}`}`, "--format"];
   const lists = await Promise.all([
@@ -37,7 +37,7 @@ async function leftOfRun(runId: string, env: Record<string, string>): Promise<st
   return [...(await thingsInEngine(runId, env)), ...markedProcesses(runId)];
 }
 
-/** Longest time for the last things of a run to be gone after its end, on a machine that may stand still for a while. */
+/** Timeout for a finished run to disappear completely. It allows for a machine that stalls for a while. */
 export const SOON_GONE_MS = 10_000;
 
 /** Waits until nothing is left of a run. */

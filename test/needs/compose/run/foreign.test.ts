@@ -15,7 +15,7 @@ import { OwnEngine } from "../second-engine.ts";
 import { docker, nothingLeft, projectOf, SOON_GONE_MS, system } from "./engine-world.ts";
 
 const SMOKE = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", "--seed", "foreign"];
-/** Time limit from the outside action to the end of the program. */
+/** The program must exit within this time after the external interference. */
 const SOON_MS = 15_000;
 
 /** Starts a run and waits for its drive stage. */
@@ -52,7 +52,7 @@ test("reports an error after a compose down during the run, and removes the rest
   await nothingLeft(runId, SOON_GONE_MS);
 });
 
-test("reports an error at once when another program removes a container", async (t) => {
+test("reports an error immediately when another program removes a container", async (t) => {
   const { run, folder, runId } = await driven(t);
   const from = performance.now();
   const name = `${projectOf(runId)}_validator-1_1`;

@@ -38,7 +38,7 @@ test("ends a run in containers cleanly on Ctrl-C, with complete logs and report"
     events.filter((event) => event.type === "node.ended" && !event.expected),
     [],
   );
-  // Each node could shut down, so its log ends with a complete line.
+  // Each node shut down gracefully, so its log ends with a complete line.
   for (const name of readdirSync(join(folder, "logs")).filter((file) => /^(validator|executor)/.test(file))) {
     assert.ok(readFileSync(join(folder, "logs", name), "utf8").endsWith("\n"), name);
   }
@@ -59,7 +59,7 @@ test("lets the guardian finish the removal after a second Ctrl-C", async (t) => 
 });
 
 for (const what of ["network", "container"] as const) {
-  test(`removes everything on Ctrl-C while the first ${what} already exists`, async (t) => {
+  test(`removes everything if Ctrl-C arrives just after the first ${what} was created`, async (t) => {
     const cwd = scratch(t);
     const run = startChaos(t, cwd);
     const started = await awaitEvent(cwd, "the run", (event) => event.type === "run.started");

@@ -11,7 +11,9 @@ import { markedProcesses } from "../../../support/world.ts";
 import { OwnEngine } from "../second-engine.ts";
 import { nothingLeft, system, thingsInEngine } from "./engine-world.ts";
 
-/** Longest time before a run is killed, enough for networks, containers, readiness and the first restarts. */
+/**
+ * Maximum delay before the kill. It covers the creation of networks and containers, readiness and the first restarts.
+ */
 const LONGEST_LIFE_MS = 8_000;
 /** Time limit for the guardian to remove what its runner left. */
 const SWEEP_MS = 60_000;

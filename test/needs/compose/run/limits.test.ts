@@ -26,7 +26,7 @@ function written(folder: string): string {
   return file;
 }
 
-test("passes a run with little bandwidth in containers with tight limits", (t) =>
+test("a run passes with low bandwidth and tight container limits", (t) =>
   undisturbed(t, async (cwd) => {
     const args = [written(cwd), "--deployer", "compose", "--profile", "fast", "--seed", "little"];
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd });

@@ -140,7 +140,7 @@ test(
         const own = meanwhile.filter((frame) => sides.get(frame.from ?? "") === side && !isAcross(frame));
         assert.ok(own.length > 10, `${own.length} packets within the side of the ${side}`);
       }
-      // Only IPv4 and its address resolution.
+      // Only IPv4 and ARP frames are expected.
       assert.deepEqual(
         [...new Set(meanwhile.map(({ etherType }) => etherType))].filter((type) => type !== "0806"),
         ["0800"],

@@ -36,7 +36,7 @@ test("runs real nodes in containers, and restarts one", (t) =>
     const { runId, inventory } = readReport(latestRun(cwd));
     assert.deepEqual(inventory.removed, inventory.created);
     const restarts = readEvents(latestRun(cwd)).filter((event) => event.type === "node.ended");
-    // SIGKILL would mean that the node ignored the request to end.
+    // SIGKILL would mean that the node ignored the request to shut down.
     assert.equal(restarts[0]?.why, "exit code 1, as asked");
     await nothingLeft(runId, SOON_GONE_MS);
   }));
@@ -47,7 +47,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
   .chaosWith((chaos) => chaos.restart({ at: "4s", targets: "validator-0" })).withRunDuration("50s").build();
 `;
 
-test("runs the nodes of December 2025 from a test image, and restarts one", (t) =>
+test("runs the December 2025 nomos nodes from a test image, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
     const circuits = join(STAND_IN, "nomos/circuits");
     const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);

@@ -25,7 +25,7 @@ const SMOKE = [scenario("smoke"), "--deployer", "compose", "--profile", "fast", 
 /** Time limit from the start of the reserve stage to the error. */
 const AT_ONCE_MS = 1_000;
 
-/** Checks that the run fails at once with this code and creates nothing. */
+/** Checks that the run fails immediately with this code and creates nothing. */
 async function failsAtOnce(cwd: string, run: () => Promise<Finished>, expected: string): Promise<void> {
   await takesLessThan(AT_ONCE_MS, async () => {
     const { code, stdout, stderr } = await run();
@@ -37,13 +37,13 @@ async function failsAtOnce(cwd: string, run: () => Promise<Finished>, expected: 
   });
 }
 
-test("reports a missing engine at once", async (t) => {
+test("reports a missing engine immediately", async (t) => {
   const cwd = scratch(t);
   const env = { DOCKER_HOST: `unix://${join(cwd, "nobody.sock")}` };
   await failsAtOnce(cwd, () => nomosRun(t, SMOKE, { cwd, env }), "NR-DOCKER-ABSENT");
 });
 
-test("reports missing rights to the engine's socket at once", async (t) => {
+test("reports a lack of permission for the engine's socket immediately", async (t) => {
   const cwd = scratch(t);
   chmodSync(cwd, 0o777);
   const socket = join(cwd, "root.sock");
@@ -65,7 +65,7 @@ async function smallEngine(t: TestContext, megabytes: number): Promise<OwnEngine
 }
 
 test("reports an engine's full disk and removes the run", async (t) => {
-  // Too small for the node's image.
+  // This disk is too small for the node's image.
   const engine = await smallEngine(t, 60);
   const cwd = scratch(t);
   const env = { DOCKER_HOST: engine.url };
@@ -101,7 +101,7 @@ test("names a published port that another program takes before the start", async
   await nothingLeft(report.runId, SOON_GONE_MS);
 });
 
-test("keeps two simultaneous runs in one engine apart", async (t) => {
+test("isolates two concurrent runs in the same engine", async (t) => {
   const cwd = scratch(t);
   const ends = await Promise.all([nomosRun(t, SMOKE, { cwd }), nomosRun(t, SMOKE, { cwd })]);
   // Two runs on a small machine may be too slow and thus inconclusive, which doesn't matter here.

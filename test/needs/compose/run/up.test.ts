@@ -45,7 +45,7 @@ async function upNetwork(t: TestContext) {
   return { up, ask, file, folder, runId, listed };
 }
 
-test("keeps a network in containers up, reachable and logged until it is taken down", async (t) => {
+test("a network in containers stays reachable and keeps logging until it is taken down", async (t) => {
   const { up, ask, file, folder, runId, listed } = await upNetwork(t);
   const urls = [...up.stdout.matchAll(/http:\/\/127\.0\.0\.1:\d+/g)].map(([url]) => url);
   const info = (await (await fetch(`${urls[0]}/cryptarchia/info`)).json()) as { readonly mode: string };

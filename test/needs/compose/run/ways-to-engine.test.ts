@@ -42,7 +42,7 @@ for (const [how, signal] of [
   });
 }
 
-test("takes down a network behind TLS without its context or a proxy", async (t) => {
+test("down reaches a TLS engine without the original context, and ignores proxies", async (t) => {
   const proxy = await deafProxy(t);
   const context = contextOf(t, await secureEngine(t));
   const cwd = scratch(t);

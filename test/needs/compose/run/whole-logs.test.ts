@@ -22,7 +22,7 @@ test("keeps complete logs after down, despite a manual restart", async (t) => {
   const listed = await docker("ps", "--filter", `label=nomos-run.run=${runId}`, "--format", "{{.Names}}");
   const containers = listed.split("\n");
   await docker("restart", "--time", "5", containers[0] ?? assert.fail());
-  // Docker's own program follows each log to its end.
+  // The Docker CLI follows each log to its end.
   const followed = containers.map((name) => spawn("docker", ["logs", "--follow", name]));
   const said = Promise.all(followed.map(({ stdout }) => text(stdout)));
   await Promise.all(followed.map(({ stdout }) => once(stdout, "readable")));

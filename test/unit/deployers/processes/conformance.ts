@@ -24,7 +24,7 @@ export interface BackendRun {
   [Symbol.asyncDispose](): Promise<void>;
 }
 
-/** A backend, with the actions that the suite needs besides the contract. */
+/** A backend, with the extra operations that the suite needs. */
 export interface BackendUnderTest {
   readonly name: string;
   start(plan: ReturnType<typeof standInPlan>): Promise<BackendRun>;
@@ -81,7 +81,7 @@ function coded(code: string, text: RegExp) {
   };
 }
 
-/** Tests the contract of every backend: each control, addresses, logs, ends, clean-up and simultaneous runs. */
+/** Tests the contract of a backend: node control, addresses, logs, exits, clean-up and concurrent runs. */
 export function conformance(backend: BackendUnderTest): void {
   describe(backend.name, { concurrency: 4 }, () => contract(backend));
 }
@@ -132,7 +132,7 @@ function contract(backend: BackendUnderTest): void {
     const starts = run.events.flatMap((event) =>
       event.type === "node.started" ? [`${event.start} ${event.node} by ${event.by}`] : [],
     );
-    // The run starts all nodes at once, so their order varies.
+    // The run starts all nodes concurrently, so their order varies.
     assert.deepEqual(starts.sort(), ["1 validator-0 by run", "1 validator-1 by run", "2 validator-1 by fault"]);
     assert.deepEqual(await run.left(), []);
     assert.ok(run.created() >= 3, "each start is a separate item");
@@ -153,7 +153,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(await startsSaid(cluster, "validator-0"), 2);
   });
 
-  it("kills a node at once and reports its end as expected", async () => {
+  it("kills a node immediately and marks the exit as expected", async () => {
     await using run = await backend.start(standInPlan(2, "validator-0"));
     const { cluster } = run;
     const ends: NodeEnd[] = [];
@@ -247,7 +247,7 @@ function contract(backend: BackendUnderTest): void {
       assert.equal(await startsSaid(cluster, "validator-1"), 2);
     });
 
-  it("keeps simultaneous runs apart", async () => {
+  it("isolates concurrent runs from each other", async () => {
     await using one = await backend.start(standInPlan(2));
     await using two = await backend.start(standInPlan(2));
     await Promise.all(

@@ -55,7 +55,7 @@ for (const [what, candidates] of [
   });
 }
 
-test("reserves released addresses again at once", async () => {
+test("released addresses can be reserved again immediately", async () => {
   const first = await reserveAddresses(loopbackCandidates(own("again"), names(3)), never);
   await first.release();
   const second = await reserveAddresses(loopbackCandidates(own("again"), names(3)), never);

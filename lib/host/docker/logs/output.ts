@@ -7,10 +7,10 @@ const FRAME_HEADER = 8;
  * Returns the output of a container without a terminal, including standard error.
  * @param tail number of last lines to return; all if absent
  */
-export async function saidBy(container: Docker.Container, tail?: number): Promise<string> {
-  const said = await container.logs({ stdout: true, stderr: true, ...(tail !== undefined && { tail }) });
+export async function outputOf(container: Docker.Container, tail?: number): Promise<string> {
+  const output = await container.logs({ stdout: true, stderr: true, ...(tail !== undefined && { tail }) });
   const pieces: Buffer[] = [];
-  for await (const frames of framesOf([said])) pieces.push(...frames);
+  for await (const frames of framesOf([output])) pieces.push(...frames);
   return Buffer.concat(pieces).toString();
 }
 
