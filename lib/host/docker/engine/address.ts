@@ -111,14 +111,16 @@ function clientTimeoutOf(env: Environment): number | undefined {
 }
 
 function currentContext(configuration: string): string {
-  const name = readJson<{ currentContext?: unknown }>(join(configuration, "config.json"))?.currentContext;
+  const config = readJson(join(configuration, "config.json")) as { currentContext?: unknown } | null;
+  const name = config?.currentContext;
   return typeof name === "string" ? name : "";
 }
 
 function contextAddress(configuration: string, name: string): EngineAddress {
   const id = createHash("sha256").update(name).digest("hex");
   const path = join(configuration, "contexts/meta", id, "meta.json");
-  const url = readJson<{ Endpoints?: { docker?: { Host?: unknown } } }>(path)?.Endpoints?.docker?.Host;
+  const meta = readJson(path) as { Endpoints?: { docker?: { Host?: unknown } } } | null;
+  const url = meta?.Endpoints?.docker?.Host;
   if (typeof url !== "string") {
     throw new CodedError("NR-DOCKER-ADDRESS", `the Docker context ${JSON.stringify(name)} doesn't exist`, {
       hint: `Create it, or choose another with DOCKER_CONTEXT or "docker context use". Its settings would be in ${path}.`,
@@ -129,9 +131,9 @@ function contextAddress(configuration: string, name: string): EngineAddress {
 }
 
 /** Returns null if the file is missing or unreadable. */
-function readJson<T>(path: string): T | null {
+function readJson(path: string): unknown {
   try {
-    return JSON.parse(readFileSync(path, "utf8")) as T;
+    return JSON.parse(readFileSync(path, "utf8"));
   } catch (error) {
     if (["ENOENT", "ENOTDIR", "EACCES"].includes(systemCode(error) ?? "")) return null;
     if (!(error instanceof SyntaxError)) throw error;

@@ -77,9 +77,8 @@ async function firstEntry(container: Docker.Container, path: string): Promise<En
   const bytes: Buffer[] = [];
   const parser = new Parser({
     onReadEntry(entry) {
-      if (first.entry) return void entry.resume();
-      first.entry = entry;
-      entry.on("data", (part) => bytes.push(part));
+      if (first.entry) entry.resume();
+      else first.entry = entry.on("data", (part) => bytes.push(part));
     },
   });
   for await (const chunk of archive) {
