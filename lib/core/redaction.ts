@@ -36,10 +36,11 @@ export function redactor(secrets: readonly Uint8Array[]): <T>(value: T) => T {
   });
   if (forms.length === 0) return withoutPasswords;
   return <T>(value: T): T => {
-    const before = JSON.stringify(withoutPasswords(value));
-    if (before === undefined) return value;
+    const clean = withoutPasswords(value);
+    const before = JSON.stringify(clean);
+    if (before === undefined) return clean;
     const after = forms.reduce((text, [form, instead]) => text.replaceAll(form, instead), before);
-    return after === before ? value : (JSON.parse(after) as T);
+    return after === before ? clean : (JSON.parse(after) as T);
   };
 }
 
