@@ -42,9 +42,10 @@ export type { DataAvailabilityBuilder } from "./scenario/data-availability.ts";
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/expectations.ts";
 export type { InscriptionsBuilder } from "./scenario/inscriptions.ts";
 export type { KubernetesOptions } from "./scenario/kubernetes.ts";
+export type { Limits, MemorySize } from "./scenario/limits.ts";
 export { type ScenarioBuilder, scenario } from "./scenario/scenario.ts";
 export type { Capabilities, WalletConfig } from "./scenario/shapes.ts";
-export type { Limits, MemorySize, TopologyBuilder } from "./scenario/topology.ts";
+export type { TopologyBuilder } from "./scenario/topology.ts";
 export type {
   GroupShares,
   InvalidShare,

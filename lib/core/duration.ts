@@ -4,23 +4,30 @@ import { CodedError } from "./errors.ts";
 export type Duration = `${number}${"ms" | "s" | "m" | "h"}` | number;
 
 const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
-const FORM = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/;
+const QUANTITY = /^(\d+(?:\.\d+)?)([A-Za-z]+)$/;
+
+export const DURATION_HINT = 'Write "90s", "1500ms", "2m", "1h", or a number of milliseconds.';
+
+/** Converts a duration to milliseconds. Returns undefined if it is malformed, negative or not finite. */
+export function parseDuration(written: unknown): number | undefined {
+  if (typeof written === "number") return Number.isFinite(written) && written >= 0 ? written : undefined;
+  return parseQuantity(written, UNIT_MS);
+}
+
+/** Converts text such as `"1.5GiB"` to a number, given each unit's factor. Returns undefined if it is malformed. */
+export function parseQuantity(written: unknown, units: Readonly<Record<string, number>>): number | undefined {
+  const [, amount, unit = ""] = (typeof written === "string" && QUANTITY.exec(written)) || [];
+  return Object.hasOwn(units, unit) ? Number(amount) * (units[unit] as number) : undefined;
+}
 
 /**
  * Converts a duration to milliseconds.
- * @throws CodedError NR-CORE-DURATION when it is malformed, negative or not finite.
+ * @throws CodedError NR-CORE-DURATION if it is malformed, negative or not finite
  */
-export function durationMs(written: Duration | string, facets: { at?: string } = {}): number {
-  if (typeof written === "number") {
-    if (Number.isFinite(written) && written >= 0) return written;
-  } else {
-    const match = FORM.exec(written);
-    if (match) return Number(match[1]) * UNIT_MS[match[2] as keyof typeof UNIT_MS];
-  }
-  throw new CodedError("NR-CORE-DURATION", `${JSON.stringify(written)} is not a duration`, {
-    ...facets,
-    hint: 'Write "90s", "1500ms", "2m", "1h", or a number of milliseconds.',
-  });
+export function durationMs(written: Duration | string): number {
+  const ms = parseDuration(written);
+  if (ms !== undefined) return ms;
+  throw new CodedError("NR-CORE-DURATION", `${JSON.stringify(written)} is not a duration`, { hint: DURATION_HINT });
 }
 
 /** Formats a duration for people: `90s`, `1.5s`, `250ms`, `12m`. */

@@ -5,7 +5,7 @@ export interface ErrorFacets {
   /** Advice for the user, in one sentence. */
   readonly hint?: string;
   /** Its place in the user's input: `file:line` of a scenario, a flag or a variable. */
-  readonly at?: string;
+  readonly at?: string | undefined;
   /** The lines of the file that caused it, with a mark below the exact place. */
   readonly excerpt?: string;
   readonly cause?: unknown;

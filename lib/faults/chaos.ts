@@ -3,7 +3,8 @@ import { formatDuration } from "../core/duration.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Objection, WorkloadKind } from "../model/workload.ts";
-import { heldMs, within } from "./checks/faults.ts";
+import { within } from "../plan/problem.ts";
+import { heldMs } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
@@ -38,24 +39,20 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   check(options, plan, nodeKind) {
     const found = checkChaos(options, plan.topology.nodes);
-    const unseen = nodeKind.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
-    if (found.length + unseen.length > 0) return [...found, ...unseen];
+    const leaders = nodeKind.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
+    if (found.length + leaders.length > 0) return [...found, ...leaders];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
     return figures.length > 0 ? figures : checkFirstRestart(options, plan);
   },
 
   warn(options, plan, nodeKind) {
     const planned = chaosIn(plan, options);
-    const own = options.faults.flatMap((fault, i) => {
+    const specific = options.faults.flatMap((fault, i) => {
       const { warn }: FaultKind = FAULT_KINDS[fault.kind];
-      return within(`options.faults.${i}`, warn?.(fault, plan, nodeKind) ?? []);
+      return within(`options.faults.${i}`, warn?.(fault, plan, nodeKind));
     });
-    return [
-      ...own,
-      ...unheardRestarts(planned.schedule, plan, nodeKind),
-      ...lostBlobs(planned, plan),
-      ...skippedFaults(planned, plan),
-    ];
+    const restarts = unheardRestarts(planned.schedule, plan, nodeKind);
+    return [...specific, ...restarts, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
   },
 
   describe(options, plan) {
@@ -103,16 +100,11 @@ function checkFirstRestart({ restart }: ChaosOptions, { durationMs, consensus }:
   const { minDelayMs } = restart;
   const allowance = healAllowanceMs(consensus.slotMs);
   if (minDelayMs + allowance <= durationMs) return [];
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.restart.minDelayMs",
-      message:
-        `no restart fits into ${formatDuration(durationMs)}: the first comes after ${formatDuration(minDelayMs)} at the earliest, ` +
-        `and needs up to ${formatDuration(allowance)} to heal`,
-      hint: `Use a withRunDuration of at least ${formatDuration(minDelayMs + allowance)}, or a shorter minDelay.`,
-    },
-  ];
+  const message =
+    `no restart fits into ${formatDuration(durationMs)}: the first comes after ${formatDuration(minDelayMs)} at the earliest, ` +
+    `and needs up to ${formatDuration(allowance)} to heal`;
+  const hint = `Use a withRunDuration of at least ${formatDuration(minDelayMs + allowance)}, or a shorter minDelay.`;
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.restart.minDelayMs", message, hint }];
 }
 
 /** Warns when so many faults can't happen that the run will be inconclusive. */
@@ -123,16 +115,11 @@ function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
   const skipped = foreseen.flatMap((fault) => fault.skipped ?? []);
   const [why] = skipped;
   if (why === undefined || (100 * skipped.length) / foreseen.length <= maxSkippedPercent) return [];
-  return [
-    {
-      code: "NR-PLAN-DELAYS",
-      path: "",
-      message:
-        `the run will be inconclusive: ${skipped.length} of its ${foreseen.length} faults can't happen, but at most ${maxSkippedPercent} % ` +
-        `may be skipped; the first: ${why}`,
-      hint: 'Use a longer run, or fewer faults; or allow it: .expect("coverage", { maxSkippedPercent: 100 }).',
-    },
-  ];
+  const message =
+    `the run will be inconclusive: ${skipped.length} of its ${foreseen.length} faults can't happen, but at most ${maxSkippedPercent} % ` +
+    `may be skipped; the first: ${why}`;
+  const hint = 'Use a longer run, or fewer faults; or allow it: .expect("coverage", { maxSkippedPercent: 100 }).';
+  return [{ code: "NR-PLAN-DELAYS", path: "", message, hint }];
 }
 
 /** Finds wipes that together destroy all copies of so many shares that early blobs can't be recovered. */
@@ -151,16 +138,11 @@ function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
   const blobsLostBefore = lostBefore[da.shares - da.needed] ?? 0;
   if (!first || blobsLostBefore === 0) return [];
   const wiped = [...new Set(wipes.flatMap(({ targets }) => targets))].toSorted().join(", ");
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "",
-      message:
-        `wipes of ${wiped} destroy every copy of ${copiesLost} of the ${da.shares} shares of early blobs, but each blob needs ${da.needed}: ` +
-        `blobs sent in the first ${formatDuration(blobsLostBefore)} of the drive can't be read back, so ${judged.name} fails`,
-      hint: 'Wipe fewer nodes, or allow the loss: expect("data-availability", { minReadPercent: 50 }).',
-    },
-  ];
+  const message =
+    `wipes of ${wiped} destroy every copy of ${copiesLost} of the ${da.shares} shares of early blobs, but each blob needs ${da.needed}: ` +
+    `blobs sent in the first ${formatDuration(blobsLostBefore)} of the drive can't be read back, so ${judged.name} fails`;
+  const hint = 'Wipe fewer nodes, or allow the loss: expect("data-availability", { minReadPercent: 50 }).';
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
 }
 
 /**
@@ -169,22 +151,22 @@ function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
  */
 function plannedText(fault: ForeseenFault, schedule: readonly ForeseenFault[], plan: Plan): string {
   const { skipped, ifHealed = [] } = fault;
-  const what = whatText(fault, plan);
+  const what = faultText(fault, plan);
   if (skipped !== undefined) return `${what} (skipped: ${skipped})`;
   const before = schedule.filter(({ fault: name }) => ifHealed.includes(name));
   const first = before.map(({ kind, at }) => `the ${kind} at ${formatDuration(at)}`).join(" and ");
   return first === "" ? what : `${what} (skipped unless ${first} ${before.length === 1 ? "has" : "have"} healed)`;
 }
 
-function whatText(fault: PlannedFault, plan: Plan): string {
+function faultText(fault: PlannedFault, plan: Plan): string {
   const { at, kind, options, follows } = fault;
-  const whom = whomText(fault, plan);
+  const whom = targetsText(fault, plan);
   if (follows) return `then of ${whom}, ${formatDuration(follows.pauseMs)} after that has recovered`;
   const held = heldMs(options);
-  return `${kind}${howText(fault)} of ${whom} at ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;
+  return `${kind}${detailsText(fault)} of ${whom} at ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;
 }
 
-function whomText(fault: PlannedFault, { topology }: Plan): string {
+function targetsText(fault: PlannedFault, { topology }: Plan): string {
   const { options, targets } = fault;
   if (targets.length === 0) return "the newest leader";
   const whom = options && kindOf(fault).whom?.(options, targets, topology.nodes);
@@ -194,7 +176,7 @@ function whomText(fault: PlannedFault, { topology }: Plan): string {
 }
 
 /** Returns the size and direction of a fault in parentheses; an empty string if it has neither. */
-function howText(fault: PlannedFault): string {
+function detailsText(fault: PlannedFault): string {
   const { options } = fault;
   const size = options && kindOf(fault).size?.(options);
   const parts = [...(size ? [size] : []), ...(options && "oneWay" in options && options.oneWay ? ["one way"] : [])];

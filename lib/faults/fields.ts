@@ -1,11 +1,10 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
-import type { Json } from "../model/plan.ts";
+import { fraction, type Json } from "../model/plan.ts";
 import { positive } from "../plan/limits.ts";
-import { type Read, readDuration, readFlag, refusal } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { isNot, type Read, readDuration, readFlag } from "../plan/read.ts";
 import type { FaultTimes, Field, Fields } from "./kind.ts";
-import { type FaultTargets, nodeName, PICKS, shareOfStake, type Targets, targetsSchema } from "./targets.ts";
+import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from "./targets.ts";
 
 /* Options that several faults have, and their definitions. */
 
@@ -59,6 +58,8 @@ export const TIMES = {
 
 export const lasting = duration("forMs", v.optional(positive, 10_000));
 
+export const LASTING_FIELDS = { targets: targets("one"), for: lasting } satisfies Fields<LastingFault>;
+
 export const oneWay = {
   key: "oneWay",
   schema: v.optional(v.boolean(), false),
@@ -77,10 +78,7 @@ export const LINK_FIELDS = {
 export function readNames(call: string, value: unknown): Read<string[]> {
   if (typeof value === "string" && value !== "") return { value: [value] };
   if (isNames(value)) return { value: [...value] };
-  return refusal(
-    `${call}: ${shown(value)} is not a node's name or a list of names`,
-    'Write a name such as "validator-4".',
-  );
+  return isNot(call, value, "a node's name or a list of names", 'Write a name such as "validator-4".');
 }
 
 function readTargets(call: string, value: unknown): Read<Json> {
@@ -89,22 +87,20 @@ function readTargets(call: string, value: unknown): Read<Json> {
   const { pick, role, share } = (typeof value === "object" && value !== null ? value : {}) as Record<string, unknown>;
   const roleKnown = role === undefined || role === null || role === "validator" || role === "executor";
   if (pick === "share" && roleKnown) {
-    if (v.is(shareOfStake, share)) return { value: { pick, role: role ?? null, share } };
-    return refusal(`${call}: ${shown(share)} is not a share above 0 and at most 1`, "Write share(1 / 3) for a third.");
+    if (v.is(fraction, share)) return { value: { pick, role: role ?? null, share } };
+    return isNot(call, share, "a share above 0 and at most 1", "Write share(1 / 3) for a third.");
   }
   if ((PICKS as readonly unknown[]).includes(pick) && roleKnown) {
     return { value: { pick: pick as string, role: role ?? null } };
   }
-  return refusal(
-    `${call}: ${shown(value)} is not a choice of nodes`,
-    'Write a node\'s name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() of "nomos-run".',
-  );
+  const choices = "one(), minority(), majority(), share(1 / 3), all() or leaders()";
+  return isNot(call, value, "a choice of nodes", `Write a node's name, a list of names, or ${choices} of "nomos-run".`);
 }
 
 function readLinks(call: string, value: unknown): Read<string[][]> {
   const pairs = Array.isArray(value) && value.length > 0 && value.every((pair) => isNames(pair) && pair.length === 2);
   if (pairs) return { value: (value as string[][]).map((pair) => [...pair]) };
-  return refusal(`${call}: ${shown(value)} is not a list of links`, 'Write [["validator-0", "validator-1"]].');
+  return isNot(call, value, "a list of links", 'Write [["validator-0", "validator-1"]].');
 }
 
 export function isNames(value: unknown): value is string[] {

@@ -1,8 +1,9 @@
 import type { PlannedNode } from "../model/plan.ts";
+import { stakeOf } from "../plan/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
 import { kindOf } from "./kinds.ts";
 import type { PlannedFault } from "./schedule.ts";
-import { keepsQuorum, stakeOf } from "./targets.ts";
+import { keepsQuorum } from "./targets.ts";
 
 /** The state of the network when a fault is due. */
 export interface NetworkThen {

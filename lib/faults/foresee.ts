@@ -1,4 +1,5 @@
 import { formatDuration } from "../core/duration.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import { heldMs } from "./checks/faults.ts";
 import { spanMs } from "./checks/figures.ts";
@@ -37,16 +38,15 @@ interface Timed {
  */
 function foreseeFaults(
   plan: Plan,
-  options: ChaosOptions,
-  { joins, schedule }: { readonly joins: ReadonlyMap<string, number>; readonly schedule: readonly PlannedFault[] },
+  { options, joins, schedule }: Omit<PlannedChaos, "foreseen">,
 ): readonly ForeseenFault[] {
   const { durationMs, consensus } = plan;
-  const rows = new Map<string, Timed>();
+  const timings = new Map<string, Timed>();
   const foreseen: ForeseenFault[] = [];
   let earlier: readonly Timed[] = [];
   for (const fault of schedule) {
-    const timed = timesOf(fault, consensus.slotMs, rows);
-    rows.set(fault.fault, timed);
+    const timed = timesOf(fault, consensus.slotMs, timings);
+    timings.set(fault.fault, timed);
     // A fault that follows another one starts after that one has healed. So it may be one slot late, as in the run.
     const grace = fault.follows ? consensus.slotMs : 0;
     const span = spanMs(fault, consensus.slotMs);
@@ -71,10 +71,10 @@ function foreseeFaults(
   return foreseen;
 }
 
-function timesOf(fault: PlannedFault, slotMs: number, rows: ReadonlyMap<string, Timed>): Timed {
+function timesOf(fault: PlannedFault, slotMs: number, timings: ReadonlyMap<string, Timed>): Timed {
   const span = spanMs(fault, slotMs);
   const held = heldMs(fault.options);
-  const before = fault.follows && rows.get(fault.follows.fault);
+  const before = fault.follows && timings.get(fault.follows.fault);
   const pause = fault.follows?.pauseMs ?? 0;
   const from = before ? before.from + pause : fault.at;
   const until = before ? before.until + pause + span : fault.at + span;
@@ -91,16 +91,13 @@ function whyNot(
   { maxUnavailable }: ChaosOptions,
 ): string | null {
   if (fault.follows || earlier.length === 0) return null;
-  const [own, ...open] = atWorst([fault, ...earlier.map((one) => one.fault)], nodes);
-  if (!own) return null;
+  const [current, ...open] = atWorst([fault, ...earlier.map((one) => one.fault)], nodes);
+  if (!current) return null;
   const down = open.filter((one, i) => hasNoProcess(one) && (earlier[i]?.holds ?? 0) > fault.at);
   const stopped = new Set(down.flatMap(({ targets }) => targets));
-  const missing = missingFor(own, { stopped, toJoin }, nodes);
-  if (missing !== null)
-    return missing.length > 0
-      ? `${missing.join(" and ")} is down at that time`
-      : "none of its links is up at that time";
-  return whyUnfit(own, { open, stopped, toJoin }, nodes, maxUnavailable);
+  const missing = missingFor(current, { stopped, toJoin }, nodes);
+  if (missing === null) return whyUnfit(current, { open, stopped, toJoin }, nodes, maxUnavailable);
+  return missing.length > 0 ? `${missing.join(" and ")} is down at that time` : "none of its links is up at that time";
 }
 
 /** Returns true if the targets of a fault have no process while it lasts. */
@@ -140,15 +137,16 @@ export interface PlannedChaos {
   readonly foreseen: readonly ForeseenFault[];
 }
 
-const drawn = new WeakMap<Plan, PlannedChaos>();
+const cache = new WeakMap<Plan, PlannedChaos>();
 
 /** Returns the faults of a plan. They are drawn only once, because many checks need them. */
 export function chaosIn(plan: Plan, options: ChaosOptions): PlannedChaos {
-  const known = drawn.get(plan);
-  if (known) return known;
-  const joins = joinTimes(plan, "chaos", options);
-  const schedule = faultSchedule(plan, "chaos", options);
-  const chaos = { options, joins, schedule, foreseen: foreseeFaults(plan, options, { joins, schedule }) };
-  drawn.set(plan, chaos);
-  return chaos;
+  return getOrMake(cache, plan, () => {
+    const drawn = {
+      options,
+      joins: joinTimes(plan, "chaos", options),
+      schedule: faultSchedule(plan, "chaos", options),
+    };
+    return { ...drawn, foreseen: foreseeFaults(plan, drawn) };
+  });
 }

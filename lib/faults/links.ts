@@ -38,25 +38,20 @@ export function combined(faults: Iterable<readonly LinkCondition[]>): readonly L
   for (const condition of [...faults].flat()) {
     const key = `${condition.from}>${condition.to}`;
     const before = table.get(key);
-    table.set(
-      key,
-      before
-        ? {
-            ...condition,
-            delayMs: before.delayMs + condition.delayMs,
-            jitterMs: before.jitterMs + condition.jitterMs,
-            loss: 1 - (1 - before.loss) * (1 - condition.loss),
-            ...narrower(before, condition),
-          }
-        : condition,
-    );
+    table.set(key, before ? both(before, condition) : condition);
   }
   return [...table.values()];
 }
 
-function narrower(...conditions: readonly LinkCondition[]): Pick<LinkCondition, "bandwidthKbit"> {
-  const rates = conditions.flatMap(({ bandwidthKbit }) => (bandwidthKbit === undefined ? [] : [bandwidthKbit]));
-  return rates.length === 0 ? {} : { bandwidthKbit: Math.min(...rates) };
+function both(a: LinkCondition, b: LinkCondition): LinkCondition {
+  const bandwidthKbit = Math.min(a.bandwidthKbit ?? Infinity, b.bandwidthKbit ?? Infinity);
+  return {
+    ...b,
+    delayMs: a.delayMs + b.delayMs,
+    jitterMs: a.jitterMs + b.jitterMs,
+    loss: 1 - (1 - a.loss) * (1 - b.loss),
+    ...(bandwidthKbit !== Infinity && { bandwidthKbit }),
+  };
 }
 
 /**
@@ -65,7 +60,7 @@ function narrower(...conditions: readonly LinkCondition[]): Pick<LinkCondition, 
  */
 export function connectedGroups<N extends Pick<PlannedNode, "name" | "neighbours">>(
   nodes: readonly N[],
-  conditions: readonly LinkCondition[],
+  conditions: readonly LinkCondition[] = [],
 ): readonly (readonly N[])[] {
   const cut = new Set(conditions.filter(({ loss }) => loss === 1).map(({ from, to }) => `${from}>${to}`));
   const left = new Map(nodes.map((node) => [node.name, node]));

@@ -1,10 +1,11 @@
 import { type Random, randomStream } from "../core/random.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
+import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, type FaultName } from "./kinds.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
-import { chooseTargets, keepsQuorum, stakeOf } from "./targets.ts";
+import { chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
 export interface PlannedFault {
@@ -28,7 +29,7 @@ export interface PlannedFault {
 const MAX_OCCURRENCES = 10_000;
 
 type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
-  readonly row?: { readonly id: string; readonly pauseMs: number };
+  readonly sequence?: { readonly id: string; readonly pauseMs: number };
 };
 
 /**
@@ -82,20 +83,26 @@ function entryStream(seed: string, workload: string, entry: number): Random {
 
 function occurrence(
   options: FaultOptions,
-  row: string,
+  sequence: string,
   at: number,
   { nodes, absent }: { readonly nodes: readonly PlannedNode[]; readonly absent: ReadonlySet<string> },
   random: Random,
 ): Drawn[] {
   const total = stakeOf(nodes);
-  const there = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
+  const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
   const { takesDown, inTurn } = FAULT_KINDS[options.kind] as FaultKind;
-  const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(there - stake, total);
+  const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
   const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable);
   // A sequence without nodes stays in the schedule, so the plan's checks can find it.
   if (!inTurn || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
-  return targets.map((target) => ({ kind: inTurn, targets: [target], at, options, row: { id: row, pauseMs } }));
+  return targets.map((target) => ({
+    kind: inTurn,
+    targets: [target],
+    at,
+    options,
+    sequence: { id: sequence, pauseMs },
+  }));
 }
 
 /** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. */
@@ -122,13 +129,17 @@ function times(options: FaultOptions, driveMs: number, random: Random): number[]
 }
 
 function numbered(workload: string, drawn: readonly Drawn[]): PlannedFault[] {
-  const inTime = drawn.map((fault, i) => ({ fault, i })).sort((a, b) => a.fault.at - b.fault.at || a.i - b.i);
-  const lastOfRow = new Map<string, string>();
-  return inTime.map(({ fault: { row, ...fault } }, i) => {
+  const inOrder = drawn.toSorted((a, b) => a.at - b.at);
+  const lastIn = new Map<string, string>();
+  return inOrder.map(({ sequence, ...fault }, i) => {
     const name = `${workload} ${i + 1}`;
-    const before = row && lastOfRow.get(row.id);
-    if (row) lastOfRow.set(row.id, name);
-    return { fault: name, ...fault, ...(row && before ? { follows: { fault: before, pauseMs: row.pauseMs } } : {}) };
+    const before = sequence && lastIn.get(sequence.id);
+    if (sequence) lastIn.set(sequence.id, name);
+    return {
+      fault: name,
+      ...fault,
+      ...(sequence && before ? { follows: { fault: before, pauseMs: sequence.pauseMs } } : {}),
+    };
   });
 }
 

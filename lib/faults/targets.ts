@@ -1,6 +1,9 @@
 import * as v from "valibot";
 import type { Random } from "../core/random.ts";
+import { fraction } from "../model/plan.ts";
 import type { RosterEntry } from "../model/workload.ts";
+import { figure } from "../plan/shown.ts";
+import { stakeOf } from "../plan/topology.ts";
 
 /** Ways to choose targets without names or figures. */
 export const PICKS = ["one", "minority", "majority", "all", "leaders"] as const;
@@ -56,31 +59,29 @@ export const nodeName = v.pipe(v.string(), v.nonEmpty());
 
 /** The role to choose from; null means any. */
 const role = v.optional(v.nullable(v.picklist(["validator", "executor"])), null);
-export const shareOfStake = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
 
 /** The targets of a fault in the plan: nodes by name, or a choice made by the seed (`leaders`: by the run). */
 export const targetsSchema = v.union([
   v.pipe(v.array(nodeName), v.minLength(1)),
   v.strictObject({ pick: v.picklist(PICKS), role }),
-  v.strictObject({ pick: v.literal("share"), role, share: shareOfStake }),
+  v.strictObject({ pick: v.literal("share"), role, share: fraction }),
 ]);
 export type Targets = v.InferOutput<typeof targetsSchema>;
-
-/** Returns the sum of these nodes' stakes. */
-export function stakeOf(nodes: readonly Pick<RosterEntry, "stake">[]): number {
-  return nodes.reduce((sum, { stake }) => sum + stake, 0);
-}
 
 /** Returns true if this much stake makes a chain that the rest can't outgrow: more than half of the total. */
 export function keepsQuorum(alive: number, total: number): boolean {
   return 2 * alive > total;
 }
 
+/** Formats the share of the total stake that `some` of the nodes hold, such as `60 %`. */
+export function stakePercent(some: readonly RosterEntry[], nodes: readonly RosterEntry[]): string {
+  return `${figure((100 * stakeOf(some)) / stakeOf(nodes))} %`;
+}
+
 /** Returns the nodes that a choice can fall on, in the network's order. */
 export function candidates(targets: Targets, nodes: readonly RosterEntry[]): readonly RosterEntry[] {
   if (Array.isArray(targets)) return nodes.filter(({ name }) => targets.includes(name));
-  const { role } = targets as Exclude<Targets, readonly string[]>;
-  return nodes.filter((node) => role === null || node.role === role);
+  return nodes.filter(({ role }) => targets.role === null || role === targets.role);
 }
 
 /**
@@ -96,32 +97,24 @@ export function chooseTargets(
   dispensable: (node: Pick<RosterEntry, "stake">) => boolean,
 ): readonly string[] {
   if (Array.isArray(targets)) return targets;
-  const choice = targets as Exclude<Targets, readonly string[]>;
   const among = candidates(targets, nodes);
-  const there = (some: readonly RosterEntry[]) => some.filter(({ name }) => !absent.has(name));
-  const total = stakeOf(there(nodes));
-  switch (choice.pick) {
+  const present = (some: readonly RosterEntry[]) => some.filter(({ name }) => !absent.has(name));
+  const total = stakeOf(present(nodes));
+  switch (targets.pick) {
     case "one": {
-      const able = there(among).filter(dispensable);
-      return able.length === 0 ? [] : [random.pick(able).name];
+      const eligible = present(among).filter(dispensable);
+      return eligible.length === 0 ? [] : [random.pick(eligible).name];
     }
     case "minority":
-      return namesInOrder(
-        nodes,
-        growing(there(random.shuffle(among)), (sum) => 2 * sum < total),
-      );
-    case "majority": {
-      const shuffled = there(random.shuffle(among));
-      const below = growing(shuffled, (sum) => 2 * sum <= total);
-      return namesInOrder(nodes, shuffled.slice(0, below.length + 1));
-    }
+    case "majority":
+      return namesInOrder(nodes, aroundHalf(targets.pick, present(random.shuffle(among)), total));
     case "share": {
-      const shuffled = there(random.shuffle(among));
-      const few = fitting(shuffled, choice.share * total, (stake) => dispensable({ stake }));
+      const shuffled = present(random.shuffle(among));
+      const few = fitting(shuffled, targets.share * total, (stake) => dispensable({ stake }));
       return namesInOrder(nodes, few.length > 0 ? few : shuffled.filter(dispensable).slice(0, 1));
     }
     case "all":
-      return there(among).map(({ name }) => name);
+      return present(among).map(({ name }) => name);
     case "leaders":
       return [];
   }
@@ -131,25 +124,27 @@ export function chooseTargets(
 export function mostTargets(targets: Targets, nodes: readonly RosterEntry[]): readonly RosterEntry[] {
   const among = candidates(targets, nodes);
   if (Array.isArray(targets)) return among;
-  const choice = targets as Exclude<Targets, readonly string[]>;
-  const { pick } = choice;
+  if (targets.pick === "all") return among;
   const total = stakeOf(nodes);
-  const byStake = [...among].sort((a, b) => a.stake - b.stake);
-  if (choice.pick === "share") return byStake.slice(0, Math.max(1, fitting(byStake, choice.share * total).length));
-  if (pick === "one" || pick === "leaders") return byStake.slice(0, 1);
-  if (pick === "minority") return growing(byStake, (sum) => 2 * sum < total);
-  if (pick === "majority") return byStake.slice(0, growing(byStake, (sum) => 2 * sum <= total).length + 1);
-  return among;
+  const byStake = among.toSorted((a, b) => a.stake - b.stake);
+  if (targets.pick === "share") return byStake.slice(0, Math.max(1, fitting(byStake, targets.share * total).length));
+  if (targets.pick === "one" || targets.pick === "leaders") return byStake.slice(0, 1);
+  return aroundHalf(targets.pick, byStake, total);
 }
 
-/** Returns the longest start of the list whose total stake still passes the test. */
-function growing(nodes: readonly RosterEntry[], passes: (sum: number) => boolean): RosterEntry[] {
-  const taken: RosterEntry[] = [];
-  for (const node of nodes) {
-    if (!passes(stakeOf([...taken, node]))) break;
-    taken.push(node);
+/** Returns the longest prefix with less than half of the total stake, or the shortest with more than half. */
+function aroundHalf(
+  pick: "minority" | "majority",
+  nodes: readonly RosterEntry[],
+  total: number,
+): readonly RosterEntry[] {
+  let sum = 0;
+  for (const [i, { stake }] of nodes.entries()) {
+    sum += stake;
+    if (pick === "minority" && 2 * sum >= total) return nodes.slice(0, i);
+    if (pick === "majority" && 2 * sum > total) return nodes.slice(0, i + 1);
   }
-  return taken;
+  return nodes;
 }
 
 /** Returns the nodes that fit into a part of the stake, each after those before it. */

@@ -40,11 +40,7 @@ export function refuseNarrowLinks(links: readonly LinkCondition[]): void {
   const narrow = links.find(({ bandwidthKbit }) => bandwidthKbit !== undefined);
   if (!narrow) return;
   const { from, to, bandwidthKbit } = narrow;
-  throw new CodedError(
-    "NR-NODE-STATE",
-    `can't limit the bandwidth from ${from} to ${to} to ${bandwidthKbit} kbit/s: this backend doesn't support it`,
-    {
-      hint: 'Use --deployer compose, and add "link.bandwidth" to the needs of your workload.',
-    },
-  );
+  const message = `can't limit the bandwidth from ${from} to ${to} to ${bandwidthKbit} kbit/s: this backend doesn't support it`;
+  const hint = 'Use --deployer compose, and add "link.bandwidth" to the needs of your workload.';
+  throw new CodedError("NR-NODE-STATE", message, { hint });
 }

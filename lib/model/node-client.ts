@@ -45,10 +45,15 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+/** A node's refusal of a transaction. */
+interface Rejection {
+  readonly accepted: false;
+  readonly status: number;
+  readonly reason: string;
+}
+
 /** Result of submitting a transaction. A duplicate counts as accepted. */
-export type Submission =
-  | { readonly accepted: true; readonly duplicate: boolean }
-  | { readonly accepted: false; readonly status: number; readonly reason: string };
+export type Submission = { readonly accepted: true; readonly duplicate: boolean } | Rejection;
 
 export interface NetworkInfo {
   readonly listenAddresses: readonly string[];
@@ -63,9 +68,7 @@ export interface DaMembership {
 }
 
 /** The answer of a node that was asked to make a transaction and to submit it. */
-export type Made =
-  | { readonly accepted: true; readonly tx: TxHash }
-  | { readonly accepted: false; readonly status: number; readonly reason: string };
+export type Made = { readonly accepted: true; readonly tx: TxHash } | Rejection;
 
 /** A wallet that a node keeps. It chooses notes, pays the fee, signs, and submits. */
 export interface NodeWallet {

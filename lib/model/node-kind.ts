@@ -82,12 +82,7 @@ export interface LaterStart {
   readonly restMs: number;
 }
 
-export interface Consensus {
-  readonly slotMs: number;
-  readonly k: number;
-  readonly f: number;
-  readonly tieBreak: "smaller-id" | "first-seen";
-}
+export type Consensus = Readonly<Plan["consensus"]>;
 
 /** Everything that a node's files and command are rendered from. */
 export interface RenderRequest {

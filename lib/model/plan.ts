@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { KubernetesSchema } from "./kubernetes.ts";
 
-const positiveInt = v.pipe(v.number(), v.integer(), v.minValue(1));
+export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const ms = v.pipe(v.number(), v.minValue(0));
 
@@ -25,7 +25,7 @@ const plannedNode = v.object({
   /** Position among all nodes, validators first. */
   index: count,
   /** Value of its leader note. */
-  stake: positiveInt,
+  stake: wholeFromOne,
   /** Nodes that it dials or that dial it, according to the layout. */
   neighbours: v.array(v.string()),
   /** Set when a fault of the plan starts the node during the run, later than the others. */
@@ -51,23 +51,27 @@ const nodeLimits = v.object({
 /** Resource limits of each node. The backend decides about those that are absent. */
 export type NodeLimits = v.InferOutput<typeof nodeLimits>;
 
-/** The probability that the whole stake wins a slot. */
-export const activeSlotCoeff = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
+/** A probability or share above 0. */
+export const fraction = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
+
+export const TIE_BREAKS = ["smaller-id", "first-seen"] as const;
+export const PROFILES = ["default", "fast"] as const;
+export const LAYOUTS = ["star", "chain", "full"] as const;
 
 const consensus = v.object({
-  slotMs: positiveInt,
+  slotMs: wholeFromOne,
   /** Security parameter: blocks until finality. */
-  k: positiveInt,
-  /** Active slot coefficient. */
-  f: activeSlotCoeff,
-  tieBreak: v.picklist(["smaller-id", "first-seen"]),
+  k: wholeFromOne,
+  /** Active slot coefficient: the probability that some node wins a slot when all are up. */
+  f: fraction,
+  tieBreak: v.picklist(TIE_BREAKS),
 });
 
 const da = v.object({
-  shares: positiveInt,
-  needed: positiveInt,
+  shares: wholeFromOne,
+  needed: wholeFromOne,
   members: v.array(v.array(v.string())),
-  samples: positiveInt,
+  samples: wholeFromOne,
 });
 
 /** A workload or expectation with its resolved options. */
@@ -102,6 +106,7 @@ const observability = v.object({
   /** Shown to people, but never queried. */
   grafanaUrl: v.optional(v.string()),
 });
+export const OBSERVABILITY_URLS = v.keyof(observability).options;
 /** Addresses of existing metrics servers. */
 export type Observability = v.InferOutput<typeof observability>;
 
@@ -110,7 +115,7 @@ export const PlanSchema = v.object({
   v: v.literal(1),
   name: v.string(),
   seed: v.string(),
-  profile: v.picklist(["default", "fast"]),
+  profile: v.picklist(PROFILES),
   deployer: v.string(),
   nodeKind: v.string(),
   /**
@@ -124,7 +129,7 @@ export const PlanSchema = v.object({
   timeScale: v.pipe(v.number(), v.gtValue(0)),
   consensus,
   topology: v.object({
-    layout: v.picklist(["star", "chain", "full"]),
+    layout: v.picklist(LAYOUTS),
     nodes: v.pipe(v.array(plannedNode), v.minLength(1)),
     limits: v.optional(nodeLimits),
   }),

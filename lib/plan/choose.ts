@@ -1,11 +1,13 @@
+import { must } from "../core/errors.ts";
 import type { Consensus, NodeKind } from "../model/node-kind.ts";
-import type { Plan } from "../model/plan.ts";
+import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { type Environment, NO_ENVIRONMENT } from "./environment.ts";
-import { didYouMean } from "./nearest.ts";
+import { available } from "./nearest.ts";
 import type { Finding } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
+import type { WrittenPlan } from "./written.ts";
 
 /** One `--set path=value`. */
 export interface SetField {
@@ -50,82 +52,80 @@ export interface Choice {
 
 export const DEFAULT_DEPLOYER = "local";
 export const DEFAULT_NODE_KIND = "reference";
-const PROFILES: readonly Plan["profile"][] = ["default", "fast"];
 
 /**
- * Chooses by flag, else by the environment, else by the scenario, else by default. Reports unknown names and replaces them
- * with known ones; returns undefined if the registry is empty.
+ * Takes each choice from a flag, the environment, the scenario or the default, in that order. Reports unknown names and
+ * substitutes known ones, so that the remaining checks can still run.
  */
 export function choose(
   settings: Settings,
   registry: Registry,
-  written: { readonly seed: string | null; readonly nodeKind: string | undefined },
+  { document, customs }: WrittenPlan,
   sources: Sources,
-  find: (findings: readonly Finding[]) => void,
-): Choice | undefined {
+): Choice & { readonly findings: readonly Finding[] } {
   const { values, from } = settings.environment ?? NO_ENVIRONMENT;
-  const pick = (path: "seed" | "profile" | "deployer", flag: string | undefined): string | undefined => {
-    if (flag !== undefined) sources.override(path, `--${path}`);
+  const findings: Finding[] = [];
+  const pick = (path: "seed" | "profile" | "deployer"): string | undefined => {
+    if (settings[path] !== undefined) sources.override(path, `--${path}`);
     else if (values[path] !== undefined) sources.override(path, from[path] ?? "the environment");
-    return flag ?? values[path];
+    return settings[path] ?? values[path];
   };
-  if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
-  /** A program given by flag must run. One in the environment gives way to a backend that has nodes of its own. */
-  const kindOfProgram = (): string | undefined => {
-    if (settings.nodeBinary !== undefined) {
-      sources.override("nodeKind", "--node-bin");
-      return /(^|\/)nomos-node[^/]*$/.test(settings.nodeBinary) ? "nomos" : "logos";
-    }
-    const logos = deployerName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
-    const given = logos ?? from.validatorBinary;
-    if (given === undefined || deployer?.nodeKinds) return undefined;
-    sources.override("nodeKind", given);
-    return logos === undefined ? "nomos" : "logos";
+  const lookUp = <T>(path: keyof typeof NOUNS, name: string, known: ReadonlyMap<string, T>): T | undefined => {
+    if (known.has(name)) return known.get(name);
+    const code = path === "profile" ? "NR-PLAN-PROFILE" : "NR-PLAN-UNKNOWN";
+    const message = `there is no ${NOUNS[path]} ${shown(name)}`;
+    findings.push({ code, path, message, hint: available(name, [...known.keys()]) });
+    return undefined;
   };
 
-  const seed = pick("seed", settings.seed) ?? written.seed ?? settings.drawnSeed;
+  const seed = pick("seed") ?? document.seed ?? settings.drawnSeed;
   if (seed === "") {
-    find([
-      {
-        code: "NR-PLAN-VALUE",
-        path: "seed",
-        message: "the seed is empty",
-        hint: "Write --seed TEXT, or leave it out for a random seed.",
-      },
-    ]);
+    const hint = "Write --seed TEXT, or leave it out for a random seed.";
+    findings.push({ code: "NR-PLAN-VALUE", path: "seed", message: "the seed is empty", hint });
   }
-  const profileName = pick("profile", settings.profile) ?? "default";
-  const profile = PROFILES.find((name) => name === profileName);
-  if (!profile) find([unknown("NR-PLAN-PROFILE", "profile", "profile", profileName, PROFILES)]);
-  const deployerName = pick("deployer", settings.deployer) ?? DEFAULT_DEPLOYER;
-  const deployer = registry.deployers.get(deployerName);
-  if (!deployer)
-    find([unknown("NR-PLAN-UNKNOWN", "deployer", "backend", deployerName, [...registry.deployers.keys()])]);
-  const kindName = settings.nodeKind ?? written.nodeKind ?? kindOfProgram() ?? DEFAULT_NODE_KIND;
-  const nodeKind = registry.nodeKinds.get(kindName);
-  if (!nodeKind) find([unknown("NR-PLAN-UNKNOWN", "nodeKind", "node kind", kindName, [...registry.nodeKinds.keys()])]);
+  const profile = lookUp("profile", pick("profile") ?? "default", new Map(PROFILES.map((name) => [name, name])));
+  const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
+  const deployer = lookUp("deployer", deployerName, registry.deployers);
+  if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
+  const kindName =
+    settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(settings, deployerName, deployer, sources);
+  const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
-    find([
-      {
-        code: "NR-SIM-NODE-KIND",
-        path: "deployer",
-        message: `nodes of the kind ${nodeKind.name} can't run on the backend ${deployer.name}, whose nodes are part of this program`,
-        hint: `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`,
-      },
-    ]);
+    const message = `nodes of the kind ${nodeKind.name} can't run on the backend ${deployer.name}, whose nodes are part of this program`;
+    const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`;
+    findings.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
-  // Use any backend and node kind as a stand-in, so the remaining checks can still run.
-  const [someDeployer] = registry.deployers.values();
-  const [someKind] = registry.nodeKinds.values();
-  const place = { deployer: deployer ?? someDeployer, nodeKind: nodeKind ?? someKind };
-  if (!place.deployer || !place.nodeKind) return undefined;
-  return { deployer: place.deployer, nodeKind: place.nodeKind, profile: profile ?? "default", seed };
+  return {
+    deployer: deployer ?? must([...registry.deployers.values()][0], "a backend"),
+    nodeKind: nodeKind ?? must([...registry.nodeKinds.values()][0], "a node kind"),
+    profile: profile ?? "default",
+    seed,
+    findings,
+  };
 }
 
-function unknown(code: Finding["code"], path: string, noun: string, name: string, known: readonly string[]): Finding {
-  const hint =
-    known.length === 0 ? `No ${noun} is registered.` : `${didYouMean(name, known)}There are ${known.join(", ")}.`;
-  return { code, path, message: `there is no ${noun} ${shown(name)}`, hint };
+const NOUNS = { profile: "profile", deployer: "backend", nodeKind: "node kind" } as const;
+
+/**
+ * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. Variables
+ * are ignored if the backend only runs its built-in nodes.
+ */
+function kindOfProgram(
+  settings: Settings,
+  backendName: string,
+  backend: Backend | undefined,
+  sources: Sources,
+): string {
+  if (settings.nodeBinary !== undefined) {
+    sources.override("nodeKind", "--node-bin");
+    return /(^|\/)nomos-node[^/]*$/.test(settings.nodeBinary) ? "nomos" : "logos";
+  }
+  const { from } = settings.environment ?? NO_ENVIRONMENT;
+  const logos = backendName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
+  const variable = logos ?? from.validatorBinary;
+  if (variable === undefined || backend?.nodeKinds) return DEFAULT_NODE_KIND;
+  sources.override("nodeKind", variable);
+  return logos === undefined ? "nomos" : "logos";
 }
 
 /** The real node's parameters, except that the smaller id wins ties: only then can healthy nodes be sure to agree. */
@@ -141,7 +141,6 @@ export const FAST_CONSENSUS = { slotMs: 250, k: 40 } as const;
 
 export interface ResolvedConsensus {
   readonly consensus: Consensus;
-  readonly profile: Plan["profile"];
   /** Factor for the scenario's durations, which keeps the number of slots the same as without the profile. */
   readonly timeScale: number;
   /** Explicit settings that the profile replaced. */
@@ -165,7 +164,7 @@ export function resolveConsensus(
     asked.add(key);
     sources.override(`consensus.${key}`, from[key] ?? "the environment");
   }
-  if (profile === "default") return { consensus, profile, timeScale: 1, warnings: [] };
+  if (profile === "default") return { consensus, timeScale: 1, warnings: [] };
   const warnings = (["slotMs", "k"] as const)
     .filter((key) => asked.has(key) && consensus[key] !== FAST_CONSENSUS[key])
     .map((key): Finding => {
@@ -178,5 +177,5 @@ export function resolveConsensus(
       };
     });
   const timeScale = FAST_CONSENSUS.slotMs / consensus.slotMs;
-  return { consensus: { ...consensus, ...FAST_CONSENSUS }, profile, timeScale, warnings };
+  return { consensus: { ...consensus, ...FAST_CONSENSUS }, timeScale, warnings };
 }

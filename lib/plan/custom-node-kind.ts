@@ -94,13 +94,8 @@ export function nodeKind<Client>(definition: CustomNodeKind<Client>): DefinedNod
     client(node) {
       const { name } = node.planned;
       if (node.state === "stopped") {
-        throw new CodedError(
-          "NR-NODE-KIND",
-          `${name} is stopped, so it has no client: ${node.why ?? "it was never started"}`,
-          {
-            hint: "Choose a node from ctx.cluster.running().",
-          },
-        );
+        const message = `${name} is stopped, so it has no client: ${node.why ?? "it was never started"}`;
+        throw new CodedError("NR-NODE-KIND", message, { hint: "Choose a node from ctx.cluster.running()." });
       }
       const { own } = node.client;
       if (own?.kind !== definition.name) {
@@ -139,14 +134,8 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
       try {
         await custom.check?.();
       } catch (cause) {
-        throw new CodedError(
-          "NR-NODE-MISSING",
-          `nodes of the kind ${custom.name} can't run here: ${errorText(cause)}`,
-          {
-            hint: "Install what is missing, then try again.",
-            cause,
-          },
-        );
+        const message = `nodes of the kind ${custom.name} can't run here: ${errorText(cause)}`;
+        throw new CodedError("NR-NODE-MISSING", message, { hint: "Install what is missing, then try again.", cause });
       }
     },
     service: {

@@ -1,4 +1,5 @@
 import { withoutUrlPasswords } from "../core/redaction.ts";
+import { PROFILES } from "../model/plan.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import { shown as quoted } from "./shown.ts";
@@ -18,6 +19,15 @@ interface Definition<Value = unknown> {
 /** Defines a variable whose text is its value. */
 function text(name: string, form: string, meaning: string): Definition<string> {
   return { name, meaning, form, parse: (value) => value };
+}
+
+function path(name: string, meaning: string): Definition<string> {
+  return text(name, "a path", meaning);
+}
+
+function nodeCount(name: string, meaning: string): Definition<number> {
+  const parse = (value: string) => (DECIMAL.test(value) ? whole(Number(value)) : undefined);
+  return { name, meaning, form: "a whole number from 0", zeroCounts: true, parse };
 }
 
 function toggle(name: string, meaning: string): Definition<boolean> {
@@ -48,20 +58,8 @@ const VARIABLES = {
     form: "a whole number from 1",
     parse: (text: string) => positive(text, whole),
   },
-  demoValidators: {
-    name: "NOMOS_DEMO_VALIDATORS",
-    meaning: "number of validators in the demo (1)",
-    form: "a whole number from 0",
-    zeroCounts: true,
-    parse: count,
-  },
-  demoExecutors: {
-    name: "NOMOS_DEMO_EXECUTORS",
-    meaning: "number of executors in the demo (1)",
-    form: "a whole number from 0",
-    zeroCounts: true,
-    parse: count,
-  },
+  demoValidators: nodeCount("NOMOS_DEMO_VALIDATORS", "number of validators in the demo (1)"),
+  demoExecutors: nodeCount("NOMOS_DEMO_EXECUTORS", "number of executors in the demo (1)"),
   demoRunMs: {
     name: "NOMOS_DEMO_RUN_SECS",
     meaning: "duration of the demo in seconds (60)",
@@ -73,10 +71,10 @@ const VARIABLES = {
     name: "NOMOS_RUN_PROFILE",
     meaning: "default, or fast: 250 ms slots and k 40 for tests (default)",
     form: "default or fast",
-    parse: (text: string) => (["default", "fast"].includes(text) ? text : undefined),
+    parse: (text: string) => PROFILES.find((profile) => profile === text),
   },
   deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
-  out: text("NOMOS_RUN_OUT", "a path", "parent of all run folders (.nomos-run)"),
+  out: path("NOMOS_RUN_OUT", "parent of all run folders (.nomos-run)"),
   keep: toggle("TESTNET_RUNNER_PRESERVE", "keep the nodes up after the run, like --keep (off)"),
   printEndpoints: toggle(
     "TESTNET_PRINT_ENDPOINTS",
@@ -114,9 +112,8 @@ const VARIABLES = {
     "a version",
     "release of the circuits for the task setup-circuits (v0.3.1)",
   ),
-  circuitsFolder: text(
+  circuitsFolder: path(
     "NOMOS_CIRCUITS",
-    "a path",
     "circuits folder: created by the task setup-circuits and read by nomos nodes (~/.nomos-circuits), read by build-image (the bundle's)",
   ),
   circuitsPlatform: text(
@@ -124,11 +121,7 @@ const VARIABLES = {
     "a platform such as linux-x86_64",
     "platform of the circuits (this machine's)",
   ),
-  nodeBinary: text(
-    "LOGOS_BLOCKCHAIN_NODE_BIN",
-    "a path",
-    "logos-blockchain-node to run instead of the embedded node (none)",
-  ),
+  nodeBinary: path("LOGOS_BLOCKCHAIN_NODE_BIN", "logos-blockchain-node to run instead of the embedded node (none)"),
   nodeImage: text(
     "LOGOS_BLOCKCHAIN_NODE_IMAGE",
     "the name of an image",
@@ -139,21 +132,16 @@ const VARIABLES = {
     "a release such as 0.3.1",
     "release whose rules apply to a logos-blockchain-node of another version (its own)",
   ),
-  validatorBinary: text("NOMOS_NODE_BIN", "a path", "nomos-node to run instead of the embedded node (none)"),
-  executorBinary: text(
-    "NOMOS_EXECUTOR_BIN",
-    "a path",
-    "nomos-executor for executors (beside nomos-node, or from the PATH)",
-  ),
+  validatorBinary: path("NOMOS_NODE_BIN", "nomos-node to run instead of the embedded node (none)"),
+  executorBinary: path("NOMOS_EXECUTOR_BIN", "nomos-executor for executors (beside nomos-node, or from the PATH)"),
   nodeRevision: text(
     "NOMOS_NODE_REV",
     "a revision",
     "node revision for the task setup-circuits (the Rust framework's), which bundles must have too (any)",
   ),
-  nodeCheckout: text("NOMOS_NODE_PATH", "a path", "node checkout for the task build-bundle (none)"),
-  binariesTar: text(
+  nodeCheckout: path("NOMOS_NODE_PATH", "node checkout for the task build-bundle (none)"),
+  binariesTar: path(
     "NOMOS_BINARIES_TAR",
-    "a path",
     "bundle with real nodes, for --node-kind nomos and the tasks build-bundle and build-image (none)",
   ),
   extraFeatures: text(
@@ -171,9 +159,8 @@ const VARIABLES = {
     "the name of an image",
     "image that the task build-image builds (logos-blockchain-testing:local), and that nomos nodes run in (made from this machine's programs)",
   ),
-  kzgFile: text(
+  kzgFile: path(
     "NOMOS_KZGRS_PARAMS_PATH",
-    "a path",
     "file with KZG parameters, or its folder, for nomos nodes and the task build-image (the circuits')",
   ),
   composeHost: {
@@ -221,7 +208,7 @@ const VARIABLES = {
   keepPods: toggle("K8S_RUNNER_PRESERVE", "like --keep, but only for runs on Kubernetes (off)"),
   logRequests: toggle("K8S_RUNNER_DEBUG", "list all requests to the cluster in kubernetes.log in the run folder (off)"),
   kzgMode: text("NOMOS_KZG_MODE", "inImage or hostPath", "where nomos nodes in pods find the KZG parameters (inImage)"),
-  kzgFolder: text("NOMOS_KZG_DIR_REL", "a path", "for hostPath, their folder on the cluster's machines (none)"),
+  kzgFolder: path("NOMOS_KZG_DIR_REL", "for hostPath, their folder on the cluster's machines (none)"),
   kzgName: text("NOMOS_KZG_FILE", "a file name", "for hostPath, their file in that folder (kzgrs_test_params)"),
 } as const satisfies Readonly<Record<string, Definition>>;
 
@@ -327,11 +314,6 @@ const DECIMAL = /^\d+(\.\d+)?$/;
 function positive(text: string, use: (value: number) => number | undefined): number | undefined {
   const value = DECIMAL.test(text) ? Number(text) : 0;
   return value > 0 && Number.isFinite(value) ? use(value) : undefined;
-}
-
-/** Reads a whole number that is not negative. */
-function count(text: string): number | undefined {
-  return DECIMAL.test(text) ? whole(Number(text)) : undefined;
 }
 
 function whole(value: number): number | undefined {

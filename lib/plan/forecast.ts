@@ -1,10 +1,11 @@
 import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../evidence/judgement/liveness-limits.ts";
 import { type HealthyNetwork, naturalConflict } from "../evidence/judgement/natural-conflict.ts";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { Plan } from "../model/plan.ts";
+import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast } from "../model/workload.ts";
-import { knownPieces } from "./pieces.ts";
+import { knownExpectations } from "./pieces.ts";
+import { stakeOf } from "./topology.ts";
 
 /** Blocks beyond k for the last message: one that includes it, and one in case a reorg drops it. */
 const INCLUSION_BLOCKS = 2;
@@ -24,13 +25,13 @@ export function forecast(
   registry: Expectations,
 ): Forecast {
   const { slotMs, k } = plan.consensus;
-  if (nodeKind.service) return withoutChain(Math.floor(plan.durationMs / slotMs));
+  const driveSlots = Math.floor(plan.durationMs / slotMs);
+  if (nodeKind.service) return withoutChain(driveSlots);
   const network = healthyNetwork(plan, nodeKind);
   const p = network.occupancy;
-  const driveSlots = Math.floor(plan.durationMs / slotMs);
   const settle = settleSlotsOf(plan, p, registry);
   const windowSlots = driveSlots + settle - SPLIT_SLOTS;
-  const known = knownPieces(plan.expectations, registry.expectations);
+  const known = knownExpectations(plan, registry);
   const [promise = LIVENESS_PROMISE] = known.flatMap(({ kind, options }) => kind.pacePromise?.(options) ?? []);
   const limits = livenessLimits(new Array<number>(windowSlots).fill(p), promise);
   return {
@@ -98,8 +99,12 @@ export function blockIntervalMs(plan: Plan, nodeKind: Pick<NodeKind, "occupancy"
 
 /** Returns the parameters of the network that determine how often it forks naturally, except for the run's length. */
 export function healthyNetwork(plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): Omit<HealthyNetwork, "slots"> {
-  const stakes = plan.topology.nodes.map((node) => node.stake);
-  const total = stakes.reduce((sum, stake) => sum + stake, 0);
-  const { tieBreak } = plan.consensus;
-  return { nodes: stakes.length, occupancy: nodeKind.occupancy(plan.consensus, stakes, total), tieBreak };
+  const { nodes } = plan.topology;
+  return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak: plan.consensus.tieBreak };
+}
+
+/** Returns the probability that a slot extends a chain that only these nodes build on. */
+export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): number {
+  const stakes = nodes.map(({ stake }) => stake);
+  return nodeKind.occupancy(plan.consensus, stakes, stakeOf(plan.topology.nodes));
 }

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { SetField } from "./choose.ts";
-import { checkOptions, scaleDurations } from "./pieces.ts";
+import { builtInKind, checkOptions, scaleDurations } from "./pieces.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
@@ -55,34 +55,27 @@ export function withOtherLimits(
   const problems: Problem[] = [];
   const taken: SetField[] = [];
   for (const set of sets) {
+    const refuse = (why: string, hint: string) =>
+      problems.push({ code: "NR-PLAN-SET-PATH", at: set.at, message: `${shown(set.path)} can't be set${why}`, hint });
     const [list, name, ...option] = set.path.replace(/^plan\./, "").split(".");
-    if (list === "expectations" && name !== undefined && option.length > 0) {
-      const path = option[0] === "options" ? option : ["options", ...option];
-      const piece = plan.expectations.find((one, i) => one.name === name || String(i) === name);
-      const kind = piece && !piece.custom ? registry.expectations.get(piece.kind) : undefined;
-      const fixed = kind?.whyFixed?.(path.slice(1));
-      if (fixed) {
-        const message = `${shown(set.path)} can't be set: ${fixed.message}`;
-        problems.push({ code: "NR-PLAN-SET-PATH", at: set.at, message, hint: fixed.hint });
-        continue;
-      }
-      taken.push({ ...set, path: ["expectations", name, ...path].join(".") });
+    if (list !== "expectations" || name === undefined || option.length === 0) {
+      refuse(
+        " for a run that has ended",
+        "A recorded run can be judged by other limits: expectations.<name>.<option>.",
+      );
       continue;
     }
-    problems.push({
-      code: "NR-PLAN-SET-PATH",
-      at: set.at,
-      message: `${shown(set.path)} can't be set for a run that has ended`,
-      hint: "A recorded run can be judged by other limits: expectations.<name>.<option>.",
-    });
+    const path = option[0] === "options" ? option.slice(1) : option;
+    const piece = plan.expectations.find((one, i) => one.name === name || String(i) === name);
+    const fixed = piece && builtInKind(piece, registry.expectations)?.whyFixed?.(path);
+    if (fixed) refuse(`: ${fixed.message}`, fixed.hint);
+    else taken.push({ ...set, path: ["expectations", name, "options", ...path].join(".") });
   }
   const sources = new Sources(new Map());
   const changed = applySets(plan, taken, sources);
   problems.push(...changed.problems);
   if (problems.length === 0) {
-    problems.push(
-      ...checkOptions("expectations", changed.plan.expectations, registry).map((finding) => sources.locate(finding)),
-    );
+    problems.push(...checkOptions(changed.plan, "expectations", registry).map((finding) => sources.locate(finding)));
   }
   if (problems.length > 0) throw new RefusedPlan("the recheck", problems);
   return changed.plan;

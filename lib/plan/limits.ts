@@ -13,9 +13,6 @@ export const DEFAULT_RUN_MS = 60_000;
 /** Fewest slots in a run, as in the Rust framework. */
 export const MIN_RUN_SLOTS = 2;
 
-/** Names that are safe in file names, labels and paths of `--set`. */
-export const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
-export const NAME_RULE = "1 to 63 letters, digits, dashes and underscores, a letter or digit first";
 /** Most links between peers: a full mesh of 1,000 nodes. */
 export const MAX_LINKS = 500_000;
 /** Most slots in a judged window: 55 hours of 2 s slots. Limits are computed exactly, slot by slot. */
@@ -27,6 +24,6 @@ export const MIN_OCCUPANCY = 0.001;
 
 export const positive = v.pipe(v.number(), v.gtValue(0), v.finite());
 export const notNegative = v.pipe(v.number(), v.minValue(0), v.finite());
-export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
+export { wholeFromOne } from "../model/plan.ts";
 export const percent = v.pipe(v.number(), v.minValue(0), v.maxValue(100));
 export const noOptions = v.strictObject({});

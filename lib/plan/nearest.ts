@@ -48,6 +48,11 @@ export function didYouMean(written: string, candidates: readonly string[]): stri
   return candidate === undefined ? "" : `Did you mean ${candidate}? `;
 }
 
+/** Returns the hint for an unknown name: the closest match, if there is one, and all valid names. */
+export function available(written: string, candidates: readonly string[]): string {
+  return `${didYouMean(written, candidates)}Available: ${candidates.join(", ")}.`;
+}
+
 /** Returns `The nearest is X. `, or an empty text if no candidate is near. A hint on how to list them all follows it. */
 export function theNearest(written: string, candidates: readonly string[]): string {
   const candidate = meant(written, candidates);

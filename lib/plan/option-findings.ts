@@ -4,16 +4,12 @@ import { shown } from "./shown.ts";
 
 /** Checks options against a schema and returns one finding per issue. `path` is the options' path in the plan. */
 export function optionFindings(schema: v.GenericSchema, options: unknown, path: string): Finding[] {
-  const result = v.safeParse(schema, options);
-  if (result.success) return [];
-  return result.issues.map((issue) => {
+  const { issues = [] } = v.safeParse(schema, options);
+  return issues.map((issue) => {
     const field = v.getDotPath(issue) ?? "";
-    return {
-      code: "NR-PLAN-VALUE",
-      path: field === "" ? path : `${path}.${field}`,
-      message: `${field === "" ? "options" : field} is ${issue.input === undefined ? "missing" : shown(issue.input)}`,
-      hint: `${field === "" ? "They" : field} must be ${wanted(issue)}.`,
-    };
+    const message = `${field || "options"} is ${issue.input === undefined ? "missing" : shown(issue.input)}`;
+    const hint = `${field || "They"} must be ${wanted(issue)}.`;
+    return { code: "NR-PLAN-VALUE", path: field === "" ? path : `${path}.${field}`, message, hint };
   });
 }
 
@@ -26,18 +22,17 @@ const TYPES: Readonly<Record<string, string>> = {
   Object: "an object",
 };
 
+const BOUNDS: Readonly<Record<string, string>> = {
+  min_value: "at least",
+  max_value: "at most",
+  gt_value: "above",
+  lt_value: "below",
+};
+
 /** Describes the requirement that was not met, in words that follow "must be". */
 export function wanted(issue: v.BaseIssue<unknown>): string {
-  const requirement = String(issue.requirement);
+  if (issue.type in BOUNDS) return `${BOUNDS[issue.type]} ${String(issue.requirement)}`;
   switch (issue.type) {
-    case "min_value":
-      return `at least ${requirement}`;
-    case "max_value":
-      return `at most ${requirement}`;
-    case "gt_value":
-      return `above ${requirement}`;
-    case "lt_value":
-      return `below ${requirement}`;
     case "integer":
       return "a whole number";
     case "finite":

@@ -2,168 +2,139 @@ import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
-import type { Objection } from "../model/workload.ts";
-import { didYouMean } from "./nearest.ts";
+import { available } from "./nearest.ts";
 import { optionFindings } from "./option-findings.ts";
 import type { Finding } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "./written.ts";
 
-/** Workloads or expectations with complete options, and the problems found in them. */
-export interface ResolvedPieces {
-  readonly pieces: readonly PlannedPiece[];
-  readonly findings: readonly Finding[];
+type Kinds = Pick<Registry, "workloads" | "expectations">;
+type List = keyof Kinds;
+type Piece = Pick<WrittenPiece, "kind" | "name" | "options" | "custom">;
+
+/** Resolves the workloads and expectations of a scenario: fills in defaults and scales durations. */
+export class PieceResolver {
+  readonly findings: Finding[] = [];
   /** Durations before the profile scaled them, by path in the plan. */
-  readonly writtenMs: ReadonlyMap<string, number>;
+  readonly writtenMs = new Map<string, number>();
+  readonly #kinds: Kinds;
+  readonly #timeScale: number;
+
+  constructor(kinds: Kinds, timeScale: number) {
+    this.#kinds = kinds;
+    this.#timeScale = timeScale;
+  }
+
+  workloads(document: WrittenDocument): PlannedPiece[] {
+    return document.workloads.map((written) => this.#scaled("workloads", this.#withDefaults("workloads", written)));
+  }
+
+  /** Returns the default expectations, those that workloads add and the scenario's, minus those that it switches off. */
+  expectations(document: WrittenDocument, workloads: readonly PlannedPiece[], hasChain: boolean): PlannedPiece[] {
+    const pieces = defaultExpectations(document, workloads, hasChain, this.#kinds);
+    const refuse = (path: string, message: string, hint: string) =>
+      this.findings.push({ code: "NR-PLAN-EXPECTATION", path, message, hint });
+    for (const written of document.expectations) {
+      const { name, options } = written;
+      const present = pieces.get(name);
+      const kind = builtInKind(written, this.#kinds.expectations);
+      if (!present && kind?.comes === "with-workload") {
+        const message = `the expectation ${name} has nothing to judge: the plan lacks the workload for it`;
+        refuse(`expectations.${name}`, message, "Add the workload, or remove the call to expect.");
+        continue;
+      }
+      const isMachineTime = kind && ((option: string) => kind.isMachineTime?.(options, option) ?? false);
+      const piece = this.#scaled("expectations", written, isMachineTime);
+      pieces.set(name, { ...piece, options: { ...present?.options, ...piece.options } });
+    }
+    for (const name of document.without) {
+      if (pieces.delete(name)) continue;
+      refuse(`without.${name}`, `without(${shown(name)}): the plan doesn't have this expectation`, "Remove the call.");
+    }
+    return [...pieces.values()].map((piece) => this.#withDefaults("expectations", piece));
+  }
+
+  /** Fills in the defaults of a built-in piece. Reports invalid options and leaves them unchanged. */
+  #withDefaults<P extends Piece>(list: List, piece: P): P {
+    if (piece.custom) return piece;
+    const path = `${list}.${piece.name}`;
+    const kind = this.#kinds[list].get(piece.kind);
+    if (!kind) {
+      const message = `there is no ${list === "workloads" ? "workload" : "expectation"} of the kind ${piece.kind}`;
+      const hint = available(piece.kind, [...this.#kinds[list].keys()]);
+      this.findings.push({ code: "NR-PLAN-UNKNOWN", path, message, hint });
+      return piece;
+    }
+    const read = v.safeParse(kind.options, piece.options);
+    if (read.success) return { ...piece, options: read.output as JsonObject };
+    this.findings.push(...optionFindings(kind.options, piece.options, `${path}.options`));
+    return piece;
+  }
+
+  #scaled(
+    list: List,
+    { unscaled = [], ...piece }: WrittenPiece,
+    isMachineTime = (option: string) => unscaled.includes(option.split(".")[0] ?? ""),
+  ): PlannedPiece {
+    const { options, written } = scaleDurations(piece.options, this.#timeScale, isMachineTime);
+    for (const [field, ms] of written) this.writtenMs.set(`${list}.${piece.name}.options.${field}`, ms);
+    return { ...piece, options };
+  }
 }
 
-/** Fills in the workloads' defaults and scales their durations. */
-export function resolveWorkloads(document: WrittenDocument, registry: Registry, timeScale: number): ResolvedPieces {
-  const findings: Finding[] = [];
-  const writtenMs = new Map<string, number>();
-  const pieces = document.workloads.map((written): PlannedPiece => {
-    const path = `workloads.${written.name}`;
-    const kind = written.custom ? undefined : registry.workloads.get(written.kind);
-    if (!written.custom && !kind)
-      findings.push(unknown("workload", path, written.kind, [...registry.workloads.keys()]));
-    const { options, wrong } = completed(written, kind?.options, `${path}.options`);
-    findings.push(...wrong);
-    return planned({ ...written, options }, timeScale, path, writtenMs);
-  });
-  return { pieces, findings, writtenMs };
-}
-
-/**
- * Collects the expectations: those of every plan, those that workloads bring and those that the scenario adds, without
- * those that it switches off.
- */
-export function resolveExpectations(
-  document: WrittenDocument,
+/** Returns the expectations that a plan gets without asking for them, by name. */
+function defaultExpectations(
+  { nodeControl }: WrittenDocument,
   workloads: readonly PlannedPiece[],
-  nodeKind: Pick<NodeKind, "service">,
-  registry: Registry,
-  timeScale: number,
-): ResolvedPieces {
-  const findings: Finding[] = [];
-  const writtenMs = new Map<string, number>();
-  const pieces = new Map<string, PlannedPiece>();
+  hasChain: boolean,
+  kinds: Kinds,
+): Map<string, PlannedPiece> {
   // A custom workload can stop nodes, whatever capabilities it declares.
   const control =
-    document.nodeControl || workloads.some(({ kind, custom }) => custom || registry.workloads.get(kind)?.controlsNodes);
-  for (const comes of ["always", ...(control ? ["with-control"] : [])]) {
-    for (const { kind, needsChain, ...each } of registry.expectations.values()) {
-      const own = each.comes === comes && !(nodeKind.service && needsChain);
-      if (own) pieces.set(kind, { kind, name: kind, options: {}, custom: false });
-    }
-  }
-  for (const { kind, options } of knownPieces(workloads, registry.workloads)) {
-    for (const brought of kind.expectations(options)) pieces.set(brought.name, { ...brought, custom: false });
-  }
-  for (const written of document.expectations) {
-    const path = `expectations.${written.name}`;
-    const present = pieces.get(written.name);
-    const kind = written.custom ? undefined : registry.expectations.get(written.kind);
-    if (!present && kind?.comes === "with-workload") {
-      findings.push({
-        code: "NR-PLAN-EXPECTATION",
-        path,
-        message: `the expectation ${written.name} has nothing to judge: the plan lacks the workload for it`,
-        hint: "Add the workload, or remove the call to expect.",
-      });
-      continue;
-    }
-    const isMachineTime = kind && ((option: string) => kind.isMachineTime?.(written.options, option) ?? false);
-    const piece = planned(written, timeScale, path, writtenMs, isMachineTime);
-    pieces.set(written.name, { ...piece, options: { ...present?.options, ...piece.options } });
-  }
-  for (const name of document.without) {
-    if (pieces.delete(name)) continue;
-    findings.push({
-      code: "NR-PLAN-EXPECTATION",
-      path: `without.${String(name)}`,
-      message: `without(${shown(name)}): the plan doesn't have this expectation`,
-      hint: "Remove the call.",
-    });
-  }
-  const complete = [...pieces.values()].map((piece): PlannedPiece => {
-    const path = `expectations.${piece.name}`;
-    const kind = piece.custom ? undefined : registry.expectations.get(piece.kind);
-    if (!piece.custom && !kind) {
-      findings.push(unknown("expectation", path, piece.kind, [...registry.expectations.keys()]));
-    }
-    const { options, wrong } = completed(piece, kind?.options, `${path}.options`);
-    findings.push(...wrong);
-    return { ...piece, options };
-  });
-  return { pieces: complete, findings, writtenMs };
+    nodeControl || workloads.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
+  const pieces = [
+    ...["always", ...(control ? ["with-control"] : [])]
+      .flatMap((when) => [...kinds.expectations.values()].filter(({ comes }) => comes === when))
+      .filter(({ needsChain }) => hasChain || !needsChain)
+      .map(({ kind }) => ({ kind, name: kind, options: {} })),
+    ...knownWorkloads({ workloads }, kinds).flatMap(({ kind, options }) => kind.expectations(options)),
+  ];
+  return new Map(pieces.map((piece) => [piece.name, { ...piece, custom: false }]));
 }
 
-/** Checks the options of built-in workloads or expectations, which `--set` may have changed. */
-export function checkOptions(
-  list: "workloads" | "expectations",
-  pieces: readonly PlannedPiece[],
-  registry: Pick<Registry, "workloads" | "expectations">,
-): Finding[] {
-  return pieces.flatMap((piece) => {
-    const schema = piece.custom ? undefined : registry[list].get(piece.kind)?.options;
-    return completed(piece, schema, `${list}.${piece.name}.options`).wrong;
+/** Returns the kind of a built-in workload or expectation, or undefined for a custom one. */
+export function builtInKind<Kind>(piece: Piece, kinds: ReadonlyMap<string, Kind>): Kind | undefined {
+  return piece.custom ? undefined : kinds.get(piece.kind);
+}
+
+/** Checks the options of built-in workloads or expectations, after scaling and `--set` have changed them. */
+export function checkOptions(plan: Plan, list: List, kinds: Kinds): Finding[] {
+  return plan[list].flatMap(({ kind, name, options, custom }) => {
+    const schema = custom ? undefined : kinds[list].get(kind)?.options;
+    return schema ? optionFindings(schema, options, `${list}.${name}.options`) : [];
   });
 }
 
-/** Returns the options with their defaults, or as they are if some are wrong. */
-function completed(
-  { options }: Pick<WrittenPiece, "options">,
-  schema: v.GenericSchema | undefined,
-  path: string,
-): { readonly options: JsonObject; readonly wrong: readonly Finding[] } {
-  const wrong = schema ? optionFindings(schema, options, path) : [];
-  return { options: schema && wrong.length === 0 ? (v.parse(schema, options) as JsonObject) : options, wrong };
+/** Returns a plan's built-in workloads, each with its path, kind and parsed options. Skips those with invalid options. */
+export function knownWorkloads(plan: { readonly workloads: readonly Piece[] }, kinds: Pick<Kinds, "workloads">) {
+  return known("workloads", plan.workloads, kinds.workloads);
 }
 
-/** Converts a workload or expectation to the plan's format, with scaled durations. */
-function planned(
-  { unscaled = [], ...piece }: WrittenPiece,
-  timeScale: number,
-  path: string,
-  writtenMs: Map<string, number>,
-  isMachineTime: (path: string) => boolean = (option) => unscaled.includes(option.split(".")[0] ?? ""),
-): PlannedPiece {
-  const { options, written } = scaleDurations(piece.options, timeScale, isMachineTime);
-  for (const [field, ms] of written) writtenMs.set(`${path}.options.${field}`, ms);
-  return { ...piece, options };
+/** The same as {@link knownWorkloads}, for expectations. */
+export function knownExpectations(plan: Plan, kinds: Pick<Kinds, "expectations">) {
+  return known("expectations", plan.expectations, kinds.expectations);
 }
 
-function unknown(noun: string, path: string, kind: string, known: readonly string[]): Finding {
-  return {
-    code: "NR-PLAN-UNKNOWN",
-    path,
-    message: `there is no ${noun} of the kind ${kind}`,
-    hint: known.length === 0 ? "None is registered." : `${didYouMean(kind, known)}Available: ${known.join(", ")}.`,
-  };
-}
-
-/** A built-in workload or expectation of a plan, with its kind and its complete options. */
-export interface KnownPiece<Kind> {
-  readonly piece: PlannedPiece;
-  readonly kind: Kind;
-  readonly options: unknown;
-}
-
-/** Returns the built-in ones of a plan's pieces. Leaves out those with invalid options, which other checks report. */
-export function knownPieces<Kind extends { readonly options: v.GenericSchema }>(
-  pieces: readonly PlannedPiece[],
+function known<Kind extends { readonly options: v.GenericSchema }>(
+  list: List,
+  pieces: readonly Piece[],
   kinds: ReadonlyMap<string, Kind>,
-): readonly KnownPiece<Kind>[] {
+) {
   return pieces.flatMap((piece) => {
-    const kind = piece.custom ? undefined : kinds.get(piece.kind);
+    const kind = builtInKind(piece, kinds);
     const read = kind && v.safeParse(kind.options, piece.options);
-    return kind && read?.success ? [{ piece, kind, options: read.output }] : [];
+    return kind && read?.success ? [{ piece, path: `${list}.${piece.name}`, kind, options: read.output }] : [];
   });
-}
-
-/** Converts objections to a workload or expectation to findings, with paths in the plan. */
-export function findingsAt(path: string, objections: readonly Objection[]): Finding[] {
-  return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
 }
 
 /** Returns what descriptions need to know about the plan's node kind. Custom kinds aren't in the registry. */
@@ -174,22 +145,16 @@ export function nodeKindOf(
   return nodeKinds.get(nodeKind) ?? { predictableMessageIds: false };
 }
 
-/** Options scaled for a profile, with the original durations. */
-export interface Scaled {
-  readonly options: JsonObject;
-  /** The unscaled milliseconds of each scaled option, by its dotted path. */
-  readonly written: ReadonlyMap<string, number>;
-}
-
 /**
  * Scales every duration that depends on slots: each number whose key ends in `Ms`, at any depth.
  * @param isMachineTime returns true for a path to a machine time, such as an HTTP timeout, which stays unchanged
+ * @returns the scaled options, and the original value of each duration by its dotted path
  */
 export function scaleDurations(
   options: JsonObject,
   timeScale: number,
   isMachineTime: (path: string) => boolean = () => false,
-): Scaled {
+): { readonly options: JsonObject; readonly written: ReadonlyMap<string, number> } {
   const written = new Map<string, number>();
   const scale = (value: Json, path: string): Json => {
     if (typeof value === "number" && /[a-z0-9]Ms$/.test(path)) {

@@ -20,6 +20,11 @@ export interface Problem {
  */
 export type Finding = Objection;
 
+/** Prefixes the paths of objections with the path of the part that they are about. */
+export function within(path: string, objections: readonly Objection[] = []): Finding[] {
+  return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
+}
+
 /** The usable parts of a plan that `build()` refused. */
 export interface RefusedDraft {
   /** The plan without the refused values. */

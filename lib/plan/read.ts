@@ -1,58 +1,43 @@
-import { type Duration, durationMs } from "../core/duration.ts";
+import * as v from "valibot";
+import { DURATION_HINT, parseDuration } from "../core/duration.ts";
 import type { ErrorCode } from "../core/error-codes.ts";
-import { CodedError } from "../core/errors.ts";
 import type { Json } from "../model/plan.ts";
 import type { Objection } from "../model/workload.ts";
-import { NAME, NAME_RULE } from "./limits.ts";
+import { notNegative, positive } from "./limits.ts";
 import { shown } from "./shown.ts";
+import type { JsonObject } from "./written.ts";
 
 /** An argument of a builder call: its value, or the reason why it was refused. */
-export type Read<T> = { readonly value: T } | { readonly refusal: Refusal };
+export type Read<T> = { readonly value: T } | { readonly refusal: Omit<Objection, "path"> };
 
-export type Refusal = Omit<Objection, "path">;
+/** Names that are safe in file names, labels and `--set` paths. */
+const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
+const NAME_HINT = "A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.";
 
 /** Reads a whole number. @param call the call as its author wrote it, such as `validators(-1)` */
-export function readWhole(call: string, value: unknown, min: number, max: number): Read<number> {
-  if (Number.isInteger(value) && (value as number) >= min && (value as number) <= max)
-    return { value: value as number };
+export function readWhole(call: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): Read<number> {
+  if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return { value };
   const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`;
-  return refusal(
-    `${call}: ${shown(value)} is not a whole number ${range}`,
-    `Write a whole number ${range}.`,
-    "NR-PLAN-COUNT",
-  );
+  return isNot(call, value, `a whole number ${range}`, `Write a whole number ${range}.`, "NR-PLAN-COUNT");
 }
 
-/** Reads a finite number above 0. */
 export function readPositive(call: string, value: unknown): Read<number> {
-  if (typeof value === "number" && Number.isFinite(value) && value > 0) return { value };
-  return refusal(`${call}: ${shown(value)} is not a number above 0`, "Write a number above 0, such as 5 or 0.5.");
+  if (v.is(positive, value)) return { value };
+  return isNot(call, value, "a number above 0", "Write a number above 0, such as 5 or 0.5.");
 }
 
-/** Reads a finite number of at least 0. */
 export function readNotNegative(call: string, value: unknown): Read<number> {
-  if (typeof value === "number" && Number.isFinite(value) && value >= 0) return { value };
-  return refusal(`${call}: ${shown(value)} is not a number of at least 0`, "Write 0 or a number above 0.");
+  if (v.is(notNegative, value)) return { value };
+  return isNot(call, value, "a number of at least 0", "Write 0 or a number above 0.");
 }
 
 /** Reads a duration above 0 and converts it to milliseconds. */
 export function readDuration(call: string, value: unknown): Read<number> {
-  const hint = 'Write "90s", "1500ms", "2m", "1h", or a number of milliseconds.';
-  if (typeof value !== "string" && typeof value !== "number") {
-    return refusal(`${call}: ${shown(value)} is not a duration`, hint, "NR-CORE-DURATION");
-  }
-  try {
-    const ms = durationMs(value as Duration);
-    if (ms > 0) return { value: ms };
-    return refusal(
-      `${call}: the duration must be greater than 0, not ${shown(value)}`,
-      'Write a duration such as "10s".',
-      "NR-CORE-DURATION",
-    );
-  } catch (thrown) {
-    if (!(thrown instanceof CodedError)) throw thrown;
-    return refusal(`${call}: ${shown(value)} is not a duration`, hint, "NR-CORE-DURATION");
-  }
+  const ms = parseDuration(value);
+  if (ms === undefined) return isNot(call, value, "a duration", DURATION_HINT, "NR-CORE-DURATION");
+  if (ms > 0) return { value: ms };
+  const message = `${call}: the duration must be greater than 0, not ${shown(value)}`;
+  return refusal(message, 'Write a duration such as "10s".', "NR-CORE-DURATION");
 }
 
 export function readFlag(call: string, value: unknown): Read<boolean> {
@@ -62,7 +47,7 @@ export function readFlag(call: string, value: unknown): Read<boolean> {
 
 export function readName(call: string, value: unknown): Read<string> {
   if (typeof value === "string" && NAME.test(value)) return { value };
-  return refusal(`${call}: ${shown(value)} is not a name`, `A name has ${NAME_RULE}.`, "NR-PLAN-NAME");
+  return isNot(call, value, "a name", NAME_HINT, "NR-PLAN-NAME");
 }
 
 export function readSeed(text: unknown): Read<string> {
@@ -72,39 +57,30 @@ export function readSeed(text: unknown): Read<string> {
 
 /** Reads an http or https URL without credentials, because it is printed and recorded. */
 export function readUrl(call: string, value: unknown): Read<string> {
-  const hint = "Write a URL such as http://127.0.0.1:9090.";
   const url = typeof value === "string" ? URL.parse(value) : null;
   if (!url || !["http:", "https:"].includes(url.protocol)) {
-    return refusal(`${call}: ${shown(value)} is not an http or https URL`, hint, "NR-PLAN-URL");
+    return isNot(call, value, "an http or https URL", "Write a URL such as http://127.0.0.1:9090.", "NR-PLAN-URL");
   }
-  if (url.username || url.password) {
-    return refusal(
-      `${call}: the URL of ${url.host} contains credentials, but plans are printed and recorded`,
-      "Remove the user and password from the URL.",
-      "NR-PLAN-URL",
-    );
-  }
-  return { value: value as string };
+  if (!url.username && !url.password) return { value: value as string };
+  const message = `${call}: the URL of ${url.host} contains credentials, but plans are printed and recorded`;
+  return refusal(message, "Remove the user and password from the URL.", "NR-PLAN-URL");
 }
 
 /** Reads a value that JSON can store unchanged. */
 export function readJson(call: string, value: unknown): Read<Json> {
-  const odd = oddPart(value, "", new Set());
-  if (odd === undefined) return { value: structuredClone(value) as Json };
-  if (odd === TOO_DEEP) return refusal(`${call}: ${odd}`, "Nest fewer objects and lists.", "NR-PLAN-JSON");
-  return refusal(
-    `${call}: ${odd}, which JSON can't hold`,
-    "Use strings, finite numbers, true, false, null, arrays and plain objects.",
-    "NR-PLAN-JSON",
-  );
+  const problem = nonJsonPart(value, "", new Set());
+  if (problem === undefined) return { value: structuredClone(value) as Json };
+  if (problem === TOO_DEEP) return refusal(`${call}: ${problem}`, "Nest fewer objects and lists.", "NR-PLAN-JSON");
+  const hint = "Use strings, finite numbers, true, false, null, arrays and plain objects.";
+  return refusal(`${call}: ${problem}, which JSON can't hold`, hint, "NR-PLAN-JSON");
 }
 
 /** Reads a plain JSON object. */
-export function readJsonObject(call: string, value: unknown): Read<{ readonly [key: string]: Json }> {
+export function readJsonObject(call: string, value: unknown): Read<JsonObject> {
   const read = readJson(call, value);
   if ("refusal" in read) return read;
-  if (isPlainObject(read.value)) return { value: read.value as { readonly [key: string]: Json } };
-  return refusal(`${call}: ${shown(value)} is not an object`, "Write an object, such as { key: 1 }.", "NR-PLAN-JSON");
+  if (isPlainObject(read.value)) return { value: read.value as JsonObject };
+  return isNot(call, value, "an object", "Write an object, such as { key: 1 }.", "NR-PLAN-JSON");
 }
 
 /** Deepest nesting of objects and lists that every part of the program can process. */
@@ -112,7 +88,7 @@ const MOST_LEVELS = 500;
 const TOO_DEEP = `it is more than ${MOST_LEVELS} levels deep`;
 
 /** Describes the first part that JSON can't store, as in `limit is NaN`; undefined if there is none. */
-function oddPart(value: unknown, path: string, above: ReadonlySet<unknown>): string | undefined {
+function nonJsonPart(value: unknown, path: string, above: ReadonlySet<unknown>): string | undefined {
   if (value === null || typeof value === "string" || typeof value === "boolean" || Number.isFinite(value))
     return undefined;
   const place = path === "" ? "it" : path;
@@ -121,8 +97,8 @@ function oddPart(value: unknown, path: string, above: ReadonlySet<unknown>): str
   if (above.size === MOST_LEVELS) return TOO_DEEP;
   const inside = new Set(above).add(value);
   for (const [key, part] of Object.entries(value as object)) {
-    const odd = oddPart(part, path === "" ? key : `${path}.${key}`, inside);
-    if (odd !== undefined) return odd;
+    const problem = nonJsonPart(part, path === "" ? key : `${path}.${key}`, inside);
+    if (problem !== undefined) return problem;
   }
   return undefined;
 }
@@ -137,4 +113,9 @@ export function isPlainObject(value: unknown): boolean {
 /** Refuses an argument. */
 export function refusal(message: string, hint: string, code: ErrorCode = "NR-PLAN-VALUE"): Read<never> {
   return { refusal: { code, message, hint } };
+}
+
+/** Refuses an argument because it isn't `wanted`, such as "a duration". */
+export function isNot(call: string, value: unknown, wanted: string, hint: string, code?: ErrorCode): Read<never> {
+  return refusal(`${call}: ${shown(value)} is not ${wanted}`, hint, code);
 }

@@ -1,7 +1,7 @@
 import { digestOf } from "../core/canonical-json.ts";
 import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { Observability, Plan } from "../model/plan.ts";
+import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast } from "../model/workload.ts";
 import {
@@ -21,7 +21,7 @@ import { NO_ENVIRONMENT } from "./environment.ts";
 import { forecast } from "./forecast.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import { DEFAULT_RUN_MS } from "./limits.ts";
-import { knownPieces, resolveExpectations, resolveWorkloads } from "./pieces.ts";
+import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Finding, type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
@@ -91,8 +91,8 @@ function examine(
     for (const { path } of findings) wrong.add(path);
   };
 
-  const choice = choose(settings, registry, { seed: document.seed, nodeKind: customs.nodeKind?.name }, sources, find);
-  if (!choice) return { problems };
+  const choice = choose(settings, registry, written, sources);
+  find(choice.findings);
   const { deployer, nodeKind } = choice;
   const consensus = resolveConsensus(document.consensus, choice, settings, sources);
   const draft = draftPlan(written, settings, registry, sources, choice, consensus);
@@ -103,24 +103,22 @@ function examine(
 
   find(checkPlan(plan, nodeKind, registry, wrong));
   find(checkNoChain(plan, registry));
-  find(wrong.sound("deployer", "topology") ? checkBackendSize(plan.topology.nodes.length, deployer) : []);
+  if (wrong.sound("deployer", "topology")) find(checkBackendSize(plan.topology.nodes.length, deployer));
   find(checkSetup(plan.setup ?? [], customs, registry));
   find(checkUrlPasswords(plan));
   const capabilities = capabilityMatrix(plan, deployer, nodeKind, registry, customs);
-  find(
-    wrong.sound("deployer", "nodeKind")
-      ? checkCapabilities(capabilities, document.nodeControl, deployer, nodeKind, registry)
-      : [],
-  );
+  if (wrong.sound("deployer", "nodeKind")) {
+    find(checkCapabilities(capabilities, document.nodeControl, deployer, nodeKind, registry));
+  }
   if (!wrong.sound(...FORECAST_READS)) return { problems };
-  const outlook = forecast(plan, nodeKind, registry);
-  find(checkExpectations(plan, outlook, nodeKind, registry, wrong));
+  const expected = forecast(plan, nodeKind, registry);
+  find(checkExpectations(plan, expected, nodeKind, registry, wrong));
   if (problems.length > 0) return { problems };
 
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
   const warnings = [
     ...consensus.warnings,
-    ...planWarnings(plan, outlook, nodeKind, writtenMs, registry),
+    ...planWarnings(plan, expected, nodeKind, writtenMs, registry),
     ...(nodeKind.warnings?.(plan) ?? []),
     ...ingestWithoutEffect(plan, nodeKind),
     ...limitsWithoutEffect(plan, deployer, registry),
@@ -128,7 +126,7 @@ function examine(
   const resolved = {
     plan,
     digest: digestOf(plan),
-    forecast: outlook,
+    forecast: expected,
     warnings: warnings.map((finding) => sources.locate(finding)),
     customs,
     capabilities,
@@ -136,12 +134,6 @@ function examine(
     sources,
   };
   return { problems, resolved };
-}
-
-interface DraftedPlan {
-  readonly plan: Plan;
-  readonly findings: readonly Finding[];
-  readonly writtenMs: ReadonlyMap<string, number>;
 }
 
 /** Returns the plan before `--set` changes it. */
@@ -152,16 +144,20 @@ function draftPlan(
   sources: Sources,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
-): DraftedPlan {
+): { readonly plan: Plan; readonly findings: readonly Finding[]; readonly writtenMs: ReadonlyMap<string, number> } {
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
-  const observability = { ...document.observability, ...observabilityOf(settings) };
-  const workloads = resolveWorkloads(document, registry, timeScale);
-  const expectations = resolveExpectations(document, workloads.pieces, nodeKind, registry, timeScale);
-  const writtenMs = new Map([...workloads.writtenMs, ...expectations.writtenMs]);
+  const environment = settings.environment ?? NO_ENVIRONMENT;
+  const observability = { ...document.observability };
+  for (const key of OBSERVABILITY_URLS) {
+    if (environment.values[key] !== undefined) observability[key] = environment.values[key];
+  }
+  const pieces = new PieceResolver(registry, timeScale);
+  const workloads = pieces.workloads(document);
+  const expectations = pieces.expectations(document, workloads, !nodeKind.service);
   const asWritten = document.durationMs ?? DEFAULT_RUN_MS;
-  writtenMs.set("durationMs", asWritten);
+  pieces.writtenMs.set("durationMs", asWritten);
   if (settings.durationMs !== undefined) sources.override("durationMs", "--duration");
   // Nodes of a service connect by themselves; a layout only matters for a blockchain.
   const layout = nodeKind.service ? "full" : topology.layout;
@@ -177,41 +173,23 @@ function draftPlan(
     durationMs: settings.durationMs ?? asWritten * timeScale,
     timeScale,
     consensus: { ...consensus },
-    topology: {
-      layout,
-      nodes,
-      ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }),
-    },
+    topology: { layout, nodes, ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }) },
     wallets: { ...wallets },
     da: nodeKind.da(nodes),
-    workloads: [...workloads.pieces],
-    expectations: [...expectations.pieces],
+    workloads,
+    expectations,
     ...(Object.keys(observability).length > 0 && { observability }),
-    ...(deployer.hasPods && {
-      kubernetes: kubernetesSettings(document.kubernetes, settings.environment ?? NO_ENVIRONMENT, sources),
-    }),
+    ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(document.setup.length > 0 && { setup: [...plannedSetup(document, customs)] }),
   };
-  return { plan, findings: [...workloads.findings, ...expectations.findings], writtenMs };
+  return { plan, findings: pieces.findings, writtenMs: pieces.writtenMs };
 }
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */
 function withDerived(plan: Plan, nodeKind: NodeKind, registry: Registry): Plan {
   const { layout, nodes } = plan.topology;
-  const late = new Set(
-    knownPieces(plan.workloads, registry.workloads).flatMap(({ kind, options }) => kind.joinsLate?.(options) ?? []),
-  );
-  const here = nodes.map((node) => (late.has(node.name) ? { ...node, joinsLate: true as const } : node));
-  const placed = canBeLaidOut(layout, here.length) ? withNeighbours(layout, here) : here;
+  const late = new Set(knownWorkloads(plan, registry).flatMap(({ kind, options }) => kind.joinsLate?.(options) ?? []));
+  const marked = nodes.map((node) => (late.has(node.name) ? { ...node, joinsLate: true as const } : node));
+  const placed = canBeLaidOut(layout, marked.length) ? withNeighbours(layout, marked) : marked;
   return { ...plan, topology: { ...plan.topology, nodes: placed }, da: nodeKind.da(placed) };
-}
-
-/** Returns the observability URLs from the environment, which override the scenario's. */
-function observabilityOf({ environment }: Settings): Observability {
-  const { metricsQueryUrl, metricsOtlpIngestUrl, grafanaUrl } = environment?.values ?? {};
-  return {
-    ...(metricsQueryUrl !== undefined && { metricsQueryUrl }),
-    ...(metricsOtlpIngestUrl !== undefined && { metricsOtlpIngestUrl }),
-    ...(grafanaUrl !== undefined && { grafanaUrl }),
-  };
 }

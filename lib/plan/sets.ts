@@ -1,6 +1,5 @@
-import { elementName, isRounded, parseExactly } from "../core/canonical-json.ts";
-import { durationMs } from "../core/duration.ts";
-import { CodedError } from "../core/errors.ts";
+import { elementName, isRounded, leavesOf, parseExactly } from "../core/canonical-json.ts";
+import { parseDuration } from "../core/duration.ts";
 import type { Json, Plan } from "../model/plan.ts";
 import type { SetField } from "./choose.ts";
 import { meant, nearest } from "./nearest.ts";
@@ -60,11 +59,8 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
   }
   const read = readValue(holder[key] as Json, key, set.value, isFree(names));
   if ("wanted" in read) {
-    return {
-      code: "NR-PLAN-SET-VALUE",
-      message: `${shown(set.path)} can't be ${shown(set.value)}`,
-      hint: `It must be ${read.wanted}.`,
-    };
+    const message = `${shown(set.path)} can't be ${shown(set.value)}`;
+    return { code: "NR-PLAN-SET-VALUE", message, hint: `It must be ${read.wanted}.` };
   }
   holder[key] = read.value;
   sources.override(names.join("."), set.at);
@@ -132,12 +128,8 @@ function readNumber(key: string, text: string): ReadValue {
   if (isRounded(text.trim())) return { wanted: `a number that can be stored exactly: ${roundedTo(text.trim())}` };
   if (text.trim() !== "" && Number.isFinite(Number(text))) return { value: Number(text) };
   if (!key.endsWith("Ms")) return { wanted: "a number" };
-  try {
-    return { value: durationMs(text) };
-  } catch (thrown) {
-    if (!(thrown instanceof CodedError)) throw thrown;
-    return { wanted: 'a duration such as "90s", or a number of milliseconds' };
-  }
+  const value = parseDuration(text);
+  return value === undefined ? { wanted: 'a duration such as "90s", or a number of milliseconds' } : { value };
 }
 
 /** Reads a value for a field that is null. The text determines the type. */
@@ -195,18 +187,8 @@ const NODES_LISTED = 4;
 
 /** Returns the paths of all fields that can be set, with elements of lists by name. */
 function settable(document: Container): string[] {
-  const fields: string[] = [];
-  const visit = (value: Json, names: readonly string[]): void => {
-    if (FIXED.some(([pattern]) => covers(pattern, names))) return;
-    if (typeof value !== "object" || value === null) {
-      fields.push(names.join("."));
-      return;
-    }
-    const parts = Array.isArray(value) ? value.slice(0, names[1] === "nodes" ? NODES_LISTED : undefined) : value;
-    for (const [key, part] of Object.entries(parts as object)) {
-      visit(part as Json, [...names, Array.isArray(value) ? (elementName(part as Json) ?? key) : key]);
-    }
-  };
-  visit(document, []);
-  return fields;
+  const { topology } = document as unknown as Plan;
+  const sample = { ...document, topology: { ...topology, nodes: topology.nodes.slice(0, NODES_LISTED) } };
+  const paths = [...leavesOf(sample)].map(([path]) => path);
+  return paths.filter((path) => !FIXED.some(([pattern]) => covers(pattern, path.split("."))));
 }

@@ -3,8 +3,8 @@ import { type Duration, durationMs } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
 import { callSite } from "./call-site.ts";
-import { NAME, NAME_RULE } from "./limits.ts";
 import { didYouMean } from "./nearest.ts";
+import { readName } from "./read.ts";
 import { shown } from "./shown.ts";
 
 const texts = v.array(v.pipe(v.string(), v.nonEmpty()));
@@ -33,10 +33,7 @@ function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: st
   if (!issues) return value;
   const path = v.getDotPath(issues[0]);
   const wrong = path === null ? `${part} is ${shown(value)}` : `${part}.${path} is ${shown(issues[0].input)}`;
-  throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, {
-    hint: `${part} must be ${form}.`,
-    ...(at !== undefined && { at }),
-  });
+  throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, { hint: `${part} must be ${form}.`, at });
 }
 
 /** Returns an option's objection to a value, in words that follow "it". An error in its check is an objection, too. */
@@ -92,19 +89,17 @@ export function task<const Option extends string = never, const Output extends s
   definition: TaskDefinition<Option, Output>,
 ): Task {
   const at = callSite(task);
-  const refuse = (code: "NR-PLAN-NAME" | "NR-PLAN-VALUE" | "NR-PLAN-OPTION", message: string, hint: string) =>
-    new CodedError(code, message, { hint, ...(at !== undefined && { at }) });
-  if (typeof name !== "string" || !NAME.test(name)) {
-    throw refuse("NR-PLAN-NAME", `task(${shown(name)}): ${shown(name)} is not a name`, `A name has ${NAME_RULE}.`);
-  }
+  const call = `task(${shown(name)})`;
+  const read = readName(call, name);
+  if ("refusal" in read) throw new CodedError(read.refusal.code, read.refusal.message, { hint: read.refusal.hint, at });
   if (typeof definition?.run !== "function" || typeof definition.description !== "string") {
     const hint = "A task needs a description and run(ctx).";
-    throw refuse("NR-PLAN-VALUE", `task(${shown(name)}): ${shown(definition)} doesn't define a task`, hint);
+    throw new CodedError("NR-PLAN-VALUE", `${call}: ${shown(definition)} doesn't define a task`, { hint, at });
   }
   const unknown = Object.keys(definition).find((key) => !KEYS.includes(key));
   if (unknown !== undefined) {
     const hint = `${didYouMean(unknown, KEYS)}Options: ${KEYS.join(", ")}.`;
-    throw refuse("NR-PLAN-OPTION", `task(${shown(name)}) has no option ${JSON.stringify(unknown)}`, hint);
+    throw new CodedError("NR-PLAN-OPTION", `${call} has no option ${JSON.stringify(unknown)}`, { hint, at });
   }
   // Only the author's functions know the names of options and outputs.
   const written = definition as unknown as TaskDefinition;
@@ -139,7 +134,7 @@ export function isTask(value: unknown): value is Task {
 }
 
 /** The placeholder in a plan for the value of a secret option. */
-const STANDS_FOR_SECRET = /^\[secret( \d+)?\]$/;
+const SECRET_PLACEHOLDER = /^\[secret( \d+)?\]$/;
 
 /** Names that suggest a secret: `token`, `apiToken`, `DB_PASSWORD`. */
 const SECRET_NAME =
@@ -155,7 +150,7 @@ export function isSecret(name: string, { secret, variable = "" }: TaskOption): b
 export function withoutSecrets(task: Task, options: Readonly<Record<string, string>>): Record<string, string> {
   const plain = Object.entries(options).map(([name, value]) => {
     const option = Object.hasOwn(task.options, name) ? task.options[name] : undefined;
-    const open = !option || value === "" || STANDS_FOR_SECRET.test(value) || !isSecret(name, option);
+    const open = !option || value === "" || SECRET_PLACEHOLDER.test(value) || !isSecret(name, option);
     return [name, open ? value : handOver(task, name, value)] as const;
   });
   return Object.fromEntries(plain);
@@ -176,5 +171,5 @@ function handOver({ handed }: Task, name: string, value: string): string {
  * the secret this time.
  */
 export function meaningOf({ handed }: Task, name: string, value: string): string | null {
-  return STANDS_FOR_SECRET.test(value) ? (handed.get(`${name} ${value}`) ?? null) : value;
+  return SECRET_PLACEHOLDER.test(value) ? (handed.get(`${name} ${value}`) ?? null) : value;
 }

@@ -1,10 +1,9 @@
-import type { Plan, PlannedNode, Role } from "../model/plan.ts";
+import { LAYOUTS, type Plan, type PlannedNode, type Role } from "../model/plan.ts";
 import type { RosterEntry } from "../model/workload.ts";
 import { DEFAULT_STAKE, MAX_LINKS } from "./limits.ts";
 import type { WrittenDocument } from "./written.ts";
 
 export type Layout = Plan["topology"]["layout"];
-const LAYOUTS: readonly Layout[] = ["star", "chain", "full"];
 
 /** Returns all nodes in the order of their indices: `validator-0 ...`, then `executor-0 ...`. */
 export function roster(topology: WrittenDocument["topology"]): RosterEntry[] {
@@ -12,15 +11,15 @@ export function roster(topology: WrittenDocument["topology"]): RosterEntry[] {
   return Array.from({ length: validators + executors }, (_, index) => {
     const role: Role = index < validators ? "validator" : "executor";
     const name = `${role}-${role === "validator" ? index : index - validators}`;
-    const patch = configPatches[index];
-    return {
-      name,
-      role,
-      index,
-      stake: stakes[index] ?? DEFAULT_STAKE,
-      ...(patch !== undefined && { configPatch: patch }),
-    };
+    const configPatch = configPatches[index];
+    const stake = stakes[index] ?? DEFAULT_STAKE;
+    return { name, role, index, stake, ...(configPatch !== undefined && { configPatch }) };
   });
+}
+
+/** Returns the total stake of these nodes. */
+export function stakeOf(nodes: readonly Pick<RosterEntry, "stake">[]): number {
+  return nodes.reduce((sum, { stake }) => sum + stake, 0);
 }
 
 /** Returns the number of links: one per pair in a full mesh, one fewer than the nodes in a star or chain. */

@@ -2,8 +2,9 @@ import type { Duration } from "../core/duration.ts";
 import type { Endpoint } from "../expectations/bench-measure.ts";
 import type { ExpectationOptions } from "../expectations/built-in.ts";
 import { callSite } from "../plan/call-site.ts";
-import type { Draft, Site } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 import { setExpectation } from "./expectations.ts";
+import type { Site } from "./part.ts";
 
 /** Chooses what `benchWith` measures. */
 export class BenchBuilder {

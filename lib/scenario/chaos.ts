@@ -14,7 +14,7 @@ import { ChaosOptionsSchema, RandomRestartsSchema } from "../faults/options.ts";
 import type { FaultTargets } from "../faults/targets.ts";
 import type { Json } from "../model/plan.ts";
 import { callSite } from "../plan/call-site.ts";
-import { type Draft, type DraftPiece, readOptions, type Site } from "./draft.ts";
+import type { Site } from "./part.ts";
 import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
 export type { Bandwidth, ClockOffset, Delay, Flap, Join, LastingFault, Loss, NodeFault, Partition, RollingRestart };
@@ -36,15 +36,14 @@ export interface RestartOptions {
   readonly includeExecutors?: boolean;
 }
 
-const { entries } = RandomRestartsSchema;
-/** The names and schemas that the plan has for these options. */
-const RESTART = {
-  minDelay: ["minDelayMs", entries.minDelayMs],
-  maxDelay: ["maxDelayMs", entries.maxDelayMs],
-  targetCooldown: ["targetCooldownMs", entries.targetCooldownMs],
-  includeValidators: ["includeValidators", entries.includeValidators],
-  includeExecutors: ["includeExecutors", entries.includeExecutors],
-} as const satisfies Record<keyof RestartOptions, unknown>;
+/** The key of each of these options in the plan. */
+const RESTART_KEYS = {
+  minDelay: "minDelayMs",
+  maxDelay: "maxDelayMs",
+  targetCooldown: "targetCooldownMs",
+  includeValidators: "includeValidators",
+  includeExecutors: "includeExecutors",
+} as const satisfies Record<keyof RestartOptions, string>;
 
 /**
  * Adds faults, at given times or at random times that depend on the seed. Needs `enableNodeControl()`. Each call adds one
@@ -67,7 +66,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     if (typeof options === "object" && options !== null && SCHEDULED.some((key) => key in options)) {
       return this.#add("restart", options, at);
     }
-    this.draft.wrote("workloads.chaos.options.restart", at);
+    this.optionsPart(at).child("restart").wrote();
     this.piece.options["restart"] ??= {};
     return new ChaosRestartBuilder(this.draft, this.piece, this.apply()).setAll(options as RestartOptions, at);
   }
@@ -150,8 +149,20 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
     return this.set(this.maxUnavailable, "maxUnavailable", ChaosOptionsSchema.entries.maxUnavailable, count);
   }
 
+  /** Adds a fault, unless one of its options is refused. */
   #add(kind: FaultName, options: object, at: Site): this {
-    addFault(this.draft, this.piece, kind, options, at);
+    const call = kind.replace(/-(\w)/g, (_, first: string) => first.toUpperCase());
+    const faults = (this.piece.options["faults"] ?? []) as Json[];
+    const part = this.optionsPart(at).child(`faults.${faults.length}`);
+    part.wrote();
+    const fields: Readonly<Record<string, Field>> = { ...TIMES, ...FAULT_KINDS[kind].fields };
+    const given = part.options(call, options as Record<string, unknown>, Object.keys(fields));
+    const fault: Record<string, Json> = { kind };
+    for (const [name, { key, read, schema }] of Object.entries(fields)) {
+      if (given[name] !== undefined) part.set(fault, key, read(name === call ? call : `${call} ${name}`, given[name]));
+      else if (schema.type !== "optional") part.refuse(`${call}: ${name} is missing`, `Add the option ${name}.`);
+    }
+    if (!part.isRefused) this.piece.options["faults"] = [...faults, fault];
     return this;
   }
 }
@@ -185,8 +196,8 @@ export class ChaosRestartBuilder extends ChaosBuilder {
 
   /** @internal */
   setAll(options: RestartOptions, at: Site): this {
-    const known = Object.keys(RESTART) as (keyof RestartOptions)[];
-    const given = readOptions(this.draft, "workloads.chaos.options.restart", "restart", at, options, known);
+    const known = Object.keys(RESTART_KEYS) as (keyof RestartOptions)[];
+    const given = this.optionsPart(at).child("restart").options("restart", options, known);
     for (const name of known) {
       if (given[name] !== undefined) this.#option(name, at, given[name], `restart ${name}`);
     }
@@ -194,10 +205,10 @@ export class ChaosRestartBuilder extends ChaosBuilder {
   }
 
   #option(name: keyof RestartOptions, at: Site, value: unknown, call: string = name): this {
-    const [key, schema] = RESTART[name];
-    this.draft.take(`workloads.chaos.options.restart.${key}`, at, readOption(call, key, schema, value), (usable) => {
-      this.piece.options["restart"] = { ...(this.piece.options["restart"] as object), [key]: usable };
-    });
+    const key = RESTART_KEYS[name];
+    const read = readOption(call, key, RandomRestartsSchema.entries[key], value);
+    const restart = this.piece.options["restart"] as Record<string, Json>;
+    this.optionsPart(at).child("restart").set(restart, key, read);
     return this;
   }
 }
@@ -208,26 +219,3 @@ type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}
 
 /** A method for each kind of fault. */
 type FaultMethods = { readonly [Name in FaultName as CamelCase<Name>]: (options: never) => unknown };
-
-/** Adds a fault to the document, unless one of its values is refused. */
-function addFault(draft: Draft, piece: DraftPiece, kind: FaultName, options: object, at: Site): void {
-  const call = kind.replace(/-(\w)/g, (_, first: string) => first.toUpperCase());
-  const faults = (piece.options["faults"] ?? []) as Json[];
-  const path = `workloads.chaos.options.faults.${faults.length}`;
-  draft.wrote(path, at);
-  const fields: Readonly<Record<string, Field>> = { ...TIMES, ...FAULT_KINDS[kind].fields };
-  const given = readOptions(draft, path, call, at, options as Record<string, unknown>, Object.keys(fields));
-  const fault: Record<string, Json> = { kind };
-  for (const [name, { key, read, schema }] of Object.entries(fields)) {
-    const value = given[name];
-    if (value !== undefined) {
-      draft.take(`${path}.${key}`, at, read(name === call ? call : `${call} ${name}`, value), (usable) => {
-        fault[key] = usable;
-      });
-    } else if (schema.type !== "optional") {
-      draft.refuse(path, at, `${call}: ${name} is missing`, `Add the option ${name}.`);
-    }
-  }
-  if (draft.anyRefused([path])) return;
-  piece.options["faults"] = [...faults, fault];
-}

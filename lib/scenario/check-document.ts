@@ -1,41 +1,32 @@
-import * as v from "valibot";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { checkNames, checkWithout } from "../plan/checks/expectations.ts";
 import { checkFunds, checkNodeCount, checkNodeIndices } from "../plan/checks/network.ts";
-import { findingsAt } from "../plan/pieces.ts";
-import type { Finding } from "../plan/problem.ts";
+import { knownWorkloads } from "../plan/pieces.ts";
+import { type Finding, within } from "../plan/problem.ts";
 import { roster } from "../plan/topology.ts";
 import type { Draft } from "./draft.ts";
 import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 
 const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
 
-/** A check and the plan's paths that it relies on. It is skipped if a value there was refused already. */
-interface Check {
-  readonly reads: readonly string[];
-  run(): readonly Finding[];
-}
-
-/** Finds the problems that a written plan has on every backend. */
+/** Finds the problems that a written plan has on every backend. Skips checks that rely on a refused value. */
 export function checkDocument(draft: Draft): Finding[] {
   const { document } = draft;
-  const counts = ["topology.validators", "topology.executors"];
-  const checks: Check[] = [
-    { reads: counts, run: () => checkNodeCount(document.topology) },
-    { reads: counts, run: () => checkNodeIndices(document.topology) },
-    { reads: ["wallets"], run: () => checkFunds(document.wallets) },
-    { reads: [], run: () => checkNames(document, BUILT_IN) },
-    { reads: [], run: () => checkWithout(document, BUILT_IN) },
-    { reads: ["nodeControl"], run: () => checkNodeControl(draft) },
-    ...document.workloads.flatMap(({ kind: name, custom, options }): Check[] => {
-      const kind = custom ? undefined : BUILT_IN_WORKLOADS.get(name);
-      if (!kind) return [];
-      const network = () => ({ nodes: roster(document.topology), wallets: document.wallets.count });
-      const run = () => findingsAt(`workloads.${name}`, kind.checkWritten(v.parse(kind.options, options), network()));
-      return [{ reads: kind.reads, run }];
-    }),
+  const { topology, wallets } = document;
+  const accepted = (...paths: readonly string[]) => !paths.some((path) => draft.log.isRefused(path));
+  const hasCounts = accepted("topology.validators", "topology.executors");
+  return [
+    ...(hasCounts ? [...checkNodeCount(topology), ...checkNodeIndices(topology)] : []),
+    ...(accepted("wallets") ? checkFunds(wallets) : []),
+    ...checkNames(document, BUILT_IN),
+    ...checkWithout(document, BUILT_IN),
+    ...(accepted("nodeControl") ? checkNodeControl(draft) : []),
+    ...knownWorkloads(document, BUILT_IN)
+      .filter(({ kind }) => accepted(...kind.reads))
+      .flatMap(({ path, kind, options }) =>
+        within(path, kind.checkWritten(options, { nodes: roster(topology), wallets: wallets.count })),
+      ),
   ];
-  return checks.filter((check) => !draft.anyRefused(check.reads)).flatMap((check) => check.run());
 }
 
 function checkNodeControl({ document, customWorkloads }: Draft): Finding[] {

@@ -1,54 +1,43 @@
 import { CAPABILITIES } from "../model/capability.ts";
 import type { Task } from "../model/task.ts";
 import { CUSTOM_CAPABILITIES, type CustomNodeKind } from "../plan/custom-node-kind.ts";
-import { didYouMean } from "../plan/nearest.ts";
-import { type Read, readJsonObject, readName, refusal } from "../plan/read.ts";
+import { available } from "../plan/nearest.ts";
+import { isNot, type Read, readJsonObject, readName, refusal } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { isTask, withoutSecrets } from "../plan/task.ts";
 import type { CustomExpectation, CustomWorkload } from "../plan/written.ts";
-import type { Draft, DraftPiece, Site } from "./draft.ts";
+import type { Draft } from "./draft.ts";
+import type { Site } from "./part.ts";
 
 /** Adds a custom workload with its expectations. */
 export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): void {
   if (typeof workload?.start !== "function") {
-    const hint = "A workload has a name and start(ctx).";
-    draft.refuse("workloads", at, `withWorkload: ${shown(workload)} is not a workload`, hint);
-    return;
+    const message = `withWorkload: ${shown(workload)} is not a workload`;
+    return draft.part("workloads", at).refuse(message, "A workload has a name and start(ctx).");
   }
-  const needs = readKnown(
-    `withWorkload(${shown(workload.name)}) needs`,
-    workload.needs ?? [],
-    CAPABILITIES,
-    "capability",
-    "node.stop",
-  );
-  draft.take(`workloads.${String(workload.name)}.needs`, at, needs, () => {
-    addPiece(draft, { list: "workloads", call: "withWorkload", given: workload, at }, () => {
-      draft.customWorkloads.set(workload.name, workload);
-    });
-  });
+  const call = `withWorkload(${shown(workload.name)}) needs`;
+  const read = readKnown(call, workload.needs ?? [], CAPABILITIES, "capability", "node.stop");
+  const needs = draft.part(`workloads.${String(workload.name)}.needs`, at).take(read);
+  if (needs && addPiece(draft, "workloads", workload, at)) draft.customWorkloads.set(workload.name, workload);
   for (const expectation of workload.expectations?.() ?? []) addExpectation(draft, expectation, at);
 }
 
 /** Adds a custom expectation. */
 export function addExpectation(draft: Draft, expectation: CustomExpectation, at: Site): void {
   if (typeof expectation?.judge !== "function") {
-    const hint = "An expectation has a name and judge(evidence).";
-    draft.refuse("expectations", at, `withExpectation: ${shown(expectation)} is not an expectation`, hint);
-    return;
+    const message = `withExpectation: ${shown(expectation)} is not an expectation`;
+    return draft.part("expectations", at).refuse(message, "An expectation has a name and judge(evidence).");
   }
-  addPiece(draft, { list: "expectations", call: "withExpectation", given: expectation, at }, () => {
-    draft.customExpectations.set(expectation.name, expectation);
-  });
+  if (addPiece(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
 }
 
 /** Sets the custom node kind. */
 export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void {
+  const part = draft.part("nodeKind", at);
   const lacking = (["render", "connect", "lacks"] as const).find((call) => typeof kind?.[call] !== "function");
   if (lacking !== undefined) {
     const message = `withNodeKind was given ${shown(kind)} without ${lacking}`;
-    draft.refuse("nodeKind", at, message, 'Pass the result of nodeKind() from "nomos-run".');
-    return;
+    return part.refuse(message, 'Pass the result of nodeKind() from "nomos-run".');
   }
   const { capabilities } = kind;
   const unknown = Array.isArray(capabilities)
@@ -56,38 +45,34 @@ export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void 
     : capabilities;
   if (!Array.isArray(capabilities) || unknown !== undefined) {
     const message = `withNodeKind(${shown(kind.name)}) capabilities: ${shown(unknown)} can't be done to nodes of your own kind`;
-    draft.refuse("nodeKind", at, message, `Available: ${CUSTOM_CAPABILITIES.join(", ")}.`);
-    return;
+    return part.refuse(message, `Available: ${CUSTOM_CAPABILITIES.join(", ")}.`);
   }
-  draft.take("nodeKind", at, readName("withNodeKind", kind.name), () => {
-    draft.customNodeKind = kind;
-  });
+  if (part.take(readName("withNodeKind", kind.name))) draft.customNodeKind = kind;
 }
 
-interface Addition {
-  readonly list: "workloads" | "expectations";
-  readonly call: string;
-  readonly given: CustomWorkload | CustomExpectation;
-  readonly at: Site;
-}
+const CALLS = { workloads: "withWorkload", expectations: "withExpectation" } as const;
 
-function addPiece(draft: Draft, { list, call, given, at }: Addition, keep: () => void): void {
-  const path = `${list}.${String(given.name)}`;
-  draft.take(path, at, readName(call, given.name), (name) => {
-    const options = readJsonObject(`${call}(${shown(name)}) options`, given.options ?? {});
-    draft.take(`${path}.options`, at, options, (value) => {
-      draft.take(`${path}.metrics`, at, readMetrics(`${call}(${shown(name)}) metrics`, given.metrics), (metrics) => {
-        const unscaled = `${call}(${shown(name)}) unscaled`;
-        const fixed = readKnown(unscaled, given.unscaled ?? [], Object.keys(value), "option", "timeoutMs");
-        draft.take(`${path}.unscaled`, at, fixed, (unscaled) => {
-          const own = { ...(metrics !== null && { metrics }), ...(unscaled.length > 0 && { unscaled }) };
-          const piece: DraftPiece = { kind: "custom", name, options: { ...value }, ...own, custom: true };
-          draft.document[list].push(piece);
-          keep();
-        });
-      });
-    });
-  });
+/** Adds a custom workload or expectation to the document. Returns false if any of its settings is refused. */
+function addPiece(
+  draft: Draft,
+  list: keyof typeof CALLS,
+  given: CustomWorkload | CustomExpectation,
+  at: Site,
+): boolean {
+  const part = draft.part(`${list}.${String(given.name)}`, at);
+  const name = part.take(readName(CALLS[list], given.name));
+  if (!name) return false;
+  const call = `${CALLS[list]}(${shown(name)})`;
+  const options = part.child("options").take(readJsonObject(`${call} options`, given.options ?? {}));
+  if (!options) return false;
+  const metrics = part.child("metrics").take(readMetrics(`${call} metrics`, given.metrics));
+  if (metrics === undefined) return false;
+  const read = readKnown(`${call} unscaled`, given.unscaled ?? [], Object.keys(options), "option", "timeoutMs");
+  const unscaled = part.child("unscaled").take(read);
+  if (!unscaled) return false;
+  const extras = { ...(metrics !== null && { metrics }), ...(unscaled.length > 0 && { unscaled }) };
+  draft.document[list].push({ kind: "custom", name, options: { ...options }, ...extras, custom: true });
+  return true;
 }
 
 /** Reads a list of known names. @param noun what they name, such as `option` @param example one of them */
@@ -98,14 +83,10 @@ function readKnown<Name extends string>(
   noun: string,
   example: string,
 ): Read<Name[]> {
-  if (!Array.isArray(value))
-    return refusal(`${call}: ${shown(value)} is not a list`, `Write a list such as ["${example}"].`);
+  if (!Array.isArray(value)) return isNot(call, value, "a list", `Write a list such as ["${example}"].`);
   const unknown = value.findIndex((name) => !known.includes(name));
   if (unknown === -1) return { value: [...value] };
-  const hint =
-    known.length === 0
-      ? `Add it to ${noun}s.`
-      : `${didYouMean(String(value[unknown]), known)}Available: ${known.join(", ")}.`;
+  const hint = known.length === 0 ? `Add it to ${noun}s.` : available(String(value[unknown]), known);
   return refusal(`${call}: there is no ${noun} ${shown(value[unknown])}`, hint);
 }
 
@@ -114,8 +95,8 @@ function readMetrics(call: string, value: unknown): Read<string[] | null> {
   if (value === undefined) return { value: null };
   const refuse = (message: string) => refusal(message, 'Write a list such as ["readMs", "failures"].', "NR-PLAN-NAME");
   if (!Array.isArray(value)) return refuse(`${call}: ${shown(value)} is not a list of names`);
-  const odd: unknown = value.find((name) => typeof name !== "string" || !/^[A-Za-z][A-Za-z0-9_]{0,62}$/.test(name));
-  if (odd !== undefined || value.includes(undefined)) return refuse(`${call}: ${shown(odd)} is not a name`);
+  const invalid: unknown = value.find((name) => typeof name !== "string" || !/^[A-Za-z][A-Za-z0-9_]{0,62}$/.test(name));
+  if (invalid !== undefined || value.includes(undefined)) return refuse(`${call}: ${shown(invalid)} is not a name`);
   const twice: unknown = value.find((name, i) => value.indexOf(name) !== i);
   return twice === undefined ? { value: [...value] } : refuse(`${call}: ${shown(twice)} is in it twice`);
 }
@@ -126,27 +107,27 @@ export type SetupOptions = Readonly<Record<string, string | number | boolean>>;
 /** Adds a task that runs before deployment. */
 export function addSetup(draft: Draft, task: string | Task, options: SetupOptions, at: Site): void {
   const name = isTask(task) ? task.name : task;
-  const path = `setup.${draft.document.setup.length}`;
-  const refuse = (message: string, hint: string) => draft.refuse(path, at, message, hint);
+  const part = draft.part(`setup.${draft.document.setup.length}`, at);
   if (typeof name !== "string") {
-    return refuse(`setup(${shown(task)}): ${shown(task)} is not a task`, "Pass a name, or the result of task(...).");
+    return part.refuse(
+      `setup(${shown(task)}): ${shown(task)} is not a task`,
+      "Pass a name, or the result of task(...).",
+    );
   }
   const other = draft.customTasks.get(name);
   if (isTask(task) && other !== undefined && other !== task) {
-    return refuse(`setup has two different tasks named ${name}`, "Rename one of them.");
+    return part.refuse(`setup has two different tasks named ${name}`, "Rename one of them.");
   }
-  const read = readJsonObject(`setup(${shown(name)}) options`, options);
-  draft.take(path, at, read, (given) => {
-    const texts: [string, string][] = [];
-    for (const [key, value] of Object.entries(given)) {
-      if (typeof value !== "string" && typeof value !== "number" && typeof value !== "boolean") {
-        const hint = "Use text, a number, true or false.";
-        return refuse(`setup(${shown(name)}): option ${key} is ${shown(value)}`, hint);
-      }
-      texts.push([key, String(value)]);
-    }
-    const written = Object.fromEntries(texts);
-    draft.document.setup.push({ task: name, options: isTask(task) ? withoutSecrets(task, written) : written });
-    if (isTask(task)) draft.customTasks.set(name, task);
-  });
+  const given = part.take(readJsonObject(`setup(${shown(name)}) options`, options));
+  if (!given) return;
+  const [key, nested] = Object.entries(given).find(([, value]) => typeof value === "object") ?? [];
+  if (key !== undefined) {
+    return part.refuse(
+      `setup(${shown(name)}): option ${key} is ${shown(nested)}`,
+      "Use text, a number, true or false.",
+    );
+  }
+  const written = Object.fromEntries(Object.entries(options).map(([option, value]) => [option, String(value)]));
+  draft.document.setup.push({ task: name, options: isTask(task) ? withoutSecrets(task, written) : written });
+  if (isTask(task)) draft.customTasks.set(name, task);
 }

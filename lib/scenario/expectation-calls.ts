@@ -19,7 +19,6 @@ import {
   setExpectation,
   switchOff,
 } from "./expectations.ts";
-import { configure } from "./workload-builder.ts";
 
 /** The calls of a scenario that determine how its runs are judged. */
 export class ExpectationCalls {
@@ -120,7 +119,7 @@ export class ExpectationCalls {
    */
   benchWith(closure: (bench: BenchBuilder) => BenchBuilder | void): this {
     const at = callSite(this.benchWith);
-    configure(this.draft, "expectations.bench", "benchWith", at, new BenchBuilder(this.draft, at), closure);
+    this.draft.part("expectations.bench", at).configure("benchWith", new BenchBuilder(this.draft, at), closure);
     return this;
   }
 

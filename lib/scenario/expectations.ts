@@ -1,56 +1,51 @@
-import type { Duration } from "../core/duration.ts";
+import { type Duration, parseDuration } from "../core/duration.ts";
 import { BUILT_IN_EXPECTATIONS, type ExpectationName } from "../expectations/built-in.ts";
 import { readThreshold } from "../expectations/threshold.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
-import { didYouMean } from "../plan/nearest.ts";
+import type { Judgement } from "../model/verdict.ts";
+import { available } from "../plan/nearest.ts";
 import { optionFindings } from "../plan/option-findings.ts";
 import { readDuration, readName, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
+import type { JsonObject } from "../plan/written.ts";
 import { addExpectation } from "./custom-pieces.ts";
-import { type Draft, readOptions, type Site } from "./draft.ts";
-
-const NAMES = [...BUILT_IN_EXPECTATIONS.keys()];
+import type { Draft } from "./draft.ts";
+import type { Site } from "./part.ts";
 
 /** Adds a built-in expectation, or changes its options. Records only the options that are given. */
 export function setExpectation(draft: Draft, name: ExpectationName, options: object, at: Site): void {
   const call = `expect(${shown(name)})`;
-  const path = `expectations.${String(name)}`;
+  const part = draft.part(`expectations.${String(name)}`, at);
   const schema = BUILT_IN_EXPECTATIONS.get(name)?.options;
   if (schema === undefined) {
-    const hint = `${didYouMean(String(name), NAMES)}There are ${NAMES.join(", ")}.`;
-    draft.refuse(path, at, `${call}: there is no such expectation`, hint, "NR-PLAN-EXPECTATION");
-    return;
+    const hint = available(String(name), [...BUILT_IN_EXPECTATIONS.keys()]);
+    return part.refuse(`${call}: there is no such expectation`, hint, "NR-PLAN-EXPECTATION");
   }
   const fields = Object.keys(schema.entries);
   const durations = fields.filter((field) => field.endsWith("Ms")).map((field) => field.slice(0, -"Ms".length));
-  const known = [...fields, ...durations];
-  const given = readOptions<Record<string, Json>>(
-    draft,
-    `${path}.options`,
-    call,
-    at,
-    options as Record<string, Json>,
-    known,
-  );
-  const usable = Object.fromEntries(Object.entries(given).filter(([key]) => fields.includes(key))) as Record<
-    string,
-    Json
-  >;
+  const given = part.child("options").options(call, options as JsonObject, [...fields, ...durations]) as JsonObject;
+  const usable = Object.fromEntries(Object.entries(given).filter(([key]) => fields.includes(key)));
   for (const field of durations.filter((name) => given[name] !== undefined)) {
-    draft.take(`${path}.options.${field}Ms`, at, readDuration(`${call} ${field}`, given[field]), (ms) => {
-      usable[`${field}Ms`] = ms;
-    });
+    part.child("options").set(usable, `${field}Ms`, readDuration(`${call} ${field}`, given[field]));
   }
-  for (const finding of optionFindings(schema, usable, `${path}.options`)) {
-    draft.refuse(finding.path, at, `${call}: ${finding.message}`, finding.hint, finding.code);
-    const [field = ""] = finding.path.slice(`${path}.options.`.length).split(".");
+  for (const { path, message, hint } of optionFindings(schema, usable, "options")) {
+    part.child(path).refuse(`${call}: ${message}`, hint);
+    const [, field = ""] = path.split(".");
     delete usable[field];
   }
-  draft.wrote(path, at);
+  part.wrote();
   const piece = draft.document.expectations.find((expectation) => expectation.name === name && !expectation.custom);
   if (piece) Object.assign(piece.options, usable);
   else draft.document.expectations.push({ kind: name, name, options: usable, custom: false });
+}
+
+/** Appends items to a list in the options of a built-in expectation. Returns the index of the first new item. */
+function append(draft: Draft, name: ExpectationName, key: string, items: readonly unknown[], at: Site): number {
+  const present = draft.document.expectations.find(({ kind }) => kind === name)?.options[key];
+  const list: readonly Json[] = Array.isArray(present) ? present : [];
+  setExpectation(draft, name, { [key]: [...list, ...items] }, at);
+  return list.length;
 }
 
 /** The time limit for nodes to return to one chain after a fault. */
@@ -61,55 +56,40 @@ export interface ConvergenceLimit {
 
 /** Adds the expectation `convergence`, with its limit as a duration. */
 export function setConvergence(draft: Draft, limit: ConvergenceLimit, at: Site): void {
-  const path = "expectations.convergence";
-  const { within } = readOptions<ConvergenceLimit>(draft, `${path}.options`, "expectConvergence", at, limit, [
-    "within",
-  ]);
-  if (within === undefined) setExpectation(draft, "convergence", {}, at);
-  else {
-    draft.take(`${path}.options.withinMs`, at, readDuration("expectConvergence within", within), (withinMs) =>
-      setExpectation(draft, "convergence", { withinMs }, at),
-    );
-  }
+  const part = draft.part("expectations.convergence.options", at);
+  const { within } = part.options("expectConvergence", limit, ["within"]);
+  if (within === undefined) return setExpectation(draft, "convergence", {}, at);
+  const withinMs = part.child("withinMs").take(readDuration("expectConvergence within", within));
+  if (withinMs !== undefined) setExpectation(draft, "convergence", { withinMs }, at);
 }
 
 /** Adds one more limit to the expectation `thresholds`. */
 export function addThreshold(draft: Draft, text: string, at: Site): void {
-  const path = "expectations.thresholds";
+  const part = draft.part("expectations.thresholds.options", at);
   const read = readThreshold(text);
-  if ("message" in read) {
-    draft.refuse(`${path}.options`, at, `expectThreshold(${shown(text)}) ${read.message}`, read.hint);
-    return;
-  }
-  const written = draft.document.expectations.find(({ kind }) => kind === "thresholds")?.options["limits"];
-  const limits = Array.isArray(written) ? written : [];
-  setExpectation(draft, "thresholds", { limits: [...limits, read.value] }, at);
-  draft.wrote(`${path}.options.limits.${limits.length}`, at);
+  if ("message" in read) return part.refuse(`expectThreshold(${shown(text)}) ${read.message}`, read.hint);
+  const index = append(draft, "thresholds", "limits", [read.value], at);
+  part.child(`limits.${index}`).wrote();
 }
 
 /** Adds one more rule to the expectation `promql`. */
 export function addPromql(draft: Draft, rule: object, options: { readonly for?: Duration }, at: Site): void {
-  const path = "expectations.promql.options";
-  const given = readOptions(draft, path, "expectPromql", at, options, ["for"]);
-  draft.take(path, at, readDuration("expectPromql for", given.for ?? 0), (forMs) =>
-    setExpectation(draft, "promql", { rules: [...present(draft, "promql", "rules"), { ...rule, forMs }] }, at),
+  const part = draft.part("expectations.promql.options", at);
+  const given = part.options("expectPromql", options, ["for"]);
+  const forMs = part.take(
+    parseDuration(given.for ?? 0) === 0 ? { value: 0 } : readDuration("expectPromql for", given.for),
   );
+  if (forMs !== undefined) append(draft, "promql", "rules", [{ ...rule, forMs }], at);
 }
 
 /** Switches off an expectation by name. A later check verifies that it exists. */
 export function switchOff(draft: Draft, name: string, at: Site): void {
   if (typeof name !== "string") {
     const message = `without(${shown(name)}): ${shown(name)} is not a name`;
-    draft.refuse(
-      "without",
-      at,
-      message,
-      'Write the name of an expectation, such as "agreement".',
-      "NR-PLAN-EXPECTATION",
-    );
-    return;
+    const hint = 'Write the name of an expectation, such as "agreement".';
+    return draft.part("without", at).refuse(message, hint, "NR-PLAN-EXPECTATION");
   }
-  draft.wrote(`without.${name}`, at);
+  draft.part(`without.${name}`, at).wrote();
   if (!draft.document.without.includes(name)) draft.document.without.push(name);
 }
 
@@ -123,39 +103,27 @@ export interface LogPatterns {
 
 /** Adds rules to the expectation `logs`. */
 export function addLogRules(draft: Draft, patterns: LogPatterns, at: Site): void {
-  const path = "expectations.logs";
-  const given = readOptions<LogPatterns>(draft, `${path}.options`, "expectLog", at, patterns, [
-    "must",
-    "mustNot",
-    "nodes",
-  ]);
-  const hint = "Write expectLog({ mustNot: /panic/i }) or expectLog({ must: /Online/ }).";
-  const nodes = given.nodes ?? null;
-  if (
-    nodes !== null &&
-    !(Array.isArray(nodes) && nodes.length > 0 && nodes.every((name) => typeof name === "string"))
-  ) {
-    draft.refuse(
-      path,
-      at,
-      `expectLog: nodes is ${shown(nodes)}, not a list of names`,
-      'Write a list such as ["validator-0"].',
-    );
-    return;
+  const part = draft.part("expectations.logs", at);
+  const given = part.child("options").options("expectLog", patterns, ["must", "mustNot", "nodes"]);
+  const { nodes = null } = given;
+  const isList = Array.isArray(nodes) && nodes.length > 0 && nodes.every((name) => typeof name === "string");
+  if (nodes !== null && !isList) {
+    const message = `expectLog: nodes is ${shown(nodes)}, not a list of names`;
+    return part.refuse(message, 'Write a list such as ["validator-0"].');
   }
+  const hint = "Write expectLog({ mustNot: /panic/i }) or expectLog({ must: /Online/ }).";
   const rules: Json[] = [];
   for (const key of ["must", "mustNot"] as const) {
     const pattern: unknown = given[key];
     if (pattern === undefined) continue;
     if (!(pattern instanceof RegExp)) {
-      draft.refuse(path, at, `expectLog: ${key} is ${shown(pattern)}, not a regular expression`, hint);
-      return;
+      return part.refuse(`expectLog: ${key} is ${shown(pattern)}, not a regular expression`, hint);
     }
     // With the flags g and y, a search would continue at its last position and skip matching lines.
     rules.push({ pattern: pattern.source, flags: pattern.flags.replace(/[gy]/g, ""), must: key === "must", nodes });
   }
-  if (rules.length === 0) draft.refuse(path, at, "expectLog was given no pattern", hint);
-  else setExpectation(draft, "logs", { rules: [...present(draft, "logs", "rules"), ...rules] }, at);
+  if (rules.length === 0) part.refuse("expectLog was given no pattern", hint);
+  else append(draft, "logs", "rules", rules, at);
 }
 
 /** A predefined state that a run must reach. */
@@ -177,54 +145,26 @@ export function addSometimes(
   at: Site,
 ): void {
   if (typeof state === "function") {
-    const details = (seen: boolean) => ({ figures: { seen }, limits: { seen: true }, findings: [] });
-    const judge = (evidence: Evidence) =>
-      state(evidence)
-        ? ({ outcome: "passed", summary: "the run reached this state", ...details(true) } as const)
-        : ({
-            outcome: "inconclusive",
-            summary: "the run never reached this state, so it shows nothing about it",
-            ...details(false),
-          } as const);
-    addExpectation(draft, { name, judge }, at);
-    return;
+    return addExpectation(draft, { name, judge: (evidence) => stateJudgement(Boolean(state(evidence))) }, at);
   }
-  const path = "expectations.sometimes";
+  const part = draft.part("expectations.sometimes", at);
   const call = `sometimes(${shown(name)})`;
-  const known = Object.keys(STATES) as readonly (keyof typeof STATES)[];
-  const given = readOptions<Partial<Record<keyof typeof STATES, unknown>>>(
-    draft,
-    `${path}.options`,
-    call,
-    at,
-    state,
-    known,
-  );
+  const known = Object.keys(STATES) as (keyof typeof STATES)[];
+  const given = part.child("options").options(call, state as Record<string, unknown>, known);
   const [key, ...more] = known.filter((one) => given[one] !== undefined);
   if (key === undefined || more.length > 0) {
-    draft.refuse(
-      path,
-      at,
-      `${call} names ${more.length > 0 ? "several states" : "no state"}`,
-      `Give one of ${known.join(", ")}.`,
-    );
-    return;
+    const message = `${call} names ${more.length > 0 ? "several states" : "no state"}`;
+    return part.refuse(message, `Give one of ${known.join(", ")}.`);
   }
+  if (!part.take(readName(call, name))) return;
   const count = key === "fork" && given[key] === true ? 2 : given[key];
-  draft.take(path, at, readName(call, name), (readable) =>
-    draft.take(
-      path,
-      at,
-      readWhole(`${call} ${key}`, count, key === "fork" ? 2 : 1, Number.MAX_SAFE_INTEGER),
-      (least) => {
-        const states = [...present(draft, "sometimes", "states"), { name: readable, state: STATES[key], least }];
-        setExpectation(draft, "sometimes", { states }, at);
-      },
-    ),
-  );
+  const least = part.take(readWhole(`${call} ${key}`, count, key === "fork" ? 2 : 1));
+  if (least !== undefined) append(draft, "sometimes", "states", [{ name, state: STATES[key], least }], at);
 }
 
-function present(draft: Draft, kind: string, list: string): readonly Json[] {
-  const value = draft.document.expectations.find((piece) => piece.kind === kind)?.options[list];
-  return Array.isArray(value) ? value : [];
+function stateJudgement(seen: boolean): Judgement {
+  const details = { figures: { seen }, limits: { seen: true }, findings: [] };
+  if (seen) return { outcome: "passed", summary: "the run reached this state", ...details };
+  const summary = "the run never reached this state, so it shows nothing about it";
+  return { outcome: "inconclusive", summary, ...details };
 }

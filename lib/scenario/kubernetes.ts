@@ -1,11 +1,11 @@
 import type { Duration } from "../core/duration.ts";
 import { KUBERNETES_DEFAULTS, KubernetesSchema, type KubernetesSettings } from "../model/kubernetes.ts";
 import { optionFindings } from "../plan/option-findings.ts";
-import { type Read, readDuration, readJson, refusal } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
-import type { Site } from "./draft.ts";
-import { type Draft, readOptions } from "./draft.ts";
-import { type Limits, type MemorySize, memoryOf, readLimits } from "./topology.ts";
+import { isNot, type Read, readDuration, readJson, refusal } from "../plan/read.ts";
+import type { Draft } from "./draft.ts";
+import { type Limits, type MemorySize, memoryOf, takeLimits } from "./limits.ts";
+import type { Site } from "./part.ts";
+
 /** Settings of the nodes' pods. Other backends than `k8s` ignore them. */
 export interface KubernetesOptions {
   /** The image of nomos-run; by default the one that `nomos-run task load-image` loads. */
@@ -39,63 +39,31 @@ export interface KubernetesOptions {
   readonly timeout?: Duration;
 }
 
-type Settings = Partial<KubernetesSettings>;
 const CALL = "withKubernetes";
-/** Options that the plan holds as they are written. */
-const PLAIN = [
-  "image",
-  "registry",
-  "pullPolicy",
-  "pullSecrets",
-  "spread",
-  "nodeSelector",
-  "tolerations",
-  "security",
-  "hostPaths",
-  "outages",
-  "storageClass",
-] as const;
+/** Options that the plan stores as written. The others are converted to MiB or ms. */
+const PLAIN = Object.keys(KUBERNETES_DEFAULTS).filter((key) => !/^requests$|MiB$|Ms$/.test(key));
+const OPTIONS = [...PLAIN, "requests", "storage", "grace", "timeout"];
 
-/** Adds the options of a call to the draft. */
+/** Adds the options of a `withKubernetes` call to the draft. */
 export function takeKubernetes(draft: Draft, at: Site, options: KubernetesOptions): void {
-  const given = readOptions(draft, "kubernetes", CALL, at, options, [
-    ...PLAIN,
-    "requests",
-    "storage",
-    "grace",
-    "timeout",
-  ]);
-  const take = <Key extends keyof Settings, T>(
-    key: Key,
-    read: Read<T>,
-    convert = (value: T) => value as Settings[Key],
-  ) =>
-    draft.take(`kubernetes.${key}`, at, read, (value) => {
-      draft.document.kubernetes = { ...draft.document.kubernetes, [key]: convert(value) };
-    });
+  const part = draft.part("kubernetes", at);
+  const given = part.options(CALL, options as Record<string, unknown>, OPTIONS);
+  const settings: Record<string, unknown> = { ...draft.document.kubernetes };
   for (const key of PLAIN.filter((each) => given[each] !== undefined)) {
     const [wrong] = optionFindings(KubernetesSchema, { ...KUBERNETES_DEFAULTS, [key]: given[key] }, "");
-    take(key, wrong ? refusal(`${CALL}: ${wrong.message}`, wrong.hint) : readJson(`${CALL} ${key}`, given[key]));
+    const read = wrong ? refusal(`${CALL}: ${wrong.message}`, wrong.hint) : readJson(`${CALL} ${key}`, given[key]);
+    part.set(settings, key, read);
   }
-  const { requests, storage, grace, timeout } = given;
-  if (grace !== undefined) take("graceMs", readDuration(`${CALL} grace`, grace));
-  if (timeout !== undefined) take("timeoutMs", readDuration(`${CALL} timeout`, timeout));
-  if (storage !== undefined) {
-    const value = memoryOf(storage);
-    take<"storageMiB", number>(
-      "storageMiB",
-      value === null
-        ? refusal(`${CALL} storage: ${shown(storage)} is not a size`, 'Write a size such as "2GiB".')
-        : { value },
-    );
-  }
-  if (requests !== undefined) {
-    const amounts = readOptions(draft, "kubernetes.requests", "requests", at, requests, ["memory", "cpus"]);
-    const usual = KUBERNETES_DEFAULTS.requests;
-    if (amounts === requests)
-      take("requests", readLimits(amounts, "requests"), ({ memoryMiB = usual.memoryMiB, cpus = usual.cpus }) => ({
-        memoryMiB,
-        cpus,
-      }));
-  }
+  const { requests, storage, grace, timeout } = given as KubernetesOptions;
+  if (grace !== undefined) part.set(settings, "graceMs", readDuration(`${CALL} grace`, grace));
+  if (timeout !== undefined) part.set(settings, "timeoutMs", readDuration(`${CALL} timeout`, timeout));
+  if (storage !== undefined) part.set(settings, "storageMiB", readStorage(storage));
+  const amounts = requests !== undefined && takeLimits(part.child("requests"), "requests", requests);
+  if (amounts) settings["requests"] = { ...KUBERNETES_DEFAULTS.requests, ...amounts };
+  draft.document.kubernetes = settings;
+}
+
+function readStorage(size: unknown): Read<number> {
+  const value = memoryOf(size);
+  return value === null ? isNot(`${CALL} storage`, size, "a size", 'Write a size such as "2GiB".') : { value };
 }

@@ -14,7 +14,7 @@ const BUILDERS = [
 ] as const;
 
 /** Methods that authors don't call. */
-const INTERNAL = ["constructor", "set", "take"];
+const INTERNAL = ["constructor", "set", "optionsPart", "setAll"];
 
 /** Returns the names of all builder methods, to suggest one when a scenario calls a method that doesn't exist. */
 export function builderMethods(): readonly string[] {

@@ -1,7 +1,8 @@
 import type { Duration } from "../core/duration.ts";
 import { chaos } from "../faults/chaos.ts";
-import type { Observability } from "../model/plan.ts";
+import { OBSERVABILITY_URLS, type Observability } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
+import type { WorkloadKind } from "../model/workload.ts";
 import { callSite } from "../plan/call-site.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../plan/limits.ts";
@@ -16,14 +17,15 @@ import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
 import { checkDocument } from "./check-document.ts";
 import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-pieces.ts";
 import { DataAvailabilityBuilder } from "./data-availability.ts";
-import { Draft, readOptions, type Site } from "./draft.ts";
+import { Draft, type DraftPiece } from "./draft.ts";
 import { ExpectationCalls } from "./expectation-calls.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
+import type { Site } from "./part.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
-import { addBuiltIn, configure } from "./workload-builder.ts";
+import { addBuiltIn } from "./workload-builder.ts";
 
 /**
  * Starts a scenario. End it with `.build()` and export what that returns.
@@ -51,7 +53,7 @@ export class ScenarioBuilder extends ExpectationCalls {
   constructor(name: string, at: Site, refusals: "thrown" | "kept" = "thrown") {
     super(new Draft(name));
     this.#refusals = refusals;
-    this.draft.take("", at, readName(`scenario(${shown(name)})`, name), () => undefined);
+    this.draft.part("", at).take(readName(`scenario(${shown(name)})`, name));
     this.#topology = new TopologyBuilder(this.draft, this);
   }
 
@@ -60,7 +62,7 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @example .topologyWith((t) => t.networkStar().validators(3).executors(2))
    */
   topologyWith(closure: (topology: TopologyBuilder) => TopologyBuilder | ScenarioBuilder | void): this {
-    configure(this.draft, "topology", "topologyWith", callSite(this.topologyWith), this.#topology, closure);
+    this.draft.part("topology", callSite(this.topologyWith)).configure("topologyWith", this.#topology, closure);
     return this;
   }
 
@@ -71,13 +73,13 @@ export class ScenarioBuilder extends ExpectationCalls {
 
   /** Changes the network. The same as `topologyWith`, for scenarios that extend others. */
   mapTopology(change: (topology: TopologyBuilder) => TopologyBuilder | ScenarioBuilder | void): this {
-    configure(this.draft, "topology", "mapTopology", callSite(this.mapTopology), this.#topology, change);
+    this.draft.part("topology", callSite(this.mapTopology)).configure("mapTopology", this.#topology, change);
     return this;
   }
 
   /** Passes the scenario to a function, for calls that several scenarios share. */
   map(change: (scenario: this) => ScenarioBuilder | void): this {
-    configure(this.draft, "map", "map", callSite(this.map), this, change);
+    this.draft.part("map", callSite(this.map)).configure("map", this, change);
     return this;
   }
 
@@ -86,12 +88,8 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @param users number of wallets, 1 to 1,000,000; none by default
    */
   wallets(users: number): this {
-    return this.#wallets(
-      `wallets(${shown(users)})`,
-      users,
-      (count) => DEFAULT_FUNDS_PER_WALLET * count,
-      callSite(this.wallets),
-    );
+    const at = callSite(this.wallets);
+    return this.#wallets(`wallets(${shown(users)})`, users, (count) => DEFAULT_FUNDS_PER_WALLET * count, at);
   }
 
   /**
@@ -107,7 +105,7 @@ export class ScenarioBuilder extends ExpectationCalls {
   /** Does the same as `initializeWallet`, but takes an object. */
   withWalletConfig(config: WalletConfig): this {
     const at = callSite(this.withWalletConfig);
-    const given = readOptions(this.draft, "wallets", "withWalletConfig", at, config, ["totalFunds", "users"]);
+    const given = this.draft.part("wallets", at).options("withWalletConfig", config, ["totalFunds", "users"]);
     return this.#wallets("withWalletConfig", given.users, () => given.totalFunds, at);
   }
 
@@ -121,10 +119,7 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @example .transactionsWith((txs) => txs.rate(5).users(20))
    */
   transactionsWith(closure: (txs: TransactionsBuilder) => TransactionsBuilder | ScenarioBuilder | void): this {
-    const at = callSite(this.transactionsWith);
-    const builder = new TransactionsBuilder(this.draft, addBuiltIn(this.draft, transactions, at), this);
-    configure(this.draft, "workloads.transactions", "transactionsWith", at, builder, closure);
-    return this;
+    return this.#workloadWith(this.transactionsWith, transactions, TransactionsBuilder, closure);
   }
 
   /** Adds inscriptions and blobs and returns their builder. Its `.apply()` returns to the scenario. */
@@ -137,10 +132,7 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @example .daWith((da) => da.channelRate(1).blobRate(2))
    */
   daWith(closure: (da: DataAvailabilityBuilder) => DataAvailabilityBuilder | ScenarioBuilder | void): this {
-    const at = callSite(this.daWith);
-    const builder = new DataAvailabilityBuilder(this.draft, addBuiltIn(this.draft, dataAvailability, at), this);
-    configure(this.draft, "workloads.data-availability", "daWith", at, builder, closure);
-    return this;
+    return this.#workloadWith(this.daWith, dataAvailability, DataAvailabilityBuilder, closure);
   }
 
   /**
@@ -149,15 +141,12 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @example .inscriptionsWith((messages) => messages.rate(2).size(500))
    */
   inscriptionsWith(closure: (inscriptions: InscriptionsBuilder) => InscriptionsBuilder | ScenarioBuilder | void): this {
-    const at = callSite(this.inscriptionsWith);
-    const builder = new InscriptionsBuilder(this.draft, addBuiltIn(this.draft, inscriptions, at), this);
-    configure(this.draft, "workloads.inscriptions", "inscriptionsWith", at, builder, closure);
-    return this;
+    return this.#workloadWith(this.inscriptionsWith, inscriptions, InscriptionsBuilder, closure);
   }
 
   /** Allows workloads to restart, stop and kill nodes. Refused if the backend or node kind can't do that. */
   enableNodeControl(): this {
-    this.draft.wrote("nodeControl", callSite(this.enableNodeControl));
+    this.draft.part("nodeControl", callSite(this.enableNodeControl)).wrote();
     this.draft.document.nodeControl = true;
     return this;
   }
@@ -172,10 +161,7 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @example .chaosWith((chaos) => chaos.restart({ minDelay: "10s", maxDelay: "20s", targetCooldown: "30s" }))
    */
   chaosWith(closure: (chaos: ChaosBuilder) => ChaosBuilder | ChaosRestartBuilder | ScenarioBuilder | void): this {
-    const at = callSite(this.chaosWith);
-    const builder = new ChaosBuilder(this.draft, addBuiltIn(this.draft, chaos, at), this);
-    configure(this.draft, "workloads.chaos", "chaosWith", at, builder, closure);
-    return this;
+    return this.#workloadWith(this.chaosWith, chaos, ChaosBuilder, closure);
   }
 
   /**
@@ -211,9 +197,8 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @param length at least two slots; `"60s"` by default. `plan` shows the shortest length for judging liveness
    */
   withRunDuration(length: Duration): this {
-    this.draft.take("durationMs", callSite(this.withRunDuration), readDuration("withRunDuration", length), (ms) => {
-      this.draft.document.durationMs = ms;
-    });
+    const read = readDuration("withRunDuration", length);
+    this.draft.part("", callSite(this.withRunDuration)).set(this.draft.document, "durationMs", read);
     return this;
   }
 
@@ -222,9 +207,7 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @param text not empty; random by default, and printed. `--seed` and NOMOS_RUN_SEED override it
    */
   seed(text: string): this {
-    this.draft.take("seed", callSite(this.seed), readSeed(text), (value) => {
-      this.draft.document.seed = value;
-    });
+    this.draft.part("", callSite(this.seed)).set(this.draft.document, "seed", readSeed(text));
     return this;
   }
 
@@ -235,12 +218,8 @@ export class ScenarioBuilder extends ExpectationCalls {
 
   /** Sets the full OTLP URL to which real nodes push metrics over HTTP. The embedded node doesn't push any. */
   withMetricsOtlpIngestUrl(url: string): this {
-    return this.#observe(
-      "metricsOtlpIngestUrl",
-      "withMetricsOtlpIngestUrl",
-      url,
-      callSite(this.withMetricsOtlpIngestUrl),
-    );
+    const at = callSite(this.withMetricsOtlpIngestUrl);
+    return this.#observe("metricsOtlpIngestUrl", "withMetricsOtlpIngestUrl", url, at);
   }
 
   /** Sets the URL of Grafana, which `plan` shows. */
@@ -260,17 +239,12 @@ export class ScenarioBuilder extends ExpectationCalls {
   /** Sets node control and observability together. Replaces all earlier settings of them. */
   withCapabilities(capabilities: Capabilities): this {
     const at = callSite(this.withCapabilities);
-    const urls = ["metricsQueryUrl", "metricsOtlpIngestUrl", "grafanaUrl"] as const;
-    const given = readOptions(this.draft, "nodeControl", "withCapabilities", at, capabilities, [
-      "nodeControl",
-      ...urls,
-    ]);
+    const known = ["nodeControl", ...OBSERVABILITY_URLS] as const;
+    const given = this.draft.part("nodeControl", at).options("withCapabilities", capabilities, known);
     const control = readFlag("withCapabilities nodeControl", given.nodeControl ?? false);
-    this.draft.take("nodeControl", at, control, (value) => {
-      this.draft.document.nodeControl = value;
-    });
+    this.draft.part("", at).set(this.draft.document, "nodeControl", control);
     this.draft.document.observability = {};
-    for (const key of urls) {
+    for (const key of OBSERVABILITY_URLS) {
       const url = given[key];
       if (url !== undefined) this.#observe(key, `withCapabilities ${key}`, url, at);
     }
@@ -298,20 +272,29 @@ export class ScenarioBuilder extends ExpectationCalls {
     }
   }
 
-  #wallets(call: string, users: unknown, totalFunds: (count: number) => unknown, at: Site): this {
-    this.draft.take("wallets.count", at, readWhole(call, users, 1, MAX_WALLETS), (count) => {
-      const funds = readWhole(call, totalFunds(count), 0, Number.MAX_SAFE_INTEGER);
-      this.draft.take("wallets.totalFunds", at, funds, (value) => {
-        this.draft.document.wallets = { count, totalFunds: value };
-      });
-    });
+  /** Adds a built-in workload and passes its builder to the closure that `method` was called with. */
+  #workloadWith<Builder>(
+    method: (closure: never) => unknown,
+    kind: Pick<WorkloadKind, "kind">,
+    Builder: new (draft: Draft, piece: DraftPiece, scenario: ScenarioBuilder) => Builder,
+    closure: (builder: Builder) => unknown,
+  ): this {
+    const at = callSite(method);
+    const builder = new Builder(this.draft, addBuiltIn(this.draft, kind, at), this);
+    this.draft.part(`workloads.${kind.kind}`, at).configure(method.name, builder, closure);
+    return this;
+  }
+
+  #wallets(call: string, users: unknown, funds: (count: number) => unknown, at: Site): this {
+    const count = this.draft.part("wallets.count", at).take(readWhole(call, users, 1, MAX_WALLETS));
+    if (count === undefined) return this;
+    const totalFunds = this.draft.part("wallets.totalFunds", at).take(readWhole(call, funds(count), 0));
+    if (totalFunds !== undefined) this.draft.document.wallets = { count, totalFunds };
     return this;
   }
 
   #observe(key: keyof Observability, call: string, url: string, at: Site): this {
-    this.draft.take(`observability.${key}`, at, readUrl(call, url), (value) => {
-      this.draft.document.observability[key] = value;
-    });
+    this.draft.part("observability", at).set(this.draft.document.observability, key, readUrl(call, url));
     return this;
   }
 }

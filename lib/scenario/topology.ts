@@ -1,20 +1,15 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
 import type { Consensus } from "../model/node-kind.ts";
-import {
-  activeSlotCoeff,
-  type Json,
-  LEAST_CPUS,
-  LEAST_MEMORY_MIB,
-  MOST_MEMORY_MIB,
-  type NodeLimits,
-} from "../model/plan.ts";
+import { fraction, type Json, TIE_BREAKS } from "../model/plan.ts";
 import { callSite } from "../plan/call-site.ts";
 import { MAX_NODES } from "../plan/limits.ts";
 import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import type { Layout } from "../plan/topology.ts";
-import { type Draft, readOptions, type Site } from "./draft.ts";
+import type { Draft } from "./draft.ts";
+import { type Limits, takeLimits } from "./limits.ts";
+import type { Site } from "./part.ts";
 import type { ScenarioBuilder } from "./scenario.ts";
 
 /**
@@ -76,17 +71,9 @@ export class TopologyBuilder {
    * @param patch a plain JSON object
    */
   nodeConfigPatch(index: number, patch: { readonly [key: string]: Json }): this {
-    const at = callSite(this.nodeConfigPatch);
-    this.#ofNode(
-      "configPatch",
-      "nodeConfigPatch",
-      index,
-      at,
-      readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch),
-      (value) => {
-        this.#draft.document.topology.configPatches[index] = value;
-      },
-    );
+    const read = readJsonObject(`nodeConfigPatch(${shown(index)}, ...)`, patch);
+    const part = this.#draft.part("topology.configPatch", callSite(this.nodeConfigPatch));
+    part.set(this.#draft.document.topology.configPatches, index, forNode("nodeConfigPatch", index, read));
     return this;
   }
 
@@ -96,11 +83,9 @@ export class TopologyBuilder {
    * @param value the value of its leader note, at least 1; 1,000 by default
    */
   stake(index: number, value: number): this {
-    const at = callSite(this.stake);
-    const read = readWhole(`stake(${shown(index)}, ${shown(value)})`, value, 1, Number.MAX_SAFE_INTEGER);
-    this.#ofNode("stake", "stake", index, at, read, (stake) => {
-      this.#draft.document.topology.stakes[index] = stake;
-    });
+    const read = readWhole(`stake(${shown(index)}, ${shown(value)})`, value, 1);
+    const part = this.#draft.part("topology.stake", callSite(this.stake));
+    part.set(this.#draft.document.topology.stakes, index, forNode("stake", index, read));
     return this;
   }
 
@@ -110,13 +95,8 @@ export class TopologyBuilder {
    * @example .limits({ memory: "512MiB", cpus: 0.5 })
    */
   limits(limits: Limits): this {
-    const at = callSite(this.limits);
-    const given = readOptions(this.#draft, "topology.limits", "limits", at, limits, ["memory", "cpus"]);
-    // Anything that is not an object has been refused already.
-    if (given !== limits) return this;
-    this.#draft.take("topology.limits", at, readLimits(given), (value) => {
-      this.#draft.document.topology.limits = value;
-    });
+    const value = takeLimits(this.#draft.part("topology.limits", callSite(this.limits)), "limits", limits);
+    if (value) this.#draft.document.topology.limits = value;
     return this;
   }
 
@@ -125,9 +105,7 @@ export class TopologyBuilder {
    * override it.
    */
   slotDuration(length: Duration): this {
-    const at = callSite(this.slotDuration);
-    const read = readDuration("slotDuration", length);
-    return this.#consensus("slotMs", at, wholeMs("slotDuration", read));
+    return this.#consensus("slotMs", callSite(this.slotDuration), readSlot(length));
   }
 
   /**
@@ -135,8 +113,7 @@ export class TopologyBuilder {
    * @param k at least 1; 10 by default. CONSENSUS_SECURITY_PARAM and `--profile fast` override it
    */
   securityParam(k: number): this {
-    const at = callSite(this.securityParam);
-    return this.#consensus("k", at, readWhole("securityParam", k, 1, Number.MAX_SAFE_INTEGER));
+    return this.#consensus("k", callSite(this.securityParam), readWhole("securityParam", k, 1));
   }
 
   /**
@@ -144,8 +121,7 @@ export class TopologyBuilder {
    * @param f above 0, at most 1; 0.9 by default. CONSENSUS_ACTIVE_SLOT_COEFF overrides it
    */
   activeSlotCoeff(f: number): this {
-    const at = callSite(this.activeSlotCoeff);
-    return this.#consensus("f", at, readCoefficient(f));
+    return this.#consensus("f", callSite(this.activeSlotCoeff), readCoefficient(f));
   }
 
   /**
@@ -153,8 +129,7 @@ export class TopologyBuilder {
    * @param rule `"smaller-id"`, the default, makes nodes agree at once; `"first-seen"` is the real node's rule
    */
   tieBreak(rule: Consensus["tieBreak"]): this {
-    const at = callSite(this.tieBreak);
-    return this.#consensus("tieBreak", at, readTieBreak(rule));
+    return this.#consensus("tieBreak", callSite(this.tieBreak), readTieBreak(rule));
   }
 
   /** Returns to the scenario. Optional. */
@@ -163,102 +138,45 @@ export class TopologyBuilder {
   }
 
   #layout(layout: Layout, at: Site): this {
-    this.#draft.wrote("topology.layout", at);
+    this.#draft.part("topology.layout", at).wrote();
     this.#draft.document.topology.layout = layout;
     return this;
   }
 
   #nodes(role: "validators" | "executors", count: number, at: Site, call: string = role): this {
-    this.#draft.take(`topology.${role}`, at, readWhole(`${call}(${shown(count)})`, count, 0, MAX_NODES), (value) => {
-      this.#draft.document.topology[role] = value;
-    });
+    const read = readWhole(`${call}(${shown(count)})`, count, 0, MAX_NODES);
+    this.#draft.part("topology", at).set(this.#draft.document.topology, role, read);
     return this;
   }
 
   #consensus<K extends keyof Consensus>(key: K, at: Site, read: Read<Consensus[K]>): this {
-    this.#draft.take(`consensus.${key}`, at, read, (value) => {
-      this.#draft.document.consensus[key] = value;
-    });
+    this.#draft.part("consensus", at).set(this.#draft.document.consensus, key, read);
     return this;
-  }
-
-  #ofNode<T>(field: string, call: string, index: number, at: Site, read: Read<T>, use: (value: T) => void): void {
-    const path = `topology.${field}.${String(index)}`;
-    const position = readWhole(`${call}(${shown(index)}, ...)`, index, 0, MAX_NODES - 1);
-    this.#draft.take(path, at, "refusal" in position ? position : read, use);
   }
 }
 
-/** Refuses fractions of a millisecond, which nodes' clocks can't count. */
-function wholeMs(call: string, read: Read<number>): Read<number> {
+/** Returns `read`, or a refusal if `index` can't be the index of a node. */
+function forNode<T>(call: string, index: unknown, read: Read<T>): Read<T> {
+  const position = readWhole(`${call}(${shown(index)}, ...)`, index, 0, MAX_NODES - 1);
+  return "refusal" in position ? position : read;
+}
+
+/** Refuses fractions of a millisecond, because nodes count time in whole milliseconds. */
+function readSlot(length: unknown): Read<number> {
+  const read = readDuration("slotDuration", length);
   if ("refusal" in read || Number.isInteger(read.value)) return read;
-  return refusal(
-    `${call}: ${read.value} ms is not a whole number of milliseconds`,
-    `Write "${Math.max(1, Math.round(read.value))}ms".`,
-    "NR-PLAN-SLOT",
-  );
+  const message = `slotDuration: ${read.value} ms is not a whole number of milliseconds`;
+  return refusal(message, `Write "${Math.max(1, Math.round(read.value))}ms".`, "NR-PLAN-SLOT");
 }
 
 function readCoefficient(f: unknown): Read<number> {
-  if (v.is(activeSlotCoeff, f)) return { value: f };
-  return refusal(
-    `activeSlotCoeff(${shown(f)}): the active slot coefficient must be above 0 and at most 1`,
-    "Write a number such as 0.9, the default.",
-    "NR-PLAN-CONSENSUS",
-  );
+  if (v.is(fraction, f)) return { value: f };
+  const message = `activeSlotCoeff(${shown(f)}): the active slot coefficient must be above 0 and at most 1`;
+  return refusal(message, "Write a number such as 0.9, the default.", "NR-PLAN-CONSENSUS");
 }
 
-function readTieBreak(rule: unknown): Read<Consensus["tieBreak"]> {
-  if (rule === "smaller-id" || rule === "first-seen") return { value: rule };
-  return refusal(
-    `tieBreak(${shown(rule)}): there is no such rule`,
-    'Write "smaller-id", the default, or "first-seen".',
-    "NR-PLAN-CONSENSUS",
-  );
-}
-
-/** An amount of memory: `"512MiB"`, `"1.5GiB"`. */
-export type MemorySize = `${number}${"MiB" | "GiB"}`;
-
-/** Limits on the resources of each node. */
-export interface Limits {
-  /** Memory, at least `"6MiB"`. A node that uses more is killed. */
-  readonly memory?: MemorySize;
-  /** Processors, at least 0.01; 0.5 is half of one processor's time. A node that needs more is slowed down. */
-  readonly cpus?: number;
-}
-
-const UNIT_MIB = { MiB: 1, GiB: 1_024 } as const;
-const FORM = /^(\d+(?:\.\d+)?)(MiB|GiB)$/;
-
-/** Converts limits to the plan's format. */
-export function readLimits(limits: Limits, call = "limits"): Read<NodeLimits> {
-  const { memory, cpus } = limits;
-  if (Object.keys(limits).length === 0)
-    return refusal(
-      `${call} needs memory, cpus or both`,
-      call === "limits" ? 'Write limits({ memory: "512MiB", cpus: 0.5 }).' : 'Write { memory: "512MiB", cpus: 0.5 }.',
-    );
-  const memoryMiB = memory === undefined ? undefined : memoryOf(memory);
-  if (memoryMiB === null) {
-    const range = `from "${LEAST_MEMORY_MIB}MiB" to "${MOST_MEMORY_MIB / UNIT_MIB.GiB}GiB"`;
-    return refusal(
-      `${call} memory: ${shown(memory)} is not an amount ${range}`,
-      'Write an amount such as "512MiB" or "1.5GiB".',
-    );
-  }
-  if (cpus !== undefined && !(Number.isFinite(cpus) && cpus >= LEAST_CPUS))
-    return refusal(
-      `${call} cpus: ${shown(cpus)} is not a number of at least ${LEAST_CPUS}`,
-      "Write a number such as 0.5 for half of one processor's time.",
-    );
-  return { value: { ...(memoryMiB !== undefined && { memoryMiB }), ...(cpus !== undefined && { cpus }) } };
-}
-
-/** Converts an amount such as `"1.5GiB"` to MiB; returns null if it is invalid. */
-export function memoryOf(written: unknown): number | null {
-  const [, amount, unit] = (typeof written === "string" && FORM.exec(written)) || [];
-  if (amount === undefined) return null;
-  const mib = Number(amount) * UNIT_MIB[unit as keyof typeof UNIT_MIB];
-  return mib >= LEAST_MEMORY_MIB && mib <= MOST_MEMORY_MIB ? mib : null;
+function readTieBreak(rule: Consensus["tieBreak"]): Read<Consensus["tieBreak"]> {
+  if (TIE_BREAKS.includes(rule)) return { value: rule };
+  const hint = 'Write "smaller-id", the default, or "first-seen".';
+  return refusal(`tieBreak(${shown(rule)}): there is no such rule`, hint, "NR-PLAN-CONSENSUS");
 }

@@ -4,7 +4,7 @@ import type { Json } from "../model/plan.ts";
 import { callSite } from "../plan/call-site.ts";
 import { MAX_WALLETS, percent } from "../plan/limits.ts";
 import { optionFindings } from "../plan/option-findings.ts";
-import { type Read, readDuration, readNotNegative, readPositive, readWhole } from "../plan/read.ts";
+import { readDuration, readNotNegative, readPositive, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import {
   INVALID_KINDS,
@@ -14,8 +14,8 @@ import {
   type RateUnit,
   TransactionsOptionsSchema,
 } from "../traffic/transactions/options.ts";
-import { readOptions, type Site } from "./draft.ts";
 import { setExpectation } from "./expectations.ts";
+import type { Part, Site } from "./part.ts";
 import { WorkloadBuilder } from "./workload-builder.ts";
 
 /** A part of the drive with its own rate. Needs either `rate` or `ratePerSecond`. */
@@ -81,14 +81,13 @@ const LIMIT_KEYS = [
   "warmUp",
   "atLeast",
 ] as const;
-const STAGE_KEYS = ["for", "rate", "ratePerSecond", "to"] as const;
 
 const { rate, users } = TransactionsOptionsSchema.entries;
 
 /** Configures transfers between wallets. Each wallet has one in flight. The clock sets their pace, not the chain's answers. */
 export class TransactionsBuilder extends WorkloadBuilder {
-  /** The call that set the load. */
-  #load: { readonly by: string; readonly at: Site } | undefined;
+  /** The name of the method that set the load. */
+  #loadSetBy: string | undefined;
 
   /**
    * Sets the number of transactions per block over the whole network, spread evenly over time.
@@ -96,7 +95,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
    *   transaction is two blocks deep
    */
   rate(perBlock: number): this {
-    return this.#isTheLoad("rate", callSite(this.rate)) ? this.set(this.rate, "rate", rate, perBlock) : this;
+    return this.#claimLoad("rate", callSite(this.rate)) ? this.set(this.rate, "rate", rate, perBlock) : this;
   }
 
   /**
@@ -105,7 +104,7 @@ export class TransactionsBuilder extends WorkloadBuilder {
    * @param perSecond above 0, can be a fraction. Refused if the wallets can't send that much, as with `rate`
    */
   ratePerSecond(perSecond: number): this {
-    if (!this.#isTheLoad("ratePerSecond", callSite(this.ratePerSecond))) return this;
+    if (!this.#claimLoad("ratePerSecond", callSite(this.ratePerSecond))) return this;
     this.piece.options["per"] = "second";
     return this.set(this.ratePerSecond, "rate", rate, perSecond);
   }
@@ -118,16 +117,16 @@ export class TransactionsBuilder extends WorkloadBuilder {
    */
   stages(list: readonly Stage[]): this {
     const at = callSite(this.stages);
-    if (!this.#isTheLoad("stages", at)) return this;
-    const path = "workloads.transactions.options.stages";
+    if (!this.#claimLoad("stages", at)) return this;
+    const part = this.optionsPart(at).child("stages");
     if (!Array.isArray(list) || list.length === 0) {
       const given = Array.isArray(list) ? "an empty list" : shown(list);
       const hint = 'Write a list such as [{ for: "30s", rate: 1 }, { for: "30s", rate: 10 }].';
-      this.draft.refuse(path, at, `stages(...) needs a list of stages, not ${given}`, hint);
+      part.refuse(`stages(...) needs a list of stages, not ${given}`, hint);
       return this;
     }
-    this.draft.wrote(path, at);
-    this.piece.options["stages"] = list.flatMap((stage, i) => this.#stage(`${path}.${i}`, i, stage, at) ?? []);
+    part.wrote();
+    this.piece.options["stages"] = list.flatMap((stage, i) => takeStage(part.child(i), i, stage) ?? []);
     return this;
   }
 
@@ -139,36 +138,30 @@ export class TransactionsBuilder extends WorkloadBuilder {
    */
   findLimit(limit: LimitOfRate): this {
     const at = callSite(this.findLimit);
-    if (!this.#isTheLoad("findLimit", at)) return this;
-    const path = "workloads.transactions.options.limit";
-    const given = readOptions(this.draft, path, "findLimit(...)", at, limit, LIMIT_KEYS);
-    if (this.draft.anyRefused([path])) return this;
+    if (!this.#claimLoad("findLimit", at)) return this;
+    const part = this.optionsPart(at).child("limit");
+    const given = part.options("findLimit(...)", limit, LIMIT_KEYS);
+    if (part.isRefused) return this;
     const { per = "block", atLeast, within, warmUp, ...plain } = given;
     const read: Record<string, Json> = Object.fromEntries(
       Object.entries(plain).filter(([, value]) => value !== undefined),
     );
-    this.draft.take(`${path}.withinMs`, at, readDuration("findLimit(...), within", within), (ms) => {
-      read["withinMs"] = ms;
-    });
-    if (warmUp !== undefined) {
-      this.draft.take(`${path}.warmUpMs`, at, readDuration("findLimit(...), warmUp", warmUp), (ms) => {
-        read["warmUpMs"] = ms;
-      });
-    }
-    if (this.draft.anyRefused([path])) return this;
-    const findings = [...optionFindings(LimitOptionsSchema, read, path), ...optionFindings(RATE_UNIT, { per }, path)];
-    for (const { code, message, hint, ...finding } of findings) {
-      this.draft.refuse(finding.path, at, `findLimit(...): ${message}`, hint, code);
+    part.set(read, "withinMs", readDuration("findLimit(...), within", within));
+    if (warmUp !== undefined) part.set(read, "warmUpMs", readDuration("findLimit(...), warmUp", warmUp));
+    if (part.isRefused) return this;
+    const findings = [
+      ...optionFindings(LimitOptionsSchema, read, "limit"),
+      ...optionFindings(RATE_UNIT, { per }, "limit"),
+    ];
+    for (const { path, message, hint } of findings) {
+      this.optionsPart(at).child(path).refuse(`findLimit(...): ${message}`, hint);
     }
     if (findings.length > 0) return this;
-    if (atLeast !== undefined) {
-      const least = readPositive("findLimit(...), atLeast", atLeast);
-      this.draft.take(`${path}.atLeast`, at, least, (value) =>
-        setExpectation(this.draft, "transaction-limit", { atLeast: value }, at),
-      );
+    if (atLeast !== undefined && part.child("atLeast").take(readPositive("findLimit(...), atLeast", atLeast))) {
+      setExpectation(this.draft, "transaction-limit", { atLeast }, at);
     }
     this.piece.options["per"] = per;
-    return this.take("limit", at, { value: read });
+    return this.#store("limit", at, read);
   }
 
   /**
@@ -187,34 +180,18 @@ export class TransactionsBuilder extends WorkloadBuilder {
    */
   mix(shares: TransferShares | readonly GroupShares[]): this {
     const at = callSite(this.mix);
-    const path = "workloads.transactions.options";
     if (!isList(shares)) {
-      const others = this.#others(`${path}.othersPercent`, "mix(...)", at, shares, ["self", "others"]);
-      return others === undefined ? this : this.take("othersPercent", at, { value: others });
+      const others = takeOthers(this.optionsPart(at).child("othersPercent"), "mix(...)", shares, ["self", "others"]);
+      return others === undefined ? this : this.#store("othersPercent", at, others);
     }
     const groups = shares.flatMap((group, i) => {
-      const [field, call] = [`${path}.groups.${i}`, `mix(...), group ${i + 1}`];
-      const othersPercent = this.#others(field, call, at, group, ["users", "self", "others"]);
-      const users = readWhole(`${call}, users`, group?.users, 1, MAX_WALLETS);
-      this.draft.take(field, at, users, () => undefined);
-      return "value" in users && othersPercent !== undefined ? [{ users: users.value, othersPercent }] : [];
+      const part = this.optionsPart(at).child(`groups.${i}`);
+      const call = `mix(...), group ${i + 1}`;
+      const othersPercent = takeOthers(part, call, group, ["users", "self", "others"]);
+      const users = part.take(readWhole(`${call}, users`, group?.users, 1, MAX_WALLETS));
+      return users !== undefined && othersPercent !== undefined ? [{ users, othersPercent }] : [];
     });
-    return this.take("groups", at, { value: groups });
-  }
-
-  /** Reads the share of the transfers that go to others; undefined if it is refused. */
-  #others(
-    path: string,
-    call: string,
-    at: Site,
-    shares: Partial<GroupShares>,
-    known: readonly (keyof GroupShares)[],
-  ): number | undefined {
-    const { self = 0, others = 0 } = readOptions(this.draft, path, call, at, shares, known);
-    if (isPercent(self) && isPercent(others) && Math.abs(self + others - 100) <= 1e-9) return others;
-    const message = `${call}: self ${shown(self)} and others ${shown(others)} don't add up to 100 percent`;
-    this.draft.refuse(path, at, message, "Write shares such as { self: 80, others: 20 }.");
-    return undefined;
+    return this.#store("groups", at, groups);
   }
 
   /**
@@ -224,59 +201,60 @@ export class TransactionsBuilder extends WorkloadBuilder {
    */
   invalid(options: InvalidShare): this {
     const at = callSite(this.invalid);
-    const path = "workloads.transactions.options.invalid";
-    const given = readOptions(this.draft, path, "invalid(...)", at, options, ["percent", "kinds"]);
-    const { percent, kinds = [...INVALID_KINDS] } = given;
+    const part = this.optionsPart(at).child("invalid");
+    const { percent, kinds = [...INVALID_KINDS] } = part.options("invalid(...)", options, ["percent", "kinds"]);
     if (!isPercent(percent)) {
       const message = `invalid(...): ${shown(percent)} is not a percentage from 0 to 100`;
-      this.draft.refuse(path, at, message, "Write invalid({ percent: 5 }).");
+      part.refuse(message, "Write invalid({ percent: 5 }).");
       return this;
     }
     const unknown = Array.isArray(kinds) ? kinds.filter((kind) => !INVALID_KINDS.includes(kind)) : [kinds];
     if (unknown.length > 0 || kinds.length === 0) {
       const named = unknown.length > 0 ? `there is no kind ${shown(unknown[0])}` : "kinds is an empty list";
       const hint = `Available: ${INVALID_KINDS.join(", ")}.`;
-      this.draft.refuse(path, at, `invalid(...): ${named}`, hint);
+      part.refuse(`invalid(...): ${named}`, hint);
       return this;
     }
-    return this.take("invalid", at, { value: { percent, kinds: [...kinds] } });
+    return this.#store("invalid", at, { percent, kinds: [...kinds] });
   }
 
-  /** Returns true if no other call has set the load; otherwise refuses this one. */
-  #isTheLoad(by: string, at: Site): boolean {
-    const first = this.#load;
-    this.#load ??= { by, at };
-    if (!first || first.by === by) return true;
-    this.draft.refuse(
-      "workloads.transactions.options.rate",
-      at,
-      `${by}(...) and ${first.by}(...) both set the load`,
-      "Remove one of them.",
-      "NR-PLAN-DUPLICATE",
-    );
+  #store(key: string, at: Site, value: Json): this {
+    this.optionsPart(at).set(this.piece.options, key, { value });
+    return this;
+  }
+
+  /** Returns true if `method` may set the load. Refuses the call if another method has already set it. */
+  #claimLoad(method: string, at: Site): boolean {
+    this.#loadSetBy ??= method;
+    if (this.#loadSetBy === method) return true;
+    const message = `${method}(...) and ${this.#loadSetBy}(...) both set the load`;
+    this.optionsPart(at).child("rate").refuse(message, "Remove one of them.", "NR-PLAN-DUPLICATE");
     return false;
   }
+}
 
-  #stage(path: string, i: number, stage: Stage, at: Site): Json | undefined {
-    const call = `stages(...), stage ${i + 1}`;
-    const given = readOptions(this.draft, path, call, at, stage, STAGE_KEYS);
-    if ((given.rate === undefined) === (given.ratePerSecond === undefined)) {
-      const has = given.rate === undefined ? "neither rate nor ratePerSecond" : "both rate and ratePerSecond";
-      this.draft.refuse(path, at, `${call} has ${has}`, "Use one of them.");
-      return undefined;
-    }
-    const per = given.rate === undefined ? "second" : "block";
-    const read: Record<string, Json> = { per };
-    const take = (key: string, value: Read<number>) =>
-      this.draft.take(`${path}.${key}`, at, value, (number) => {
-        read[key] = number;
-      });
-    const rate = given.rate ?? given.ratePerSecond;
-    take("forMs", readDuration(`${call}, for`, given.for));
-    take("rate", readNotNegative(`${call}, ${per === "block" ? "rate" : "ratePerSecond"}`, rate));
-    if (given.to !== undefined) take("to", readNotNegative(`${call}, to`, given.to));
-    return this.draft.anyRefused([path]) ? undefined : read;
+/** Returns the percentage of transfers that go to other wallets, or undefined if the shares are refused. */
+function takeOthers(part: Part, call: string, shares: Partial<GroupShares>, known: (keyof GroupShares)[]) {
+  const { self = 0, others = 0 } = part.options(call, shares, known);
+  if (isPercent(self) && isPercent(others) && Math.abs(self + others - 100) <= 1e-9) return others;
+  const message = `${call}: self ${shown(self)} and others ${shown(others)} don't add up to 100 percent`;
+  return part.refuse(message, "Write shares such as { self: 80, others: 20 }.");
+}
+
+/** Converts a stage to the plan's format. Returns undefined if it is refused. */
+function takeStage(part: Part, index: number, stage: Stage): Json | undefined {
+  const call = `stages(...), stage ${index + 1}`;
+  const given = part.options(call, stage, ["for", "rate", "ratePerSecond", "to"]);
+  if ((given.rate === undefined) === (given.ratePerSecond === undefined)) {
+    const has = given.rate === undefined ? "neither rate nor ratePerSecond" : "both rate and ratePerSecond";
+    return part.refuse(`${call} has ${has}`, "Use one of them.");
   }
+  const [per, option] = given.rate === undefined ? ["second", "ratePerSecond"] : ["block", "rate"];
+  const read: Record<string, Json> = { per };
+  part.set(read, "forMs", readDuration(`${call}, for`, given.for));
+  part.set(read, "rate", readNotNegative(`${call}, ${option}`, given.rate ?? given.ratePerSecond));
+  if (given.to !== undefined) part.set(read, "to", readNotNegative(`${call}, to`, given.to));
+  return part.isRefused ? undefined : read;
 }
 
 function isList<T>(value: object | readonly T[]): value is readonly T[] {

@@ -4,7 +4,9 @@ import type { WorkloadKind } from "../model/workload.ts";
 import { callSite } from "../plan/call-site.ts";
 import { type Read, readDuration, readFlag, readNotNegative, readPositive, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
-import type { Draft, DraftPiece, Site } from "./draft.ts";
+import { Sources } from "../plan/sources.ts";
+import type { Draft, DraftPiece } from "./draft.ts";
+import type { Part, Site } from "./part.ts";
 import type { ScenarioBuilder } from "./scenario.ts";
 
 /** The common part of the builders of all built-in workloads. */
@@ -29,15 +31,14 @@ export class WorkloadBuilder {
 
   /** @internal Sets an option to a method's argument, by the rules of the option's schema. */
   protected set(method: (value: never) => unknown, key: string, schema: v.GenericSchema, value: unknown): this {
-    return this.take(key, callSite(method), readOption(`${method.name}(${shown(value)})`, key, schema, value));
+    const read = readOption(`${method.name}(${shown(value)})`, key, schema, value);
+    this.optionsPart(callSite(method)).set(this.piece.options, key, read);
+    return this;
   }
 
-  /** @internal Sets an option that was read. */
-  protected take(key: string, at: Site, read: Read<Json>): this {
-    this.draft.take(`workloads.${this.piece.name}.options.${key}`, at, read, (value) => {
-      this.piece.options[key] = value;
-    });
-    return this;
+  /** @internal Returns the part of the plan that holds this workload's options. */
+  protected optionsPart(at: Site): Part {
+    return this.draft.part(`workloads.${this.piece.name}.options`, at);
   }
 }
 
@@ -52,7 +53,7 @@ export function readOption(call: string, key: string, schema: v.GenericSchema, v
   const limit = (type: string) => rules.find((rule) => rule.type === type)?.requirement;
   if (rules.some(({ type }) => type === "boolean")) return readFlag(call, value);
   if (rules.some(({ type }) => type === "integer")) {
-    return readWhole(call, value, limit("min_value") ?? 0, limit("max_value") ?? Number.MAX_SAFE_INTEGER);
+    return readWhole(call, value, limit("min_value") ?? 0, limit("max_value"));
   }
   return limit("gt_value") === 0 ? readPositive(call, value) : readNotNegative(call, value);
 }
@@ -78,45 +79,12 @@ export function addBuiltIn(draft: Draft, { kind }: Pick<WorkloadKind, "kind">, a
   const path = `workloads.${kind}`;
   const piece: DraftPiece = { kind, name: kind, options: {}, custom: false };
   if (draft.document.workloads.some((workload) => workload.name === kind)) {
-    const first = draft.siteOf(path);
-    draft.refuse(
-      path,
-      at,
-      `the workload ${kind} was already added ${first === undefined ? "by an earlier call" : `at ${first}`}`,
-      "Configure it in a single call.",
-      "NR-PLAN-DUPLICATE",
-    );
+    const first = new Sources(draft.log.sites).at(path);
+    const message = `the workload ${kind} was already added ${first === undefined ? "by an earlier call" : `at ${first}`}`;
+    draft.part(path, at).refuse(message, "Configure it in a single call.", "NR-PLAN-DUPLICATE");
     return piece;
   }
-  draft.wrote(path, at);
+  draft.part(path, at).wrote();
   draft.document.workloads.push(piece);
   return piece;
-}
-
-/**
- * Passes a builder to the author's closure. Every call takes effect at once, so the return value doesn't matter. But
- * promises are refused: calls after their first `await` would come too late.
- */
-export function configure<B>(
-  draft: Draft,
-  path: string,
-  call: string,
-  at: Site,
-  builder: B,
-  closure: (builder: B) => unknown,
-): void {
-  if (typeof closure !== "function") {
-    draft.refuse(path, at, `${call} needs a function, not ${shown(closure)}`, "Write a function such as (t) => t.");
-    return;
-  }
-  draft.wrote(path, at);
-  const returned = closure(builder);
-  if (returned instanceof Promise) {
-    draft.refuse(
-      path,
-      at,
-      `${call} was given an async function, and a plan can't wait for it`,
-      "Await outside, before the scenario is built.",
-    );
-  }
 }

@@ -3,12 +3,13 @@ import { longestSafePartition, partitionConflict } from "../../evidence/judgemen
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
 import { connectedGroups, linkConditions } from "../links.ts";
 import type { PlannedFault } from "../schedule.ts";
-import { candidates, stakeOf } from "../targets.ts";
+import { candidates } from "../targets.ts";
 import { heldMs } from "./faults.ts";
 
 type Sides = readonly (readonly PlannedNode[])[];
@@ -39,10 +40,7 @@ export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): S
 function sidesWithout(gone: readonly string[], nodes: readonly PlannedNode[]): Sides | null {
   // A peer of all nodes keeps them connected. Checking each link of a large mesh would take too long.
   if (nodes.some(({ name, neighbours }) => !gone.includes(name) && neighbours.length === nodes.length - 1)) return null;
-  const sides = connectedGroups(
-    nodes.filter(({ name }) => !gone.includes(name)),
-    [],
-  );
+  const sides = connectedGroups(nodes.filter(({ name }) => !gone.includes(name)));
   return sides.length > 1 ? sides : null;
 }
 
@@ -70,14 +68,9 @@ export function checkSilence(
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
   if (ms <= longestSilenceMs) return [];
   const most = formatDuration(longestSilenceMs);
-  return [
-    {
-      code: "NR-PLAN-NODE-KIND",
-      path: `${path}.${option}`,
-      message: `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`,
-      hint: `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`,
-    },
-  ];
+  const message = `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`;
+  const hint = `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`;
+  return [{ code: "NR-PLAN-NODE-KIND", path: `${path}.${option}`, message, hint }];
 }
 
 /** Returns the first occurrence of a fault that outlasts finality or cuts nothing. */
@@ -88,7 +81,7 @@ export function checkCuts(
   nodeKind: Pick<NodeKind, "occupancy">,
 ): Objection[] {
   const { nodes } = plan.topology;
-  const { slotMs } = plan.consensus;
+  const { slotMs, k } = plan.consensus;
   const seen = new Set<string>();
   for (const fault of occurrences.flatMap((one) => possibleFaults(one, nodes))) {
     const key = fault.targets.join();
@@ -101,10 +94,10 @@ export function checkCuts(
       return [{ code: "NR-PLAN-IMPOSSIBLE", path, message, hint: "Choose other sides, or another layout." }];
     }
     const slots = Math.ceil(apartBy(fault, plan).ms / slotMs);
-    const split = splitOf(plan, sides, nodeKind);
+    const split = { sides: sides.map((side) => occupancyOf(side, plan, nodeKind)), k };
     const safe = longestSafePartition(split);
     if (slots > safe)
-      return [outlives(path, fault, plan, sides, { slots, safe, chance: partitionConflict(split, slots) })];
+      return [outlastsFinality(path, fault, plan, sides, { slots, safe, chance: partitionConflict(split, slots) })];
   }
   return [];
 }
@@ -117,14 +110,14 @@ function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): rea
   if (fault.targets.length > 0 || !fault.options) return [fault];
   const named = candidates(fault.options.targets, nodes);
   const among = nodes.filter(({ name }) => named.some((one) => one.name === name));
-  const sorts = Map.groupBy(among, ({ stake, neighbours }) => `${stake}/${neighbours.length}`);
-  return [...sorts.values()].flatMap((sort) => {
-    const middle = sort[Math.floor(sort.length / 2)];
+  const groups = Map.groupBy(among, ({ stake, neighbours }) => `${stake}/${neighbours.length}`);
+  return [...groups.values()].flatMap((group) => {
+    const middle = group[Math.floor(group.length / 2)];
     return middle ? [{ ...fault, targets: [middle.name] }] : [];
   });
 }
 
-function outlives(
+function outlastsFinality(
   path: string,
   fault: PlannedFault,
   plan: Plan,
@@ -154,15 +147,4 @@ function outlives(
         ? `No length is safe: use ${others}a larger securityParam, or expectDivergence().`
         : `Use at most ${safe} slots (${formatDuration(held)}), ${others}a larger securityParam, or expectDivergence().`,
   };
-}
-
-function splitOf({ consensus, topology }: Plan, sides: Sides, nodeKind: Pick<NodeKind, "occupancy">) {
-  const total = stakeOf(topology.nodes);
-  const p = (side: readonly PlannedNode[]) =>
-    nodeKind.occupancy(
-      consensus,
-      side.map(({ stake }) => stake),
-      total,
-    );
-  return { sides: sides.map(p), k: consensus.k };
 }

@@ -1,11 +1,13 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
-import { didYouMean } from "../../plan/nearest.ts";
-import { figure, shown } from "../../plan/shown.ts";
+import { available } from "../../plan/nearest.ts";
+import { within } from "../../plan/problem.ts";
+import { shown } from "../../plan/shown.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import type { FaultKind } from "../kind.ts";
 import { FAULT_KINDS } from "../kinds.ts";
 import type { FaultOptions } from "../options.ts";
-import { candidates, keepsQuorum, mostTargets, stakeOf } from "../targets.ts";
+import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
 /** Checks one fault by itself: its times, the names it uses, and the stake that stays up. */
 export function checkFault(
@@ -17,23 +19,18 @@ export function checkFault(
   const names = checkNames(path, fault, nodes);
   const known = names.length === 0 && nodes.length > 0;
   const kind: FaultKind = FAULT_KINDS[fault.kind];
-  const own = known ? within(path, kind.checkWritten?.(fault, nodes) ?? []) : [];
+  const specific = known ? within(path, kind.checkWritten?.(fault, nodes)) : [];
   return [
     ...checkTimes(path, fault),
     ...names,
-    ...own,
-    ...(known && own.length === 0 && kind.takesDown ? checkQuorum(path, fault, nodes, maxUnavailable) : []),
+    ...specific,
+    ...(known && specific.length === 0 && kind.takesDown ? checkQuorum(path, fault, nodes, maxUnavailable) : []),
   ];
 }
 
 /** Returns the duration of a fault in ms; 0 for instant ones. */
 export function heldMs(fault: FaultOptions | undefined): number {
   return fault && "forMs" in fault ? fault.forMs : 0;
-}
-
-/** Returns objections to a fault with paths in the workload. */
-export function within(path: string, objections: readonly Objection[]): Objection[] {
-  return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
 }
 
 function checkTimes(path: string, fault: FaultOptions): Objection[] {
@@ -47,27 +44,22 @@ function checkTimes(path: string, fault: FaultOptions): Objection[] {
     const hint = "Use either every, or minDelay and maxDelay.";
     return [{ code, path, message: `${kind} has times that can't be combined`, hint }];
   }
-  if (minDelayMs !== null && maxDelayMs !== null && minDelayMs > maxDelayMs) {
-    return [
-      {
-        code,
-        path: `${path}.minDelayMs`,
-        message: `minDelay ${formatDuration(minDelayMs)} is longer than maxDelay ${formatDuration(maxDelayMs)}`,
-        hint: `Use a minDelay of at most ${formatDuration(maxDelayMs)}.`,
-      },
-    ];
-  }
+  const order = minDelayMs !== null && maxDelayMs !== null ? checkDelayOrder(path, minDelayMs, maxDelayMs) : [];
+  if (order.length > 0) return order;
   const again = everyMs ?? minDelayMs;
   const held = heldMs(fault);
   if (again === null || again > held) return [];
-  return [
-    {
-      code,
-      path,
-      message: `${kind} lasts ${formatDuration(held)}, but starts again after ${formatDuration(again)}`,
-      hint: `Use a longer interval, or a duration (for) below ${formatDuration(again)}.`,
-    },
-  ];
+  const message = `${kind} lasts ${formatDuration(held)}, but starts again after ${formatDuration(again)}`;
+  const hint = `Use a longer interval, or a duration (for) below ${formatDuration(again)}.`;
+  return [{ code, path, message, hint }];
+}
+
+export function checkDelayOrder(path: string, minDelayMs: number, maxDelayMs: number): Objection[] {
+  if (minDelayMs <= maxDelayMs) return [];
+  const [min, max] = [formatDuration(minDelayMs), formatDuration(maxDelayMs)];
+  const message = `minDelay ${min} is longer than maxDelay ${max}`;
+  const hint = `Use a minDelay of at most ${max}, or a maxDelay of at least ${min}.`;
+  return [{ code: "NR-PLAN-DELAYS", path: `${path}.minDelayMs`, message, hint }];
 }
 
 function checkNames(path: string, fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
@@ -85,7 +77,7 @@ function checkNames(path: string, fault: FaultOptions, nodes: readonly RosterEnt
       code: "NR-PLAN-NO-TARGET",
       path,
       message: `${fault.kind} names ${shown(name)}, but the network has no such node`,
-      hint: `${didYouMean(name, known)}There are ${known.join(", ")}.`,
+      hint: available(name, known),
     }));
   }
   if (candidates(targets, nodes).length > 0) return [];
@@ -100,30 +92,20 @@ function checkQuorum(
   maxUnavailable: number,
 ): Objection[] {
   const total = stakeOf(nodes);
-  const percentUp = (gone: readonly RosterEntry[]) => figure((100 * (total - stakeOf(gone))) / total);
   const { inTurn }: FaultKind = FAULT_KINDS[fault.kind];
   const gone = mostTargets(fault.targets, nodes);
   const groups = inTurn ? gone.map((node) => [node]) : [gone];
   const worst = groups.find((group) => !keepsQuorum(total - stakeOf(group), total));
   if (worst) {
-    return [
-      {
-        code: "NR-PLAN-QUORUM",
-        path,
-        message:
-          `${fault.kind} of ${worst.length === 1 ? worst[0]?.name : `${worst.length} nodes`} leaves ${percentUp(worst)} % of the stake up, ` +
-          `but more than half must stay up`,
-        hint: nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.",
-      },
-    ];
+    const up = nodes.filter((node) => !worst.includes(node));
+    const message =
+      `${fault.kind} of ${worst.length === 1 ? worst[0]?.name : `${worst.length} nodes`} leaves ${stakePercent(up, nodes)} of the stake up, ` +
+      `but more than half must stay up`;
+    const hint = nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.";
+    return [{ code: "NR-PLAN-QUORUM", path, message, hint }];
   }
   if (inTurn || gone.length <= maxUnavailable) return [];
-  return [
-    {
-      code: "NR-PLAN-QUORUM",
-      path,
-      message: `${fault.kind} takes down up to ${gone.length} nodes at the same time, but at most ${maxUnavailable} may be down`,
-      hint: `Call maxUnavailable(${gone.length}), or choose fewer nodes.`,
-    },
-  ];
+  const message = `${fault.kind} takes down up to ${gone.length} nodes at the same time, but at most ${maxUnavailable} may be down`;
+  const hint = `Call maxUnavailable(${gone.length}), or choose fewer nodes.`;
+  return [{ code: "NR-PLAN-QUORUM", path, message, hint }];
 }

@@ -2,16 +2,17 @@ import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { figure } from "../../plan/shown.ts";
+import { within } from "../../plan/problem.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import type { FaultKind } from "../kind.ts";
 import { FAULT_KINDS, kindOf } from "../kinds.ts";
 import { combined, linkConditions } from "../links.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
-import { keepsQuorum, stakeOf } from "../targets.ts";
+import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence, RETURN_MS } from "./cuts.ts";
-import { heldMs, within } from "./faults.ts";
+import { heldMs } from "./faults.ts";
 
 /**
  * Least time between an instant fault, such as a kill, and the end of the drive, in ms. It is enough for a process to
@@ -49,34 +50,29 @@ export function checkFaultFigures(
     const kind: FaultKind = FAULT_KINDS[entry.kind];
     return [
       ...checkFits(at, entry.kind, occurrences, plan),
-      ...within(at, kind.check?.(entry, plan) ?? []),
+      ...within(at, kind.check?.(entry, plan)),
       ...cuts(at, occurrences),
       ...checkLinks(at, entry, plan),
       ...checkEarly(at, occurrences, joins, plan.topology.nodes),
     ];
   });
-  const slow = findings.length > 0 ? [] : checkSlowTogether(options, schedule, plan);
+  const slow = findings.length > 0 ? [] : checkOverlappingDelays(options, schedule, plan);
   return [...cuts("options.restart", random), ...findings, ...slow, ...checkHolders(plan)];
 }
 
 function checkFits(path: string, kind: string, occurrences: readonly PlannedFault[], plan: Plan): Objection[] {
-  const { durationMs, consensus } = plan;
-  const first = occurrences[0];
-  const needed = first ? first.at + spanMs(first, consensus.slotMs) : Number.POSITIVE_INFINITY;
-  if (needed <= durationMs) return [];
-  const span = first ? spanMs(first, consensus.slotMs) : 0;
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path,
-      message: first
-        ? `${kind} at ${formatDuration(first.at)} doesn't fit into ${formatDuration(durationMs)}: it needs ${formatDuration(span)}, including recovery`
-        : `${kind} starts after the end of the drive, which lasts ${formatDuration(durationMs)}`,
-      hint: first
-        ? `Use a withRunDuration of at least ${formatDuration(needed)} with this profile.`
-        : "Start it earlier.",
-    },
-  ];
+  const code = "NR-PLAN-IMPOSSIBLE";
+  const drive = formatDuration(plan.durationMs);
+  const [first] = occurrences;
+  if (!first) {
+    const message = `${kind} starts after the end of the drive, which lasts ${drive}`;
+    return [{ code, path, message, hint: "Start it earlier." }];
+  }
+  const span = spanMs(first, plan.consensus.slotMs);
+  if (first.at + span <= plan.durationMs) return [];
+  const message = `${kind} at ${formatDuration(first.at)} doesn't fit into ${drive}: it needs ${formatDuration(span)}, including recovery`;
+  const hint = `Use a withRunDuration of at least ${formatDuration(first.at + span)} with this profile.`;
+  return [{ code, path, message, hint }];
 }
 
 /** Checks that the links that a fault names exist. */
@@ -88,18 +84,13 @@ function checkLinks(path: string, entry: ChaosOptions["faults"][number], plan: P
   if (!missing) return [];
   const [from, to] = missing;
   const peers = neighbours.get(from) ?? [];
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: `${path}.links`,
-      message: `there is no link between ${from} and ${to} in a ${layout} network`,
-      hint: `${from} has links to ${peers.slice(0, LISTED_PEERS).join(", ")}${peers.length > LISTED_PEERS ? ", ..." : ""}.`,
-    },
-  ];
+  const message = `there is no link between ${from} and ${to} in a ${layout} network`;
+  const hint = `${from} has links to ${peers.slice(0, LISTED_PEERS).join(", ")}${peers.length > LISTED_PEERS ? ", ..." : ""}.`;
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: `${path}.links`, message, hint }];
 }
 
 /** Checks delays that overlap, because they add up. */
-function checkSlowTogether(options: ChaosOptions, schedule: readonly PlannedFault[], plan: Plan): Objection[] {
+function checkOverlappingDelays(options: ChaosOptions, schedule: readonly PlannedFault[], plan: Plan): Objection[] {
   const { slotMs } = plan.consensus;
   const delays = schedule.flatMap((fault) => {
     const { links } = kindOf(fault);
@@ -118,26 +109,21 @@ function checkSlowTogether(options: ChaosOptions, schedule: readonly PlannedFaul
     if (open.length < 2 || most < slotMs || seen.has(key)) continue;
     seen.add(key);
     const conditions = combined(
-      open.map((one) => linkConditions(one.links, one.options, whom(one, plan), plan.topology.nodes)),
+      open.map((one) => linkConditions(one.links, one.options, targetsOrAll(one, plan), plan.topology.nodes)),
     );
     const longest = conditions.reduce((sum, { delayMs, jitterMs }) => Math.max(sum, delayMs + jitterMs), 0);
     if (longest < slotMs) continue;
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: `options.faults.${delay.entry}.delayMs`,
-        message:
-          `${open.length} delays overlap at ${formatDuration(delay.at)} and add up: messages would take up to ${formatDuration(longest)}, but ` +
-          `a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late to be built on`,
-        hint: `End one before the next starts, or keep their sum below ${formatDuration(slotMs / 2)}.`,
-      },
-    ];
+    const message =
+      `${open.length} delays overlap at ${formatDuration(delay.at)} and add up: messages would take up to ${formatDuration(longest)}, but ` +
+      `a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late to be built on`;
+    const hint = `End one before the next starts, or keep their sum below ${formatDuration(slotMs / 2)}.`;
+    return [{ code: "NR-PLAN-IMPOSSIBLE", path: `options.faults.${delay.entry}.delayMs`, message, hint }];
   }
   return [];
 }
 
 /** Returns a fault's targets; every node if only the run can choose them. */
-function whom({ targets }: PlannedFault, { topology }: Plan): readonly string[] {
+function targetsOrAll({ targets }: PlannedFault, { topology }: Plan): readonly string[] {
   return targets.length > 0 ? targets : topology.nodes.map(({ name }) => name);
 }
 
@@ -162,14 +148,14 @@ function checkEarly(
       const message = `${fault.kind} names ${named} at ${formatDuration(fault.at)}, but ${named} joins at ${joinsAt}`;
       return [{ code, path, message, hint: `Start it after ${joinsAt}, or choose another node.` }];
     }
-    if (hasNobody(fault)) {
+    if (hasNoTarget(fault)) {
       const message = `${begins} has no possible target: ${toJoin} must join first`;
       return [{ code, path, message, hint: `Start it after ${latest}, or choose from other nodes.` }];
     }
     const up = nodes.filter(({ name }) => !absent.has(name) && !fault.targets.includes(name));
     if (!takesDown || keepsQuorum(stakeOf(up), stakeOf(nodes))) continue;
     const message =
-      `${begins} leaves ${figure((100 * stakeOf(up)) / stakeOf(nodes))} % of the stake up with ${toJoin} yet to join, ` +
+      `${begins} leaves ${stakePercent(up, nodes)} of the stake up with ${toJoin} yet to join, ` +
       "but more than half must stay up";
     return [{ code: "NR-PLAN-QUORUM", path, message, hint: `Start it after ${latest}, or add nodes.` }];
   }
@@ -177,7 +163,7 @@ function checkEarly(
 }
 
 /** Returns true if the choice found no node. The leader of the newest block doesn't count: the run chooses it. */
-function hasNobody({ options, targets }: PlannedFault): boolean {
+function hasNoTarget({ options, targets }: PlannedFault): boolean {
   return (
     targets.length === 0 && options !== undefined && "pick" in options.targets && options.targets.pick !== "leaders"
   );
@@ -202,14 +188,9 @@ function checkHolders(plan: Plan): Objection[] {
   const empty = da.members.flatMap((members, i) => (members.every((name) => late.has(name)) ? [i] : []));
   if (empty.length === 0) return [];
   const missing = [...new Set(empty.flatMap((i) => da.members[i] ?? []))].join(" and ");
-  return [
-    {
-      code,
-      path,
-      message:
-        `blobs are dispersed from the start of the drive, but ${empty.length} of ${da.members.length} subnetworks have no member ` +
-        `until ${missing} join, so no blob could be written`,
-      hint: "Choose latecomers that don't share a subnetwork, remove daWith, or add nodes.",
-    },
-  ];
+  const message =
+    `blobs are dispersed from the start of the drive, but ${empty.length} of ${da.members.length} subnetworks have no member ` +
+    `until ${missing} join, so no blob could be written`;
+  const hint = "Choose latecomers that don't share a subnetwork, remove daWith, or add nodes.";
+  return [{ code, path, message, hint }];
 }

@@ -1,19 +1,21 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import type { ChaosOptions, RandomRestarts } from "../options.ts";
-import { checkFault } from "./faults.ts";
+import { keepsQuorum } from "../targets.ts";
+import { checkDelayOrder, checkFault } from "./faults.ts";
 
 /**
  * Returns the nodes that random restarts may hit: those of the included roles without which more than half of the stake
  * stays up. A single validator is never one of them.
  */
 export function chaosTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): RosterEntry[] {
-  const total = nodes.reduce((sum, node) => sum + node.stake, 0);
+  const total = stakeOf(nodes);
   const validators = nodes.filter((node) => node.role === "validator").length;
   return nodes.filter((node) => {
     const included = node.role === "validator" ? restart.includeValidators && validators > 1 : restart.includeExecutors;
-    return included && 2 * (total - node.stake) > total;
+    return included && keepsQuorum(total - node.stake, total);
   });
 }
 
@@ -30,26 +32,13 @@ export function checkChaos(options: ChaosOptions, nodes: readonly RosterEntry[])
   ];
 }
 
-function checkDelays(restart: RandomRestarts): Objection[] {
-  const { minDelayMs, maxDelayMs, targetCooldownMs } = restart;
-  const findings: Objection[] = [];
-  if (minDelayMs > maxDelayMs) {
-    findings.push({
-      code: "NR-PLAN-DELAYS",
-      path: "options.restart.minDelayMs",
-      message: `minDelay ${formatDuration(minDelayMs)} is longer than maxDelay ${formatDuration(maxDelayMs)}`,
-      hint: `Use a minDelay of at most ${formatDuration(maxDelayMs)}, or a maxDelay of at least ${formatDuration(minDelayMs)}.`,
-    });
-  }
-  if (targetCooldownMs < minDelayMs) {
-    findings.push({
-      code: "NR-PLAN-DELAYS",
-      path: "options.restart.targetCooldownMs",
-      message: `targetCooldown ${formatDuration(targetCooldownMs)} is shorter than minDelay ${formatDuration(minDelayMs)}, so it would have no effect`,
-      hint: `Use a targetCooldown of at least ${formatDuration(minDelayMs)}.`,
-    });
-  }
-  return findings;
+function checkDelays({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): Objection[] {
+  const order = checkDelayOrder("options.restart", minDelayMs, maxDelayMs);
+  if (targetCooldownMs >= minDelayMs) return order;
+  const min = formatDuration(minDelayMs);
+  const message = `targetCooldown ${formatDuration(targetCooldownMs)} is shorter than minDelay ${min}, so it would have no effect`;
+  const hint = `Use a targetCooldown of at least ${min}.`;
+  return [...order, { code: "NR-PLAN-DELAYS", path: "options.restart.targetCooldownMs", message, hint }];
 }
 
 function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): Objection[] {
@@ -71,7 +60,7 @@ function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): O
     const message = "the only target is the single validator, but the chain stops without it";
     return refuse(message, "Call validators(3), or include executors.");
   }
-  const total = nodes.reduce((sum, node) => sum + node.stake, 0);
+  const total = stakeOf(nodes);
   const best = total - included.reduce((least, node) => Math.min(least, node.stake), total);
   return refuse(
     `no node can be restarted: at most ${figure((100 * best) / total)} % of the stake would stay up, and more than half must`,

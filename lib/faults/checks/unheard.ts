@@ -3,10 +3,10 @@ import { unheardFork } from "../../evidence/judgement/partition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import { kindOf } from "../kinds.ts";
 import type { PlannedFault } from "../schedule.ts";
-import { stakeOf } from "../targets.ts";
 
 /** A smaller chance of a fork isn't worth a warning. */
 const LEAST_CHANCE = 0.005;
@@ -14,34 +14,26 @@ const LEAST_CHANCE = 0.005;
 /** Warns if a restarted node may finalise its own blocks before its peers hear it again. */
 export function unheardRestarts(
   schedule: readonly PlannedFault[],
-  { consensus, topology: { nodes } }: Plan,
+  plan: Plan,
   nodeKind: Pick<NodeKind, "occupancy" | "unheardMs">,
 ): Objection[] {
+  const { consensus } = plan;
+  const { nodes } = plan.topology;
   const { unheardMs } = nodeKind;
   if (unheardMs === undefined || nodes.length === 1) return [];
   const stops = schedule.filter((fault) => kindOf(fault).takesDown === "stopped" && !kindOf(fault).joins);
   const restarted = new Set(stops.flatMap(({ targets }) => targets));
   const [richest] = nodes.filter(({ name }) => restarted.has(name)).toSorted((a, b) => b.stake - a.stake);
   if (!richest) return [];
-  const pace = (side: typeof nodes) =>
-    nodeKind.occupancy(
-      consensus,
-      side.map(({ stake }) => stake),
-      stakeOf(nodes),
-    );
-  const race = { own: pace([richest]), others: pace(nodes.filter((node) => node !== richest)) };
+  const others = nodes.filter((node) => node !== richest);
+  const race = { own: occupancyOf([richest], plan, nodeKind), others: occupancyOf(others, plan, nodeKind) };
   const fork = (k: number) => unheardFork({ ...race, k }, Math.ceil(unheardMs / consensus.slotMs));
   let safe = consensus.k;
   while (fork(safe) >= LEAST_CHANCE) safe++;
   if (safe === consensus.k) return [];
-  return [
-    {
-      code: "NR-PLAN-PARTITION",
-      path: "",
-      message:
-        `after ${richest.name} restarts, its blocks may reach nobody for ${formatDuration(unheardMs)}: in up to ` +
-        `${chance(fork(consensus.k))} of such restarts, it finalises its own chain (k ${consensus.k})`,
-      hint: `Use securityParam(${safe}), a lower activeSlotCoeff, or more nodes.`,
-    },
-  ];
+  const message =
+    `after ${richest.name} restarts, its blocks may reach nobody for ${formatDuration(unheardMs)}: in up to ` +
+    `${chance(fork(consensus.k))} of such restarts, it finalises its own chain (k ${consensus.k})`;
+  const hint = `Use securityParam(${safe}), a lower activeSlotCoeff, or more nodes.`;
+  return [{ code: "NR-PLAN-PARTITION", path: "", message, hint }];
 }

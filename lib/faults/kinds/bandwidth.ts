@@ -1,10 +1,10 @@
 import * as v from "valibot";
+import { parseQuantity } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import type { Read } from "../../plan/read.ts";
-import { refusal } from "../../plan/read.ts";
-import { figure, shown } from "../../plan/shown.ts";
+import { isNot, type Read } from "../../plan/read.ts";
+import { figure } from "../../plan/shown.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
@@ -22,15 +22,10 @@ export interface Bandwidth extends LinkFault {
 const LEAST_KBIT = 8;
 const MOST_KBIT = 10_000_000;
 const UNIT_KBIT = { kbit: 1, mbit: 1_000, gbit: 1_000_000 } as const;
-const RATE = /^(\d+(?:\.\d+)?)(kbit|mbit|gbit)$/;
 
 const fields = {
   ...LINK_FIELDS,
-  rate: {
-    key: "rateKbit",
-    schema: v.pipe(v.number(), v.minValue(LEAST_KBIT), v.maxValue(MOST_KBIT)),
-    read: readRate,
-  },
+  rate: { key: "rateKbit", schema: v.pipe(v.number(), v.minValue(LEAST_KBIT), v.maxValue(MOST_KBIT)), read: readRate },
 } as const satisfies Fields<Bandwidth>;
 type Options = OptionsOf<typeof fields>;
 
@@ -47,13 +42,10 @@ export const bandwidth: FaultKind<Options> = {
 };
 
 function readRate(call: string, value: unknown): Read<number> {
-  const [, amount, unit] = (typeof value === "string" && RATE.exec(value)) || [];
-  const kbit = Number((Number(amount) * UNIT_KBIT[unit as keyof typeof UNIT_KBIT]).toFixed(3));
+  const kbit = Number(parseQuantity(value, UNIT_KBIT)?.toFixed(3));
   if (kbit >= LEAST_KBIT && kbit <= MOST_KBIT) return { value: kbit };
-  return refusal(
-    `${call}: ${shown(value)} is not a rate from ${LEAST_KBIT}kbit to ${MOST_KBIT / UNIT_KBIT.gbit}gbit`,
-    'Write a rate such as "512kbit" or "1.5mbit".',
-  );
+  const wanted = `a rate from ${LEAST_KBIT}kbit to ${MOST_KBIT / UNIT_KBIT.gbit}gbit`;
+  return isNot(call, value, wanted, 'Write a rate such as "512kbit" or "1.5mbit".');
 }
 
 /**
@@ -63,12 +55,12 @@ function readRate(call: string, value: unknown): Read<number> {
  */
 async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
-  const narrow = linksInUse(ctx.cluster, conditions);
-  if (narrow.length === 0) return { done: false, seen: "no affected link has two running ends" };
-  const names = [...new Set(narrow.map(({ from }) => from))];
+  const limited = linksInUse(ctx.cluster, conditions);
+  if (limited.length === 0) return { done: false, seen: "no affected link has two running ends" };
+  const names = [...new Set(limited.map(({ from }) => from))];
   const counts = new Map(await Promise.all(names.map(async (name) => [name, await cluster.filtered?.(name)] as const)));
   let [packets, bytes, waited] = [0, 0, 0];
-  for (const { from, to, bandwidthKbit = 0 } of narrow) {
+  for (const { from, to, bandwidthKbit = 0 } of limited) {
     const out = counts.get(from)?.filter(({ peer, way }) => peer === to && way === "out") ?? [];
     // Another fault cuts this link completely.
     if (out.some(({ line }) => line === undefined)) continue;
@@ -79,7 +71,7 @@ async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]
     bytes += found.line?.bytes ?? 0;
     waited += (found.line?.waited ?? 0) + found.dropped;
   }
-  const seen = `${packets} packets came to ${narrow.length} lines, which carried ${(bytes / 1_000).toFixed(1)} kB`;
+  const seen = `${packets} packets came to ${limited.length} lines, which carried ${(bytes / 1_000).toFixed(1)} kB`;
   return waited > 0
     ? { done: true, value: `${seen}; they had to wait ${waited} times` }
     : { done: false, seen: `${seen}; none had to wait, because the lines can carry more` };

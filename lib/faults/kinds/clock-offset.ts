@@ -1,12 +1,11 @@
 import * as v from "valibot";
-import { type Duration, durationMs, formatDuration } from "../../core/duration.ts";
-import { errorText } from "../../core/errors.ts";
+import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { type Read, readDuration } from "../../plan/read.ts";
-import { type LastingFault, lasting, targets } from "../fields.ts";
+import { LASTING_FIELDS, type LastingFault } from "../fields.ts";
 import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
-import { CALL_TIMEOUT_MS, everyLook, gauge } from "../run/processes.ts";
+import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet } from "../run/processes.ts";
 
 export interface ClockOffset extends LastingFault {
   /** The offset, at least one slot: `"4s"` is ahead, `"-4s"` is behind. */
@@ -14,8 +13,7 @@ export interface ClockOffset extends LastingFault {
 }
 
 const fields = {
-  targets: targets("one"),
-  for: lasting,
+  ...LASTING_FIELDS,
   /** Positive is ahead, negative is behind. */
   offset: { key: "offsetMs", schema: v.pipe(v.number(), v.finite()), read: readOffset },
 } as const satisfies Fields<ClockOffset>;
@@ -31,14 +29,9 @@ export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
 
   check({ offsetMs }, { consensus: { slotMs } }) {
     if (Math.abs(offsetMs) >= slotMs) return [];
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: "offsetMs",
-        message: `a clock offset of ${formatDuration(Math.abs(offsetMs))} has no effect with slots of ${formatDuration(slotMs)}`,
-        hint: `Use an offset of at least ${formatDuration(slotMs)}, ahead or behind.`,
-      },
-    ];
+    const message = `a clock offset of ${formatDuration(Math.abs(offsetMs))} has no effect with slots of ${formatDuration(slotMs)}`;
+    const hint = `Use an offset of at least ${formatDuration(slotMs)}, ahead or behind.`;
+    return [{ code: "NR-PLAN-IMPOSSIBLE", path: "offsetMs", message, hint }];
   },
 
   size: ({ offsetMs }) => `${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? "ahead" : "behind"}`,
@@ -50,8 +43,7 @@ function readOffset(call: string, value: unknown): Read<number> {
     const read = readDuration(call, value.slice(1));
     return "value" in read ? { value: -read.value } : read;
   }
-  if (typeof value === "number" && Number.isFinite(value) && value !== 0)
-    return { value: Math.sign(value) * durationMs(Math.abs(value)) };
+  if (typeof value === "number" && Number.isFinite(value) && value !== 0) return { value };
   return readDuration(call, value);
 }
 
@@ -74,7 +66,7 @@ async function lookAtSlot(ctx: RunContext, target: string, offsetMs: number): Pr
   const { slotMs } = plan.consensus;
   const node = cluster.node(target);
   if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
-  try {
+  return orNotYet(signal, async () => {
     const slot = gauge(await node.client.metrics({ timeoutMs: CALL_TIMEOUT_MS, signal }), "time_current_slot");
     if (slot === null) return { done: false, seen: `${target} doesn't report its current slot` };
     const now = Math.floor((clock.now() - chainStart) / slotMs);
@@ -82,9 +74,6 @@ async function lookAtSlot(ctx: RunContext, target: string, offsetMs: number): Pr
     // The answer may arrive one slot after the node read its clock.
     const least = Math.max(1, Math.floor(Math.abs(offsetMs) / slotMs) - 1);
     const done = offsetMs > 0 ? slot - now >= least : now - slot >= least;
-    return done ? { done: true, value: seen } : { done: false, seen };
-  } catch (thrown) {
-    signal.throwIfAborted();
-    return { done: false, seen: errorText(thrown) };
-  }
+    return doneIf(done, seen);
+  });
 }

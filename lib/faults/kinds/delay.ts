@@ -1,8 +1,5 @@
 import * as v from "valibot";
 import { type Duration, formatDuration } from "../../core/duration.ts";
-import type { Look } from "../../core/wait.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
-import type { RunContext } from "../../model/run-context.ts";
 import { notNegative } from "../../plan/limits.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
@@ -40,14 +37,9 @@ export const delay: FaultKind<Options> = {
       return [{ code: "NR-PLAN-VALUE", path: "", message: "delay needs delay or jitter", hint }];
     }
     if (longest < slotMs) return [];
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: "delayMs",
-        message: `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}: every block would arrive too late to be built on`,
-        hint: `Keep delay and jitter together below ${formatDuration(slotMs / 2)}.`,
-      },
-    ];
+    const message = `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}: every block would arrive too late to be built on`;
+    const hint = `Keep delay and jitter together below ${formatDuration(slotMs / 2)}.`;
+    return [{ code: "NR-PLAN-IMPOSSIBLE", path: "delayMs", message, hint }];
   },
 
   size: ({ delayMs, jitterMs }) =>
@@ -72,7 +64,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
   let shortest: Trip | null = null;
   return {
     /** Measures the links before the fault, for about one slot at most. */
-    async before(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<void> {
+    async before(ctx, conditions) {
       const began = ctx.clock.now();
       for (let i = 0; i === 0 || (i < ROUNDS && ctx.clock.now() - began < ctx.plan.consensus.slotMs); i++) {
         const round = await probeAll(ctx, conditions, book);
@@ -82,7 +74,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
       }
     },
 
-    async look(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
+    async look(ctx, conditions) {
       const round = await probeAll(ctx, conditions, book);
       if ("failed" in round) return { done: false, seen: round.failed };
       const all = byPair(round.inForce);

@@ -1,12 +1,12 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import { HEALING_SLOTS } from "../../evidence/judgement/partition.ts";
-import type { Objection } from "../../model/workload.ts";
 import { positive } from "../../plan/limits.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { Act, FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
 import { type LinkBook, linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
+import { doneIf } from "../run/processes.ts";
 
 export interface Flap extends LinkFault {
   /** Length of each cut. */
@@ -43,17 +43,15 @@ export const flap: FaultKind<Options> = {
   },
 
   checkWritten({ cutMs, periodMs, forMs }) {
-    const problem = (path: string, message: string, hint: string): Objection[] => [
-      { code: "NR-PLAN-DELAYS", path, message, hint },
-    ];
     const [cut, period] = [formatDuration(cutMs), formatDuration(periodMs)];
     if (cutMs >= periodMs) {
       const message = `flap cuts links for ${cut} every ${period}, so they would never be up`;
-      return problem("cutMs", message, `Use a cut below ${period}, or partition.`);
+      return [{ code: "NR-PLAN-DELAYS", path: "cutMs", message, hint: `Use a cut below ${period}, or partition.` }];
     }
     if (forMs >= periodMs + cutMs) return [];
     const message = `flap lasts ${formatDuration(forMs)}, which is too short for two cuts of ${cut} every ${period}`;
-    return problem("forMs", message, `Use a duration (for) of at least ${formatDuration(periodMs + cutMs)}.`);
+    const hint = `Use a duration (for) of at least ${formatDuration(periodMs + cutMs)}.`;
+    return [{ code: "NR-PLAN-DELAYS", path: "forMs", message, hint }];
   },
 
   size: ({ cutMs, periodMs }) => `${formatDuration(cutMs)} of every ${formatDuration(periodMs)}`,
@@ -95,8 +93,7 @@ function flapAct(options: Options, targets: readonly string[], book: LinkBook): 
       // While the links change, the look shows neither state for certain.
       if (isCut === before && look.done === isCut && seen.at(-1) !== isCut) seen.push(isCut);
       const cuts = seen.filter(Boolean).length;
-      const what = `${cuts} cuts seen; ${look.done ? look.value : look.seen}`;
-      return cuts > 1 ? { done: true, value: what } : { done: false, seen: what };
+      return doneIf(cuts > 1, `${cuts} cuts seen; ${look.done ? look.value : look.seen}`);
     },
   };
 }

@@ -1,10 +1,11 @@
 import * as v from "valibot";
 import { figure } from "../../plan/shown.ts";
+import { stakeOf } from "../../plan/topology.ts";
 import { readNames } from "../fields.ts";
 import type { Act, FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
 import { connectedGroups } from "../links.ts";
 import { everyLook, lookForNewProcess } from "../run/processes.ts";
-import { candidates, keepsQuorum, nodeName, stakeOf } from "../targets.ts";
+import { candidates, keepsQuorum, nodeName } from "../targets.ts";
 
 export interface Join extends FaultTimes {
   /** Names of the nodes that start late. */
@@ -34,17 +35,10 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
   /** Checks that the network is connected without its latecomers. */
   check({ targets }, { topology: { nodes, layout } }) {
     const early = nodes.filter(({ name }) => !targets.includes(name));
-    const names = new Set(early.map(({ name }) => name));
-    const linked = early.map((node) => ({ ...node, neighbours: node.neighbours.filter((peer) => names.has(peer)) }));
-    if (connectedGroups(linked, []).length <= 1) return [];
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: "",
-        message: `the ${layout} is split until ${targets.join(", ")} ${targets.length === 1 ? "joins" : "join"}`,
-        hint: layout === "star" ? `Start the hub, ${nodes[0]?.name}, with the others.` : "Call networkFull().",
-      },
-    ];
+    if (connectedGroups(early).length <= 1) return [];
+    const message = `the ${layout} is split until ${targets.join(", ")} ${targets.length === 1 ? "joins" : "join"}`;
+    const hint = layout === "star" ? `Start the hub, ${nodes[0]?.name}, with the others.` : "Call networkFull().";
+    return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
   },
 
   act: (_options, targets) => joinAct(targets),

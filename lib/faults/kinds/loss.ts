@@ -2,17 +2,16 @@ import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { partitionConflict } from "../../evidence/judgement/partition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
-import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { fraction, type Plan, type PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import type { Read } from "../../plan/read.ts";
-import { refusal } from "../../plan/read.ts";
-import { chance, figure, shown } from "../../plan/shown.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
+import { isNot, type Read } from "../../plan/read.ts";
+import { chance, figure } from "../../plan/shown.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkConditions, linkPairs } from "../links.ts";
 import { linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
-import { stakeOf } from "../targets.ts";
 
 export interface Loss extends LinkFault {
   /** Probability that a message is lost: above 0, at most 1. */
@@ -21,7 +20,7 @@ export interface Loss extends LinkFault {
 
 const fields = {
   ...LINK_FIELDS,
-  loss: { key: "loss", schema: v.pipe(v.number(), v.gtValue(0), v.maxValue(1)), read: readLoss },
+  loss: { key: "loss", schema: fraction, read: readLoss },
 } as const satisfies Fields<Loss>;
 type Options = OptionsOf<typeof fields>;
 
@@ -42,11 +41,8 @@ export const loss: FaultKind<Options> = {
 };
 
 function readLoss(call: string, value: unknown): Read<number> {
-  if (typeof value === "number" && value > 0 && value <= 1) return { value };
-  return refusal(
-    `${call}: ${shown(value)} is not a number above 0 and at most 1`,
-    "Write a probability such as 0.05 for 5 %.",
-  );
+  if (v.is(fraction, value)) return { value };
+  return isNot(call, value, "a number above 0 and at most 1", "Write a probability such as 0.05 for 5 %.");
 }
 
 type Occupancy = Pick<NodeKind, "occupancy">;
@@ -56,23 +52,18 @@ type Occupancy = Pick<NodeKind, "occupancy">;
  */
 const WARNED_FROM = 1e-3;
 /** Messages that a node needs to catch up over one link: a block, the request for missing ones, and the answer. */
-const TO_CATCH_UP = { heard: 2, said: 1 };
+const TO_CATCH_UP = { received: 2, sent: 1 };
 
 /** Finds a loss that could isolate a node until both sides have made k blocks, like a long partition. */
 function heavyLoss(fault: Options, plan: Plan, nodeKind: Occupancy): Objection[] {
   const { slotMs, k } = plan.consensus;
   const worst = chanceApart(fault, plan, nodeKind);
   if (worst.chance <= WARNED_FROM) return [];
-  return [
-    {
-      code: "NR-PLAN-PARTITION",
-      path: "loss",
-      message:
-        `a loss of ${figure(100 * fault.loss)} % for ${Math.ceil(fault.forMs / slotMs)} slots (${formatDuration(fault.forMs)}) can split the network like a partition: ` +
-        `${worst.node} catches up with the others in only ${chance(worst.catchesUp)} of the slots, and agreement fails in about ${chance(worst.chance)} of such runs (k ${k})`,
-      hint: `Use a loss of at most ${figure(mostLoss(fault, plan, nodeKind))}, a shorter duration, more links, a larger securityParam, or expectDivergence().`,
-    },
-  ];
+  const message =
+    `a loss of ${figure(100 * fault.loss)} % for ${Math.ceil(fault.forMs / slotMs)} slots (${formatDuration(fault.forMs)}) can split the network like a partition: ` +
+    `${worst.node} catches up with the others in only ${chance(worst.catchesUp)} of the slots, and agreement fails in about ${chance(worst.chance)} of such runs (k ${k})`;
+  const hint = `Use a loss of at most ${figure(mostLoss(fault, plan, nodeKind))}, a shorter duration, more links, a larger securityParam, or expectDivergence().`;
+  return [{ code: "NR-PLAN-PARTITION", path: "loss", message, hint }];
 }
 
 /** Returns the node that the fault is most likely to isolate for long enough, with the probability. */
@@ -84,15 +75,15 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
     linkConditions(links, fault, targets, nodes).map(({ from, to, loss }) => [`${from}>${to}`, loss]),
   );
   const slots = Math.ceil(fault.forMs / plan.consensus.slotMs);
-  const sorts = Map.groupBy(nodes, (node) => `${node.stake} ${catchesUp(node, losses)}`);
+  const groups = Map.groupBy(nodes, (node) => `${node.stake} ${catchesUp(node, losses)}`);
   let worst = { node: "", catchesUp: 1, chance: 0 };
   let total = 0;
-  for (const sort of sorts.values()) {
-    const [node] = sort;
+  for (const group of groups.values()) {
+    const [node] = group;
     if (!node) continue;
-    const each = apart(node, catchesUp(node, losses), slots, plan, nodeKind);
-    total += sort.length * each;
-    if (each > worst.chance) worst = { node: node.name, catchesUp: catchesUp(node, losses), chance: each };
+    const risk = apart(node, catchesUp(node, losses), slots, plan, nodeKind);
+    total += group.length * risk;
+    if (risk > worst.chance) worst = { node: node.name, catchesUp: catchesUp(node, losses), chance: risk };
   }
   return { ...worst, chance: Math.min(1, total) };
 }
@@ -100,9 +91,9 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
 /** Returns the probability that a node catches up with any of its neighbours in a slot. */
 function catchesUp({ name, neighbours }: PlannedNode, losses: ReadonlyMap<string, number>): number {
   const fails = neighbours.map((peer) => {
-    const heard = 1 - (losses.get(`${peer}>${name}`) ?? 0);
-    const said = 1 - (losses.get(`${name}>${peer}`) ?? 0);
-    return 1 - heard ** TO_CATCH_UP.heard * said ** TO_CATCH_UP.said;
+    const received = 1 - (losses.get(`${peer}>${name}`) ?? 0);
+    const sent = 1 - (losses.get(`${name}>${peer}`) ?? 0);
+    return 1 - received ** TO_CATCH_UP.received * sent ** TO_CATCH_UP.sent;
   });
   return 1 - fails.reduce((product, fail) => product * fail, 1);
 }
@@ -110,16 +101,15 @@ function catchesUp({ name, neighbours }: PlannedNode, losses: ReadonlyMap<string
 /**
  * Returns the most likely way in which a node is isolated for several slots in a row while both sides make k blocks.
  */
-function apart(node: PlannedNode, each: number, slots: number, plan: Plan, nodeKind: Occupancy): number {
+function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, nodeKind: Occupancy): number {
   const { consensus, topology } = plan;
-  if (each >= 1) return 0;
-  const total = stakeOf(topology.nodes);
-  const rest = topology.nodes.filter((other) => other !== node).map(({ stake }) => stake);
+  if (perSlot >= 1) return 0;
+  const rest = topology.nodes.filter((other) => other !== node);
   if (rest.length === 0) return 0;
-  const sides = [nodeKind.occupancy(consensus, [node.stake], total), nodeKind.occupancy(consensus, rest, total)];
+  const sides = [[node], rest].map((side) => occupancyOf(side, plan, nodeKind));
   let most = 0;
   for (let n = Math.min(consensus.k - 1, slots); n <= slots; n++) {
-    const inRow = (1 - each) ** n * (1 + (slots - n) * each);
+    const inRow = (1 - perSlot) ** n * (1 + (slots - n) * perSlot);
     if (inRow < WARNED_FROM / 1_000) break;
     most = Math.max(most, Math.min(1, inRow) * partitionConflict({ sides, k: consensus.k }, n));
   }

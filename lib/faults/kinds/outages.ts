@@ -1,8 +1,6 @@
-import { type LastingFault, lasting, targets } from "../fields.ts";
-import type { FaultKind, Fields, OptionsOf } from "../kind.ts";
-import { everyLook, startAll } from "../run/processes.ts";
-
-const fields = { targets: targets("one"), for: lasting } satisfies Fields<LastingFault>;
+import { LASTING_FIELDS } from "../fields.ts";
+import type { FaultKind, OptionsOf } from "../kind.ts";
+import { everyLook, onAll, startAll } from "../run/processes.ts";
 
 /** Shuts processes down, and starts them again at the end. */
 export const stop = outage("stop");
@@ -10,16 +8,14 @@ export const stop = outage("stop");
 export const kill = outage("kill");
 
 /** Evidence of an outage: no process. */
-function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof fields>> {
+function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof LASTING_FIELDS>> {
   return {
-    fields,
+    fields: LASTING_FIELDS,
     needs: [`node.${how}`],
     takesDown: "stopped",
     links: null,
     act: (_options, targets) => ({
-      async begin({ cluster, signal }) {
-        await Promise.all(targets.map((target) => cluster.control[how](target, signal)));
-      },
+      begin: (ctx) => onAll(ctx, how, targets),
       look: ({ cluster }) =>
         everyLook(targets, async (target) => {
           const { alive, identity } = await cluster.observe(target);

@@ -1,10 +1,7 @@
 import * as v from "valibot";
 import type { Duration } from "../../core/duration.ts";
 import type { PlannedNode } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
-import type { Read } from "../../plan/read.ts";
-import { refusal } from "../../plan/read.ts";
-import { shown } from "../../plan/shown.ts";
+import { isNot, type Read } from "../../plan/read.ts";
 import { isNames, lasting, oneWay, targets } from "../fields.ts";
 import type { FaultKind, FaultTimes, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linksAct } from "../run/links.ts";
@@ -54,23 +51,21 @@ export const partition: FaultKind<Options> = {
   links,
 
   checkWritten({ groups, targets }, nodes) {
-    const problem = (path: string, message: string, hint: string): Objection[] => [
-      { code: "NR-PLAN-VALUE", path, message, hint },
-    ];
     const named = (groups ?? []).flat();
     const twice = named.find((name, i) => named.indexOf(name) !== i);
-    if (twice !== undefined)
-      return problem("groups", `${twice} is on two sides of the partition`, "Name it only once.");
+    if (twice !== undefined) {
+      const message = `${twice} is on two sides of the partition`;
+      return [{ code: "NR-PLAN-VALUE", path: "groups", message, hint: "Name it only once." }];
+    }
     const cutOff = mostTargets(targets, nodes).length;
     const sides = groups
       ? groups.filter((group) => group.length > 0).length + (named.length < nodes.length ? 1 : 0)
       : Number(cutOff > 0) + Number(cutOff < nodes.length);
     if (sides >= 2) return [];
-    return problem(
-      "",
-      `the partition of these ${nodes.length} nodes has only one side`,
-      nodes.length < 3 ? "Name the nodes of one side, or use at least 3 nodes." : "Leave some nodes to the other side.",
-    );
+    const message = `the partition of these ${nodes.length} nodes has only one side`;
+    const hint =
+      nodes.length < 3 ? "Name the nodes of one side, or use at least 3 nodes." : "Leave some nodes to the other side.";
+    return [{ code: "NR-PLAN-VALUE", path: "", message, hint }];
   },
 
   whom: (options, targets, nodes) =>
@@ -92,10 +87,7 @@ function sidesOf(
 }
 
 function readGroups(call: string, value: unknown): Read<string[][]> {
-  if (Array.isArray(value) && value.length > 0 && value.every(isNames))
-    return { value: value.map((names) => [...names]) };
-  return refusal(
-    `${call}: ${shown(value)} is not a list of sides`,
-    'Write [["validator-0"], ["validator-1", "validator-2"]].',
-  );
+  const isList = Array.isArray(value) && value.length > 0 && value.every(isNames);
+  if (isList) return { value: value.map((names) => [...names]) };
+  return isNot(call, value, "a list of sides", 'Write [["validator-0"], ["validator-1", "validator-2"]].');
 }

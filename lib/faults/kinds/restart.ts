@@ -10,11 +10,11 @@ export const restart: FaultKind<OptionsOf<typeof fields>> = {
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,
-  act: (_options, targets) => restartAct(targets),
+  act: restartAct,
 };
 
 /** Restarts nodes: SIGTERM, a grace period, SIGKILL, then a start. Evidence: new processes that answer. */
-export function restartAct(targets: readonly string[]): Act {
+export function restartAct(_options: unknown, targets: readonly string[]): Act {
   const before = new Map<string, string | null>();
   return {
     async begin({ cluster, signal }) {

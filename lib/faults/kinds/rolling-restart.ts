@@ -33,5 +33,5 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
     return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Use restart, or choose other nodes." }];
   },
 
-  act: (_options, targets) => restartAct(targets),
+  act: restartAct,
 };

@@ -1,15 +1,12 @@
-import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { type LastingFault, lasting, targets } from "../fields.ts";
-import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
-import { CALL_TIMEOUT_MS, everyLook, gauge, startAll } from "../run/processes.ts";
-
-const fields = { targets: targets("one"), for: lasting } satisfies Fields<LastingFault>;
+import { LASTING_FIELDS } from "../fields.ts";
+import type { Act, FaultKind, OptionsOf } from "../kind.ts";
+import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet, startAll } from "../run/processes.ts";
 
 /** Deletes the state of nodes, which must then fetch the whole chain again. */
-export const wipe: FaultKind<OptionsOf<typeof fields>> = {
-  fields,
+export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
+  fields: LASTING_FIELDS,
   needs: ["node.stop", "disk.wipe"],
   takesDown: "stopped",
   links: null,
@@ -58,7 +55,7 @@ async function lookForFreshChain(
   // Without metrics of the chain, the empty disk is the only evidence.
   if (!nodeKind.metrics?.length && cluster.hasState)
     return { done: true, value: `${target} started with an empty disk` };
-  try {
+  return orNotYet(signal, async () => {
     const metrics = await node.client.metrics({ timeoutMs: CALL_TIMEOUT_MS, signal });
     const added = gauge(metrics, "consensus_processed_blocks");
     const height = gauge(metrics, "consensus_tip_height");
@@ -66,9 +63,6 @@ async function lookForFreshChain(
       return { done: false, seen: `${target} doesn't report how many blocks it processed` };
     }
     const seen = `${target} has processed ${added} blocks since its start and is at height ${height}`;
-    return height > 0 && added >= height ? { done: true, value: seen } : { done: false, seen };
-  } catch (thrown) {
-    signal.throwIfAborted();
-    return { done: false, seen: errorText(thrown) };
-  }
+    return doneIf(height > 0 && added >= height, seen);
+  });
 }

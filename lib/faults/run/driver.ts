@@ -10,6 +10,8 @@ import type { ChaosOptions } from "../options.ts";
 import { FaultRun } from "./fault-run.ts";
 import { LinkBook } from "./links.ts";
 
+type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
+
 /** Injects faults on a schedule that follows from the seed. */
 export class ChaosWorkload implements Workload {
   readonly name: string;
@@ -36,29 +38,22 @@ export class ChaosWorkload implements Workload {
 
   /** Completes the faults that were still open when the drive ended. */
   async settle(ctx: RunContext): Promise<void> {
-    await Promise.all([...this.#runs.values()].filter(({ isOpen }) => isOpen).map((fault) => fault.seeThrough(ctx)));
+    await Promise.all([...this.#runs.values()].filter(({ isOpen }) => isOpen).map((fault) => fault.complete(ctx)));
   }
 
   async #follow(ctx: RunContext, schedule: readonly ForeseenFault[], from: number, tasks: TaskSet): Promise<void> {
     const { clock, signal } = ctx;
-    const rows = Map.groupBy(
-      schedule.filter(({ follows }) => follows),
-      ({ follows }) => follows?.fault ?? "",
-    );
+    const successors = new Map(schedule.map((planned) => [planned.follows?.fault, planned]));
     for (const planned of schedule) {
       if (planned.follows) continue;
       await clock.sleep(Math.max(0, from + planned.at - clock.now()), signal);
-      tasks.add(this.#runRow(ctx, planned, rows));
+      tasks.add(this.#runSequence(ctx, planned, ({ fault }) => successors.get(fault)));
     }
   }
 
   /** Runs a fault and then those that follow it, one after another. */
-  async #runRow(
-    ctx: RunContext,
-    first: ForeseenFault,
-    rows: ReadonlyMap<string, readonly ForeseenFault[]>,
-  ): Promise<void> {
-    for (let next: ForeseenFault | undefined = first; next; next = rows.get(next.fault)?.[0]) {
+  async #runSequence(ctx: RunContext, first: ForeseenFault, after: Successor): Promise<void> {
+    for (let next: ForeseenFault | undefined = first; next; next = after(next)) {
       if (next.follows) await ctx.clock.sleep(next.follows.pauseMs, ctx.signal);
       await this.#runOne(ctx, next);
     }
@@ -73,12 +68,7 @@ export class ChaosWorkload implements Workload {
       return;
     }
     const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
-    const run = new FaultRun(
-      planned,
-      planned.targets,
-      kindOf(planned).act(planned.options, planned.targets, this.#links),
-      others,
-    );
+    const run = new FaultRun(planned, kindOf(planned).act(planned.options, planned.targets, this.#links), others);
     this.#runs.set(planned.fault, run);
     await run.run(ctx);
   }
@@ -98,9 +88,8 @@ export class ChaosWorkload implements Workload {
       if (!first) return "none of its links has two running ends";
       return `${first.planned.name} is not running: ${first.why ?? "it was never started"}`;
     }
-    const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen);
-    const faults = open.map((run) => ({ ...run.planned, targets: run.targets }));
-    const unfit = whyUnfit(planned, { open: faults, stopped, toJoin }, nodes, this.#options.maxUnavailable);
+    const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);
+    const unfit = whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable);
     if (unfit !== null) return unfit;
     const left = driveEnds - clock.now();
     const { slotMs } = plan.consensus;

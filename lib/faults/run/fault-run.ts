@@ -21,11 +21,7 @@ type Phase = "planned" | "begun" | "ended" | "over";
  */
 export class FaultRun {
   readonly planned: PlannedFault;
-  readonly targets: readonly string[];
-  /** Resolves when the fault is over, whatever its outcome. */
-  readonly over: Promise<void>;
   readonly #act: Act;
-  readonly #finish: () => void;
   readonly #heldByOthers: () => ReadonlySet<string>;
   #phase: Phase = "planned";
   #effective = false;
@@ -36,19 +32,10 @@ export class FaultRun {
   #recovery: Recovery | null = null;
 
   /** @param heldByOthers returns the nodes that other faults hold now, which would explain a chain that stands still */
-  constructor(
-    planned: PlannedFault,
-    targets: readonly string[],
-    act: Act,
-    heldByOthers: () => ReadonlySet<string> = () => new Set(),
-  ) {
+  constructor(planned: PlannedFault, act: Act, heldByOthers: () => ReadonlySet<string>) {
     this.planned = planned;
-    this.targets = targets;
     this.#act = act;
     this.#heldByOthers = heldByOthers;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.over = promise;
-    this.#finish = resolve;
   }
 
   /** True from the start of the fault until it is over. */
@@ -66,11 +53,8 @@ export class FaultRun {
     const { clock, events, signal } = ctx;
     this.#phase = "begun";
     this.#startedAt = clock.now();
-    events.emit("fault.started", {
-      fault: this.planned.fault,
-      kind: this.planned.kind,
-      target: this.targets.join(", "),
-    });
+    const { fault, kind, targets } = this.planned;
+    events.emit("fault.started", { fault, kind, target: targets.join(", ") });
     try {
       await this.#act.begin(ctx);
       await this.#hold(ctx);
@@ -81,13 +65,13 @@ export class FaultRun {
       await this.#giveUp(ctx, errorText(thrown));
       throw thrown;
     }
-    await this.#seeAfterwards(ctx);
+    await this.#verify(ctx);
   }
 
   /** Completes a fault that was open when the drive ended; the run has undone it. Rejects only if the signal aborts. */
-  async seeThrough(ctx: RunContext): Promise<void> {
+  async complete(ctx: RunContext): Promise<void> {
     if (this.#phase === "begun") this.#ended(ctx);
-    await this.#seeAfterwards(ctx);
+    await this.#verify(ctx);
   }
 
   /** Waits for the fault's duration while looking for its effect. */
@@ -108,7 +92,7 @@ export class FaultRun {
     events.emit("fault.ended", { fault: this.planned.fault });
   }
 
-  async #seeAfterwards(ctx: RunContext): Promise<void> {
+  async #verify(ctx: RunContext): Promise<void> {
     const { plan, signal } = ctx;
     if (this.#phase !== "ended" || !this.#recovery) return;
     try {
@@ -117,7 +101,7 @@ export class FaultRun {
       }
       if (this.#effective) await this.#awaitHealing(ctx, this.#recovery);
       else if (!this.#missed) ctx.events.emit("fault.ineffective", { fault: this.planned.fault, seen: NOT_IN_TIME });
-      this.#close();
+      this.#phase = "over";
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError)) throw thrown;
@@ -128,11 +112,11 @@ export class FaultRun {
   /** Records whether the effect was seen. A missing effect is evidence, not an error. */
   async #awaitEffect(ctx: RunContext, timeoutMs: number): Promise<void> {
     const { clock, events, plan, signal } = ctx;
-    const { fault, kind } = this.planned;
+    const { fault, kind, targets } = this.planned;
     try {
       const seen = await waitFor({
         clock,
-        what: `an effect of the ${kind} of ${this.targets.join(", ")}`,
+        what: `an effect of the ${kind} of ${targets.join(", ")}`,
         timeoutMs,
         intervalMs: Math.min(100, plan.consensus.slotMs / 4),
         signal,
@@ -182,14 +166,8 @@ export class FaultRun {
       if (look.done) events.emit("fault.effective", { fault, seen: look.value });
       this.#effective = look.done;
     }
-    if (this.#effective) events.emit("fault.unhealed", { fault, seen: why });
-    else events.emit("fault.ineffective", { fault, seen: why });
-    this.#close();
-  }
-
-  #close(): void {
+    events.emit(this.#effective ? "fault.unhealed" : "fault.ineffective", { fault, seen: why });
     this.#phase = "over";
-    this.#finish();
   }
 }
 

@@ -53,13 +53,13 @@ export class LinkBook {
     signal: AbortSignal,
   ): Promise<void> {
     this.#faults.set(fault, conditions);
-    return this.#tell(control, signal);
+    return this.#apply(control, signal);
   }
 
   /** Removes the conditions of a fault. */
   lift(control: NodeControl, fault: object, signal: AbortSignal): Promise<void> {
     this.#faults.delete(fault);
-    return this.#tell(control, signal);
+    return this.#apply(control, signal);
   }
 
   /** Returns the conditions last applied, for all faults together. The array is the same until the next change. */
@@ -67,12 +67,12 @@ export class LinkBook {
     return this.#inForce;
   }
 
-  #tell(control: NodeControl, signal: AbortSignal): Promise<void> {
-    const told = this.#last.then(() => {
+  #apply(control: NodeControl, signal: AbortSignal): Promise<void> {
+    const applied = this.#last.then(() => {
       this.#inForce = combined(this.#faults.values());
       return control.setLinks(this.#inForce, signal);
     });
-    this.#last = told.catch(() => undefined); // The caller gets the error. The next change is still applied.
-    return told;
+    this.#last = applied.catch(() => undefined); // The caller gets the error. The next change is still applied.
+    return applied;
   }
 }

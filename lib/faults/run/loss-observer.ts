@@ -1,10 +1,9 @@
-import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
 import { bothWays, byPair, type Pairs, peersOf, probeAll, type Trip } from "./probes.ts";
-import { everyLook } from "./processes.ts";
+import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
  * Looks for loss: in the kernels' packet counts if there are any, else in probes that don't come back. If the fault
@@ -20,9 +19,10 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
       others = byPair(book.inForce());
     },
 
-    async look(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
+    async look(ctx, conditions) {
       if (ctx.cluster.filtered) return lookAtFilters(ctx, conditions);
-      if (!oneWay && conditions.every(({ loss }) => loss === 1)) return lookForCut(ctx, conditions);
+      const total = conditions.every(({ loss }) => loss === 1);
+      if (!oneWay && total) return lookForCut(ctx, conditions);
       const round = await probeAll(ctx, conditions, book);
       if ("failed" in round) return { done: false, seen: round.failed };
       const lost = round.trips.filter(({ ms }) => ms === null).length;
@@ -34,11 +34,10 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
         tally.withoutIt += chanceOfLoss(trip, others);
       }
       const seen = `${tally.lost} of ${tally.sent} probes were lost`;
-      const total = conditions.every(({ loss }) => loss === 1);
       const done = total
         ? round.trips.length > 0 && lost === round.trips.length
         : tally.lost > 0 && tally.lost >= (tally.expected + tally.withoutIt) / 2;
-      return done ? { done: true, value: seen } : { done: false, seen };
+      return doneIf(done, seen);
     },
   };
 }
@@ -72,8 +71,6 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   return { done: false, seen: `${seen}, but none yet on the way to ${without.join(", ")}` };
 }
 
-const CALL_TIMEOUT_MS = 2_000;
-
 /**
  * Checks that no node has more peers than running neighbours on its own side of the cut. At least one cut link must
  * have two running ends, because a stopped peer would be missing anyway.
@@ -82,19 +79,20 @@ async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[])
   const cut = peersOf(conditions);
   const running = new Map(ctx.cluster.running().map((node) => [node.planned.name, node]));
   const cutOff = [...running.values()]
-    .map((node) => ({ node, there: node.planned.neighbours.filter((peer) => running.has(peer)) }))
-    .map(({ node, there }) => ({ node, there, lost: there.filter((peer) => cut.get(node.planned.name)?.has(peer)) }))
+    .map((node) => ({ node, present: node.planned.neighbours.filter((peer) => running.has(peer)) }))
+    .map(({ node, present }) => ({
+      node,
+      present,
+      lost: present.filter((peer) => cut.get(node.planned.name)?.has(peer)),
+    }))
     .filter(({ lost }) => lost.length > 0);
   if (cutOff.length === 0) return { done: false, seen: "no cut link has two running ends" };
-  return everyLook(cutOff, async ({ node, there, lost }) => {
-    try {
+  return everyLook(cutOff, ({ node, present, lost }) =>
+    orNotYet(ctx.signal, async () => {
       const { peers } = await node.client.networkInfo({ timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal });
       const { name, neighbours } = node.planned;
       const seen = `${name} has ${peers} of ${neighbours.length} peers`;
-      return peers <= there.length - lost.length ? { done: true, value: seen } : { done: false, seen };
-    } catch (thrown) {
-      ctx.signal.throwIfAborted();
-      return { done: false, seen: errorText(thrown) };
-    }
-  });
+      return doneIf(peers <= present.length - lost.length, seen);
+    }),
+  );
 }

@@ -5,10 +5,34 @@ import type { RunContext } from "../../model/run-context.ts";
 /** Longest wait for a node's answer. */
 export const CALL_TIMEOUT_MS = 2_000;
 
-/** Starts those of the nodes that are stopped. */
-export async function startAll({ cluster, signal }: RunContext, targets: readonly string[]): Promise<void> {
-  const stopped = targets.filter((target) => cluster.node(target).state === "stopped");
-  await Promise.all(stopped.map((target) => cluster.control.start(target, signal)));
+/** Sends the same control call to all targets concurrently. */
+export async function onAll(
+  { cluster, signal }: RunContext,
+  call: "start" | "stop" | "kill" | "pause" | "resume",
+  targets: readonly string[],
+): Promise<void> {
+  await Promise.all(targets.map((target) => cluster.control[call](target, signal)));
+}
+
+/** Starts the targets that are stopped. */
+export async function startAll(ctx: RunContext, targets: readonly string[]): Promise<void> {
+  const stopped = targets.filter((target) => ctx.cluster.node(target).state === "stopped");
+  await onAll(ctx, "start", stopped);
+}
+
+/** Returns the result of a check whose description is the same whether or not it passed. */
+export function doneIf(done: boolean, seen: string): Look<string> {
+  return done ? { done, value: seen } : { done, seen };
+}
+
+/** Runs a check that queries a node. A failed request counts as "not yet", unless the signal has aborted. */
+export async function orNotYet(signal: AbortSignal, check: () => Promise<Look<string>>): Promise<Look<string>> {
+  try {
+    return await check();
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return { done: false, seen: errorText(thrown) };
+  }
 }
 
 /** Combines the looks at all items into one, which is done when all of them are. */

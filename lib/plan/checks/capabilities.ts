@@ -3,7 +3,7 @@ import type { Deployer } from "../../model/deployer.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import { knownPieces } from "../pieces.ts";
+import { knownWorkloads } from "../pieces.ts";
 import type { Finding } from "../problem.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";
@@ -25,9 +25,7 @@ export function needsOf(
   registry: Pick<Registry, "workloads">,
   customs: Pick<Customs, "workloads">,
 ): readonly { readonly name: string; readonly capabilities: readonly Capability[] }[] {
-  const known = new Map(
-    knownPieces(plan.workloads, registry.workloads).map(({ piece, kind, options }) => [piece, kind.needs(options)]),
-  );
+  const known = new Map(knownWorkloads(plan, registry).map(({ piece, kind, options }) => [piece, kind.needs(options)]));
   return plan.workloads.map((piece) => ({
     name: piece.name,
     capabilities: known.get(piece) ?? customs.workloads.get(piece.name)?.needs ?? [],
@@ -67,58 +65,39 @@ export function checkCapabilities(
     if (users.length === 0 && nodeControl && row.capability === "node.restart") {
       users.push({ path: "nodeControl", who: "node control needs" });
     }
+    const { why, hint } = whyUnsupported(row, backend, nodeKind, registry);
     return users.map(({ path, who }): Finding => {
-      if (row.backend && nodeKind.capabilities.includes(row.capability)) {
-        return needsHelp(row.capability, { path, who }, backend, nodeKind, registry);
-      }
-      if (backend.attaches) return needsOwnNetwork(row.capability, { path, who });
-      const lacking = row.backend ? `the node kind ${nodeKind.name}` : `the backend ${backend.name}`;
-      const others = row.backend
-        ? [...registry.nodeKinds.values()].filter((kind) => kind.capabilities.includes(row.capability))
-        : [...registry.deployers.values()].filter((other) => other.capabilities().includes(row.capability));
-      const names = others.map((other) => other.name).join(", ");
-      const noun = row.backend ? "node kind" : "backend";
-      return {
-        code: "NR-PLAN-CAPABILITY",
-        path,
-        message: `${who} ${row.capability}, but ${lacking} can't do that`,
-        hint: names === "" ? `No ${noun} can: remove it.` : `Use a ${noun} that can: ${names}.`,
-      };
+      return { code: "NR-PLAN-CAPABILITY", path, message: `${who} ${row.capability}, ${why}`, hint };
     });
   });
 }
 
-/** Returns the problem of a capability that would change the nodes of an attached network. */
-function needsOwnNetwork(
-  capability: Capability,
-  { path, who }: { readonly path: string; readonly who: string },
-): Finding {
-  return {
-    code: "NR-PLAN-CAPABILITY",
-    path,
-    message: `${who} ${capability}, but a run doesn't change the nodes of a network that it attaches to`,
-    hint: "Remove it, or deploy a new network for the plan: nomos-run run.",
-  };
+/** Explains why a capability is missing, and suggests the backends or node kinds that have it. */
+function whyUnsupported(
+  { capability, ...has }: CapabilityRow,
+  backend: Backend,
+  nodeKind: Pick<NodeKind, "name" | "capabilities">,
+  registry: Registry,
+): { readonly why: string; readonly hint: string } {
+  const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
+  if (has.backend && nodeKind.capabilities.includes(capability)) {
+    const why = `which the backend ${backend.name} leaves to the nodes, but nodes of the kind ${nodeKind.name} can't do that`;
+    const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
+    return { why, hint: useInstead("backend", others, "does it for them") };
+  }
+  if (backend.attaches) {
+    const why = "but a run doesn't change the nodes of a network that it attaches to";
+    return { why, hint: "Remove it, or deploy a new network for the plan: nomos-run run." };
+  }
+  if (!has.backend)
+    return { why: `but the backend ${backend.name} can't do that`, hint: useInstead("backend", backends) };
+  const kinds = [...registry.nodeKinds.values()].filter((kind) => kind.capabilities.includes(capability));
+  return { why: `but the node kind ${nodeKind.name} can't do that`, hint: useInstead("node kind", kinds) };
 }
 
-/** Returns the problem of a capability that the backend leaves to the nodes, when these lack it. */
-function needsHelp(
-  capability: Capability,
-  { path, who }: { readonly path: string; readonly who: string },
-  backend: Backend,
-  nodeKind: Pick<NodeKind, "name">,
-  registry: Registry,
-): Finding {
-  const others = [...registry.deployers.values()].filter(
-    (other) => other.capabilities().includes(capability) && !other.needsNodes.includes(capability) && !other.nodeKinds,
-  );
-  const names = others.map(({ name }) => name).join(", ");
-  return {
-    code: "NR-PLAN-CAPABILITY",
-    path,
-    message: `${who} ${capability}, which the backend ${backend.name} leaves to the nodes, but nodes of the kind ${nodeKind.name} can't do that`,
-    hint: names === "" ? "No backend does it for them: remove it." : `Use a backend that does it for them: ${names}.`,
-  };
+function useInstead(noun: string, others: readonly { readonly name: string }[], verb = "can"): string {
+  if (others.length === 0) return `No ${noun} ${verb}: remove it.`;
+  return `Use a ${noun} that ${verb}: ${others.map(({ name }) => name).join(", ")}.`;
 }
 
 /** Formats limits for people: `512 MiB of memory, 0.5 processors`. */
@@ -136,14 +115,9 @@ export function limitsWithoutEffect(
 ): Finding[] {
   if (!limits || holdsLimits) return [];
   const others = [...deployers.values()].filter((other) => other.holdsLimits).map((other) => other.name);
-  return [
-    {
-      code: "NR-PLAN-LIMITS",
-      path: "topology.limits",
-      message: `the backend ${name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`,
-      hint: others.length === 0 ? "Remove them." : `Use a backend that can: ${others.join(", ")}.`,
-    },
-  ];
+  const message = `the backend ${name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`;
+  const hint = others.length === 0 ? "Remove them." : `Use a backend that can: ${others.join(", ")}.`;
+  return [{ code: "NR-PLAN-LIMITS", path: "topology.limits", message, hint }];
 }
 
 /** Warns of a URL for metrics that the plan's nodes never push to. */
@@ -153,12 +127,6 @@ export function ingestWithoutEffect(
 ): Finding[] {
   if (observability?.metricsOtlpIngestUrl === undefined || pushesMetrics) return [];
   const message = `nodes of the kind ${name} push no metrics, so the OTLP ingest URL has no effect`;
-  return [
-    {
-      code: "NR-PLAN-NODE-KIND",
-      path: "observability.metricsOtlpIngestUrl",
-      message,
-      hint: "Let Prometheus scrape them, or use real nodes.",
-    },
-  ];
+  const hint = "Let Prometheus scrape them, or use real nodes.";
+  return [{ code: "NR-PLAN-NODE-KIND", path: "observability.metricsOtlpIngestUrl", message, hint }];
 }

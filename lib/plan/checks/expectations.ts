@@ -1,10 +1,10 @@
 import type { NodeKind } from "../../model/node-kind.ts";
-import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { AttachMeans, Forecast, WorkloadKind } from "../../model/workload.ts";
-import { didYouMean } from "../nearest.ts";
-import { findingsAt, type KnownPiece, knownPieces, nodeKindOf } from "../pieces.ts";
-import type { Finding, WrongParts } from "../problem.ts";
+import type { AttachMeans, Forecast } from "../../model/workload.ts";
+import { available } from "../nearest.ts";
+import { builtInKind, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
+import { type Finding, type WrongParts, within } from "../problem.ts";
 import { shown } from "../shown.ts";
 import type { WrittenDocument, WrittenPiece } from "../written.ts";
 
@@ -13,29 +13,22 @@ export function checkNames(
   document: Pick<WrittenDocument, "workloads" | "expectations">,
   registry: Pick<Registry, "workloads" | "expectations">,
 ): Finding[] {
+  const reserved = [...registry.expectations.values()].filter((kind) => !kind.isReplaceable).map(({ kind }) => kind);
   return [
-    ...clashes("workloads", "workload", document.workloads, [...registry.workloads.keys()]),
-    ...clashes(
-      "expectations",
-      "expectation",
-      document.expectations,
-      [...registry.expectations.values()].filter((kind) => !kind.isReplaceable).map(({ kind }) => kind),
-    ),
+    ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
+    ...clashes("expectation", document.expectations, reserved),
   ];
 }
 
-function clashes(list: string, noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): Finding[] {
+function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): Finding[] {
   const taken = new Set(builtIn);
   const findings: Finding[] = [];
   for (const { name } of pieces.filter((piece) => piece.custom)) {
     if (taken.has(name)) {
-      const why = builtIn.includes(name) ? `a built-in ${noun} has the same name` : `another ${noun} has the same name`;
-      findings.push({
-        code: "NR-PLAN-DUPLICATE",
-        path: `${list}.${name}`,
-        message: `the ${noun} ${name} needs a unique name: ${why}`,
-        hint: `Give it another name, such as my-${name}.`,
-      });
+      const other = builtIn.includes(name) ? "a built-in" : "another";
+      const message = `the ${noun} ${name} needs a unique name: ${other} ${noun} has the same name`;
+      const hint = `Give it another name, such as my-${name}.`;
+      findings.push({ code: "NR-PLAN-DUPLICATE", path: `${noun}s.${name}`, message, hint });
     }
     taken.add(name);
   }
@@ -50,17 +43,10 @@ export function checkWithout(
   const asked = document.expectations.map((expectation) => expectation.name);
   const known = [...new Set([...expectations.keys(), ...asked])];
   return document.without.flatMap((name): Finding[] => {
-    const path = `without.${String(name)}`;
+    const path = `without.${name}`;
     if (!known.includes(name)) {
-      const hint = `${didYouMean(String(name), known)}There are ${known.join(", ")}.`;
-      return [
-        {
-          code: "NR-PLAN-EXPECTATION",
-          path,
-          message: `without(${shown(name)}): there is no such expectation`,
-          hint,
-        },
-      ];
+      const message = `without(${shown(name)}): there is no such expectation`;
+      return [{ code: "NR-PLAN-EXPECTATION", path, message, hint: available(name, known) }];
     }
     if (!document.expectations.some((expectation) => expectation.name === name && !expectation.custom)) return [];
     const message = `the expectation ${name} is both requested and switched off`;
@@ -81,11 +67,9 @@ export function checkExpectations(
 ): Finding[] {
   // Expectations may depend on the wallets and the whole list of workloads.
   if (!wrong.sound("wallets", "workloads")) return [];
-  return knownPieces(plan.expectations, registry.expectations)
-    .filter(({ piece }) => wrong.sound(`expectations.${piece.name}`))
-    .flatMap(({ piece, kind, options }) =>
-      findingsAt(`expectations.${piece.name}`, kind.object?.(options, plan, forecast, nodeKind) ?? []),
-    );
+  return knownExpectations(plan, registry)
+    .filter(({ path }) => wrong.sound(path))
+    .flatMap(({ path, kind, options }) => within(path, kind.object?.(options, plan, forecast, nodeKind)));
 }
 
 /** Finds parts of a plan that can run, but may not show what the author wants to see. */
@@ -99,104 +83,66 @@ export function planWarnings(
   const asWritten = (durationMs: number) => durationMs / (writtenMs.has("durationMs") ? plan.timeScale : 1);
   return [
     ...nothingJudged(plan),
-    ...knownPieces(plan.expectations, registry.expectations).flatMap(
+    ...knownExpectations(plan, registry).flatMap(
       ({ kind, options }) => kind.warn?.(options, plan, forecast, nodeKind, asWritten) ?? [],
     ),
-    ...knownPieces(plan.workloads, registry.workloads).flatMap(({ piece, kind, options }) =>
-      findingsAt(`workloads.${piece.name}`, kind.warn?.(options, plan, nodeKind) ?? []),
+    ...knownWorkloads(plan, registry).flatMap(({ path, kind, options }) =>
+      within(path, kind.warn?.(options, plan, nodeKind)),
     ),
   ];
 }
 
 function nothingJudged(plan: Plan): Finding[] {
   if (plan.expectations.length > 0) return [];
-  return [
-    {
-      code: "NR-PLAN-UNJUDGED",
-      path: "expectations",
-      message: "nothing is judged: every expectation is switched off, so the run always passes",
-      hint: "Remove a call to without, or add an expectation.",
-    },
-  ];
+  const message = "nothing is judged: every expectation is switched off, so the run always passes";
+  const hint = "Remove a call to without, or add an expectation.";
+  return [{ code: "NR-PLAN-UNJUDGED", path: "expectations", message, hint }];
 }
 
 /** Finds the parts of a plan that are impossible or not allowed on a network that the run attaches to. */
 export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMeans, registry: Registry): Finding[] {
-  return [
-    ...knownPieces(plan.workloads, registry.workloads).flatMap((workload) =>
-      workloadFindings(workload, plan, forecast, means, nodeKindOf(plan, registry)),
-    ),
-    ...plan.expectations.flatMap((piece) => expectationFindings(piece, means, registry)),
-  ];
-}
-
-function workloadFindings(
-  { piece, kind, options }: KnownPiece<WorkloadKind>,
-  plan: Plan,
-  forecast: Forecast,
-  means: AttachMeans,
-  nodeKind: Pick<NodeKind, "keptWallets" | "predictableMessageIds">,
-): Finding[] {
-  const path = `workloads.${piece.name}`;
-  if (!kind.attach) return [];
-  const kept = nodeKind.keptWallets?.(plan);
-  if (means.allowWrites && kept && !(means.isOwnRun && kept.serveLaterRuns)) {
-    return [
-      {
-        code: "NR-ATTACH-WALLETS",
-        path,
-        message: `the workload ${piece.name} pays from wallets that only the run that started the nodes knows`,
-        hint: kept.serveLaterRuns
-          ? "Attach to a network of nomos-run up with --run, or remove the workload."
-          : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.",
-      },
-    ];
-  }
-  if (means.allowWrites) return findingsAt(path, kind.attach(options, plan, means));
-  const [load = "writes"] = kind.describe(options, plan, forecast, nodeKind);
-  return [
-    {
-      code: "NR-ATTACH-WRITES",
-      path,
-      message: `the workload ${piece.name} writes to the attached network: ${load}`,
-      hint: "If writing to that network is allowed, add --allow-writes; otherwise remove the workload.",
-    },
-  ];
-}
-
-function expectationFindings({ name, kind, custom }: PlannedPiece, means: AttachMeans, registry: Registry): Finding[] {
-  const why = custom ? null : registry.expectations.get(kind)?.whyNotAttached?.(means);
-  if (!why) return [];
-  return [
-    {
-      code: "NR-ATTACH-EXPECTATION",
-      path: `expectations.${name}`,
-      message: `the expectation ${name} ${why}`,
-      hint: `Remove it, or switch it off: .without("${name}").`,
-    },
-  ];
+  const nodeKind = nodeKindOf(plan, registry);
+  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): Finding[] => {
+    if (!kind.attach) return [];
+    if (!means.allowWrites) {
+      const [load = "writes"] = kind.describe(options, plan, forecast, nodeKind);
+      const message = `the workload ${piece.name} writes to the attached network: ${load}`;
+      const hint = "If writing to that network is allowed, add --allow-writes; otherwise remove the workload.";
+      return [{ code: "NR-ATTACH-WRITES", path, message, hint }];
+    }
+    const kept = nodeKind.keptWallets?.(plan);
+    if (!kept || (means.isOwnRun && kept.serveLaterRuns)) return within(path, kind.attach(options, plan, means));
+    const message = `the workload ${piece.name} pays from wallets that only the run that started the nodes knows`;
+    const hint = kept.serveLaterRuns
+      ? "Attach to a network of nomos-run up with --run, or remove the workload."
+      : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
+    return [{ code: "NR-ATTACH-WALLETS", path, message, hint }];
+  });
+  const expectations = plan.expectations.flatMap((piece): Finding[] => {
+    const { name } = piece;
+    const why = builtInKind(piece, registry.expectations)?.whyNotAttached?.(means);
+    if (!why) return [];
+    const message = `the expectation ${name} ${why}`;
+    const hint = `Remove it, or switch it off: .without("${name}").`;
+    return [{ code: "NR-ATTACH-EXPECTATION", path: `expectations.${name}`, message, hint }];
+  });
+  return [...workloads, ...expectations];
 }
 
 /** Finds the parts of a plan that need a blockchain if its nodes have none. */
 export function checkNoChain(plan: Plan, registry: Registry): Finding[] {
   if (!plan.customNodeKind) return [];
-  const hint = `Remove it, or use nodes with a blockchain.`;
-  const finding = (path: string, what: string): Finding => ({
-    code: "NR-PLAN-NO-CHAIN",
-    path,
-    message: `${what} a blockchain, but nodes of the kind ${plan.nodeKind} have none`,
-    hint,
+  const finding = (path: string, what: string): Finding => {
+    const message = `${what} a blockchain, but nodes of the kind ${plan.nodeKind} have none`;
+    return { code: "NR-PLAN-NO-CHAIN", path, message, hint: "Remove it, or use nodes with a blockchain." };
+  };
+  const workloads = knownWorkloads(plan, registry).flatMap(({ path, kind, options }) => {
+    const uses = kind.usesChain(options).map((use) => finding(use.path, use.message));
+    return within(path, uses);
   });
-  const workloads = knownPieces(plan.workloads, registry.workloads).flatMap(({ piece, kind, options }) =>
-    kind.usesChain(options).map(({ path, message }) => {
-      const at = `workloads.${piece.name}`;
-      return finding(path === "" ? at : `${at}.${path}`, message);
-    }),
-  );
-  const expectations = plan.expectations.flatMap(({ kind, name, custom }) => {
-    const needs = !custom && registry.expectations.get(kind)?.needsChain;
-    return needs ? [finding(`expectations.${name}`, `the expectation ${name} needs`)] : [];
-  });
+  const expectations = plan.expectations
+    .filter((piece) => builtInKind(piece, registry.expectations)?.needsChain)
+    .map(({ name }) => finding(`expectations.${name}`, `the expectation ${name} needs`));
   const wallets = plan.wallets.count > 0 ? [finding("wallets", "wallets need")] : [];
   return [...workloads, ...expectations, ...wallets];
 }

@@ -12,35 +12,20 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
   const { layout, validators, executors } = topology;
   const count = validators + executors;
   if (count === 0) {
-    return [
-      {
-        code: "NR-PLAN-NO-NODES",
-        path: "topology.validators",
-        message: "the network has no nodes",
-        hint: "Call validators(n) or executors(n) in topologyWith.",
-      },
-    ];
+    const message = "the network has no nodes";
+    const hint = "Call validators(n) or executors(n) in topologyWith.";
+    return [{ code: "NR-PLAN-NO-NODES", path: "topology.validators", message, hint }];
   }
   if (count > MAX_NODES) {
-    return [
-      {
-        code: "NR-PLAN-TOO-MANY-NODES",
-        path: "topology.executors",
-        message: `${validators} validators and ${executors} executors are ${count} nodes, but at most ${MAX_NODES} are allowed`,
-        hint: `Remove ${count - MAX_NODES} of them.`,
-      },
-    ];
+    const message = `${validators} validators and ${executors} executors are ${count} nodes, but at most ${MAX_NODES} are allowed`;
+    const hint = `Remove ${count - MAX_NODES} of them.`;
+    return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.executors", message, hint }];
   }
   const links = linkCount(layout, count);
   if (links <= MAX_LINKS) return [];
-  return [
-    {
-      code: "NR-PLAN-TOO-MANY-NODES",
-      path: "topology.layout",
-      message: `a full mesh of ${count} nodes has ${links} links, but at most ${MAX_LINKS} are allowed`,
-      hint: "Use networkStar() or networkChain(), or at most 1000 nodes.",
-    },
-  ];
+  const message = `a full mesh of ${count} nodes has ${links} links, but at most ${MAX_LINKS} are allowed`;
+  const hint = "Use networkStar() or networkChain(), or at most 1000 nodes.";
+  return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.layout", message, hint }];
 }
 
 /** Checks that the backend has addresses for all nodes. */
@@ -49,34 +34,30 @@ export function checkBackendSize(
   { name, mostNodes }: { readonly name: string; readonly mostNodes?: number },
 ): Finding[] {
   if (mostNodes === undefined || count <= mostNodes) return [];
-  return [
-    {
-      code: "NR-PLAN-TOO-MANY-NODES",
-      path: "topology.validators",
-      message: `the network has ${count} nodes, but the backend ${name} has only ${mostNodes} addresses on this machine`,
-      hint: `Remove ${count - mostNodes} of them, or use --deployer sim.`,
-    },
-  ];
+  const message = `the network has ${count} nodes, but the backend ${name} has only ${mostNodes} addresses on this machine`;
+  const hint = `Remove ${count - mostNodes} of them, or use --deployer sim.`;
+  return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.validators", message, hint }];
 }
 
 /** Checks that patches and stakes refer to existing nodes. */
 export function checkNodeIndices(topology: Topology): Finding[] {
   const count = topology.validators + topology.executors;
-  const strangers = (field: "stake" | "configPatch", call: string, of: Readonly<Record<number, unknown>>) =>
-    Object.keys(of)
+  const range = count === 1 ? "only node 0" : `nodes 0 to ${count - 1}`;
+  const outOfRange = (field: string, call: string, byIndex: object) =>
+    Object.keys(byIndex)
       .filter((index) => Number(index) >= count)
       .map((index): Finding => {
-        const range = count === 1 ? "only node 0" : `nodes 0 to ${count - 1}`;
+        const message = `${call}(${index}, ...): there is no node ${index}; the network has ${range}`;
         return {
           code: "NR-PLAN-NODE-INDEX",
           path: `topology.${field}.${index}`,
-          message: `${call}(${index}, ...): there is no node ${index}; the network has ${range}`,
+          message,
           hint: countingHint(topology),
         };
       });
   return [
-    ...strangers("configPatch", "nodeConfigPatch", topology.configPatches),
-    ...strangers("stake", "stake", topology.stakes),
+    ...outOfRange("configPatch", "nodeConfigPatch", topology.configPatches),
+    ...outOfRange("stake", "stake", topology.stakes),
   ];
 }
 
@@ -102,12 +83,7 @@ export function checkPatches({ topology }: Plan, { patchFault }: Pick<NodeKind, 
 export function checkFunds(wallets: Plan["wallets"]): Finding[] {
   const { count, totalFunds } = wallets;
   if (totalFunds >= count) return [];
-  return [
-    {
-      code: "NR-PLAN-FUNDS",
-      path: "wallets.totalFunds",
-      message: `${totalFunds} tokens are too few for ${count} wallets: each needs at least 1`,
-      hint: `Use at least ${count} tokens, or at most ${totalFunds} wallets.`,
-    },
-  ];
+  const message = `${totalFunds} tokens are too few for ${count} wallets: each needs at least 1`;
+  const hint = `Use at least ${count} tokens, or at most ${totalFunds} wallets.`;
+  return [{ code: "NR-PLAN-FUNDS", path: "wallets.totalFunds", message, hint }];
 }

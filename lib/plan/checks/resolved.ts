@@ -3,14 +3,14 @@ import { leavesOf } from "../../core/canonical-json.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
-import { activeSlotCoeff, type Plan, PlanSchema } from "../../model/plan.ts";
+import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import { defaultConsensus } from "../choose.ts";
+import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../limits.ts";
 import { wanted } from "../option-findings.ts";
-import { checkOptions, findingsAt, knownPieces } from "../pieces.ts";
-import type { Finding, WrongParts } from "../problem.ts";
+import { checkOptions, knownWorkloads } from "../pieces.ts";
+import { type Finding, type WrongParts, within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
@@ -20,18 +20,18 @@ import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
  * @param wrong known wrong parts
  */
 export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Finding[] {
-  const place = wrong.sound("profile", "nodeKind");
-  const consensus = place ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
-  const options = [
-    ...checkOptions("workloads", plan.workloads, registry),
-    ...checkOptions("expectations", plan.expectations, registry),
+  const hasKind = wrong.sound("profile", "nodeKind");
+  const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
+  const known = [
+    ...consensus,
+    ...checkOptions(plan, "workloads", registry),
+    ...checkOptions(plan, "expectations", registry),
   ];
-  const known = [...consensus, ...options];
   const shape = checkShape(plan).filter(
     ({ path }) =>
       !known.some((one) => one.path === path) && wrong.sound(/^(da|topology)\./.test(path) ? "topology" : path),
   );
-  const network = place && shape.length === 0 && wrong.sound("consensus", "topology");
+  const network = hasKind && shape.length === 0 && wrong.sound("consensus", "topology");
   const length =
     network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(plan, nodeKind, registry) : [];
   const hasBlocks = consensus.length === 0 && !length.some(({ path }) => path === "consensus.f");
@@ -55,14 +55,11 @@ function checkWorkloads(
   wrong: WrongParts,
 ): Finding[] {
   const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
-  const sound = knownPieces(plan.workloads, registry.workloads).filter(({ piece }) =>
-    wrong.sound(`workloads.${piece.name}`),
-  );
-  return sound.flatMap(({ piece, kind, options }) => {
-    const needsBlocks = kind.usesChain(options).some(({ path }) => path === "");
+  const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
+  return valid.flatMap(({ path, kind, options }) => {
+    const needsBlocks = kind.usesChain(options).some((use) => use.path === "");
     const complete = hasBlocks && !(nodeKind.service && needsBlocks);
-    const found = complete ? kind.check(options, plan, nodeKind) : kind.checkWritten(options, written);
-    return findingsAt(`workloads.${piece.name}`, found);
+    return within(path, complete ? kind.check(options, plan, nodeKind) : kind.checkWritten(options, written));
   });
 }
 
@@ -76,32 +73,25 @@ function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Findi
   const findings: Finding[] = [];
   const step = nodeKind.slotStepMs;
   const usual = defaultConsensus(nodeKind);
-  if (!Number.isInteger(slotMs) || slotMs <= 0 || slotMs % step !== 0) {
-    const fast = profile === "fast" && slotMs === 250;
-    findings.push({
-      code: fast ? "NR-PLAN-PROFILE" : "NR-PLAN-SLOT",
-      path: fast ? "profile" : "consensus.slotMs",
-      message: `${fast ? "the profile fast has" : "the plan has"} slots of ${shown(slotMs)} ms, but nodes of the kind ${nodeKind.name} need a multiple of ${step} ms`,
-      hint: fast
-        ? "Remove the profile, or use the node kind reference."
-        : `Use a slot of ${nearestStep(slotMs, usual.slotMs, step)} ms.`,
-    });
+  if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
+    const slots = `slots of ${shown(slotMs)} ms, but nodes of the kind ${nodeKind.name} need a multiple of ${step} ms`;
+    if (profile === "fast" && slotMs === FAST_CONSENSUS.slotMs) {
+      const hint = "Remove the profile, or use the node kind reference.";
+      findings.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });
+    } else {
+      const hint = `Use a slot of ${nearestStep(slotMs, usual.slotMs, step)} ms.`;
+      findings.push({ code: "NR-PLAN-SLOT", path: "consensus.slotMs", message: `the plan has ${slots}`, hint });
+    }
   }
-  if (!Number.isInteger(k) || k < 1) {
-    findings.push({
-      code: "NR-PLAN-CONSENSUS",
-      path: "consensus.k",
-      message: `the security parameter must be a whole number of at least 1, not ${shown(k)}`,
-      hint: `Use ${usual.k}, the default, or another whole number.`,
-    });
+  if (!v.is(wholeFromOne, k)) {
+    const message = `the security parameter must be a whole number of at least 1, not ${shown(k)}`;
+    const hint = `Use ${usual.k}, the default, or another whole number.`;
+    findings.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.k", message, hint });
   }
-  if (!v.is(activeSlotCoeff, f)) {
-    findings.push({
-      code: "NR-PLAN-CONSENSUS",
-      path: "consensus.f",
-      message: `the active slot coefficient must be above 0 and at most 1, not ${shown(f)}`,
-      hint: `Use ${usual.f}, the default, or another number in that range.`,
-    });
+  if (!v.is(fraction, f)) {
+    const message = `the active slot coefficient must be above 0 and at most 1, not ${shown(f)}`;
+    const hint = `Use ${usual.f}, the default, or another number in that range.`;
+    findings.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint });
   }
   return findings;
 }
@@ -114,16 +104,11 @@ function nearestStep(slotMs: number, usual: number, step: number): number {
 
 /** Checks the types and ranges of the plan's other fields, which `--set` may have changed. */
 function checkShape(plan: Plan): Finding[] {
-  const result = v.safeParse(PlanSchema, plan);
-  if (result.success) return [];
-  return result.issues.map((issue) => {
+  const { issues = [] } = v.safeParse(PlanSchema, plan);
+  return issues.map((issue) => {
     const path = namedPath(plan, v.getDotPath(issue) ?? "");
-    return {
-      code: "NR-PLAN-VALUE",
-      path,
-      message: `${path} is ${shown(issue.input)}`,
-      hint: `It must be ${wanted(issue)}.`,
-    };
+    const message = `${path} is ${shown(issue.input)}`;
+    return { code: "NR-PLAN-VALUE", path, message, hint: `It must be ${wanted(issue)}.` };
   });
 }
 
@@ -139,37 +124,22 @@ function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Fin
   const { durationMs, consensus } = plan;
   const slots = Math.floor(durationMs / consensus.slotMs);
   if (slots < MIN_RUN_SLOTS) {
-    return [
-      {
-        code: "NR-PLAN-RUN-SHORT",
-        path: "durationMs",
-        message: `a run of ${formatDuration(durationMs)} has ${slots} ${slots === 1 ? "slot" : "slots"} of ${formatDuration(consensus.slotMs)}`,
-        hint: `Use at least ${formatDuration(MIN_RUN_SLOTS * consensus.slotMs)}.`,
-      },
-    ];
+    const message = `a run of ${formatDuration(durationMs)} has ${slots} ${slots === 1 ? "slot" : "slots"} of ${formatDuration(consensus.slotMs)}`;
+    const hint = `Use at least ${formatDuration(MIN_RUN_SLOTS * consensus.slotMs)}.`;
+    return [{ code: "NR-PLAN-RUN-SHORT", path: "durationMs", message, hint }];
   }
   if (nodeKind.service) return [];
   const p = healthyNetwork(plan, nodeKind).occupancy;
   if (p < MIN_OCCUPANCY) {
-    return [
-      {
-        code: "NR-PLAN-CONSENSUS",
-        path: "consensus.f",
-        message: `only ${chance(p)} of the slots would have a block, one every ${formatDuration(consensus.slotMs / p)}`,
-        hint: `Use an active slot coefficient that gives at least ${chance(MIN_OCCUPANCY)}.`,
-      },
-    ];
+    const message = `only ${chance(p)} of the slots would have a block, one every ${formatDuration(consensus.slotMs / p)}`;
+    const hint = `Use an active slot coefficient that gives at least ${chance(MIN_OCCUPANCY)}.`;
+    return [{ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint }];
   }
   const settle = settleSlotsOf(plan, p, registry);
   if (slots + settle <= MAX_WINDOW_SLOTS) return [];
-  return [
-    {
-      code: "NR-PLAN-RUN-LONG",
-      path: settle > slots ? "consensus.k" : "durationMs",
-      message: `the drive has ${slots} slots and finality takes ${settle} more, but at most ${MAX_WINDOW_SLOTS} can be judged`,
-      hint: `Use a shorter run, a smaller security parameter, or longer slots.`,
-    },
-  ];
+  const message = `the drive has ${slots} slots and finality takes ${settle} more, but at most ${MAX_WINDOW_SLOTS} can be judged`;
+  const hint = `Use a shorter run, a smaller security parameter, or longer slots.`;
+  return [{ code: "NR-PLAN-RUN-LONG", path: settle > slots ? "consensus.k" : "durationMs", message, hint }];
 }
 
 /** Refuses URLs with a password anywhere in a plan, because plans are printed and recorded. */

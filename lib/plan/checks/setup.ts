@@ -29,7 +29,9 @@ export function checkSetup(setup: readonly PlannedTask[], customs: Customs, regi
 function optionFindings(task: Task, options: PlannedTask["options"], path: string): Finding[] {
   const names = Object.keys(task.options);
   return Object.entries(options).flatMap(([name, written]) => {
-    const refuse = (message: string, hint: string) => [{ code: "NR-TASK-OPTION" as const, path, message, hint }];
+    const refuse = (message: string, hint: string, at = path): Finding[] => [
+      { code: "NR-TASK-OPTION", path: at, message, hint },
+    ];
     const option = names.includes(name) ? task.options[name] : undefined;
     if (!option) {
       const hint =
@@ -41,7 +43,7 @@ function optionFindings(task: Task, options: PlannedTask["options"], path: strin
     if (secret && value === written && value !== "") {
       const message = `the option ${name} of task ${task.name} is secret, but plans are recorded`;
       const hint = `Set ${option.variable ?? "the variable that the scenario reads"} instead.`;
-      return [{ code: "NR-TASK-OPTION" as const, path: `${path}.options.${name}`, message, hint }];
+      return refuse(message, hint, `${path}.options.${name}`);
     }
     const wrong = value === null ? undefined : objection(option, value);
     if (wrong === undefined) return [];

@@ -3,7 +3,7 @@ import type { Registry } from "../../model/registry.ts";
 import type { Forecast } from "../../model/workload.ts";
 import type { CapabilityRow } from "../checks/capabilities.ts";
 import { shortestRunMs } from "../forecast.ts";
-import { knownPieces } from "../pieces.ts";
+import { knownWorkloads } from "../pieces.ts";
 import type { Problem } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 
@@ -26,17 +26,14 @@ export interface PlanDocument {
 /** Returns the document of the `plan` command. */
 export function planDocument(resolved: ResolvedPlan, registry: Registry): PlanDocument {
   const { plan, digest, forecast, writtenMs, capabilities, warnings } = resolved;
-  const shortest = shortestRunMs(plan, forecast);
   return {
     plan,
     digest,
     forecast,
-    shortestRunMs: shortest,
+    shortestRunMs: shortestRunMs(plan, forecast),
     writtenMs: Object.fromEntries(writtenMs),
     capabilities,
-    faults: knownPieces(plan.workloads, registry.workloads).flatMap(
-      ({ kind, options }) => kind.timetable?.(options, plan) ?? [],
-    ),
+    faults: knownWorkloads(plan, registry).flatMap(({ kind, options }) => kind.timetable?.(options, plan) ?? []),
     warnings,
   };
 }

@@ -1,73 +1,52 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import { limitsText } from "../checks/capabilities.ts";
+import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { shortestRunMs } from "../forecast.ts";
-import { knownPieces, nodeKindOf } from "../pieces.ts";
+import { knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
 import { chance, figure, wrapped } from "../shown.ts";
+import { stakeOf } from "../topology.ts";
 
 /** Longest line of a described plan, in characters. */
 const COLUMNS = 110;
 
-/** A page of aligned entries: a title, and a column of labels with wrapped text next to them. */
-class Page {
-  readonly #lines: string[] = [];
-
-  /** Adds text over the whole width. */
-  line(text = ""): this {
-    this.#lines.push(text);
-    return this;
-  }
-
-  /** Adds a heading with entries below it; nothing if there are no entries. */
-  section(title: string, entries: readonly Entry[]): this {
-    if (entries.length === 0) return this;
-    this.line().line(title);
-    const width = Math.max(...entries.map(([label]) => label.length));
-    for (const [label, texts] of entries) this.#entry(label.padEnd(width), texts);
-    return this;
-  }
-
-  text(): string {
-    return `${this.#lines.join("\n")}\n`;
-  }
-
-  #entry(label: string, texts: readonly string[]): void {
-    const margin = " ".repeat(label.length + 4);
-    const lines = texts.flatMap((text) => wrapped(text, COLUMNS - margin.length));
-    for (const [i, line] of lines.entries()) this.line(i === 0 ? `  ${label}  ${line}` : `${margin}${line}`);
-  }
-}
-
 /** A label and its text. Each string starts on a new line. */
 type Entry = readonly [label: string, texts: readonly string[]];
 
-/** Returns the text of the `plan` command: the parts of the run, its forecast, and how it will be judged. */
+/** Returns the output of the `plan` command: the parts of the run, its forecast, and how it will be judged. */
 export function describePlan(resolved: ResolvedPlan, registry: Registry): string {
-  const { plan, digest } = resolved;
+  const { plan, digest, warnings } = resolved;
   const by = overrides(resolved);
-  const page = new Page()
-    .line(`${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`)
-    .line(`seed ${plan.seed}${by("seed")}, digest ${digest}`)
-    .section("network", [...networkEntries(resolved), ...forecastEntries(resolved)])
-    .section("setup, before the network is deployed", setupEntries(plan))
-    .section("workloads", workloadEntries(resolved, registry))
-    .section("expectations", expectationEntries(resolved, registry))
-    .section(
-      `durations, scaled by ${figure(plan.timeScale)} for the profile ${plan.profile}`,
-      durationEntries(resolved),
-    )
-    .section(`capabilities of ${plan.deployer} with ${plan.nodeKind} nodes`, capabilityEntries(resolved));
-  if (resolved.warnings.length > 0) {
-    page.line().line("warnings");
-    for (const warning of resolved.warnings) page.line(problemText(warning));
-  }
-  return page.text();
+  const scaled = `durations, scaled by ${figure(plan.timeScale)} for the profile ${plan.profile}`;
+  const lines = [
+    `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
+    `seed ${plan.seed}${by("seed")}, digest ${digest}`,
+    ...section("network", [...networkEntries(resolved), ...forecastEntries(resolved)]),
+    ...section("setup, before the network is deployed", setupEntries(plan)),
+    ...section("workloads", workloadEntries(resolved, registry)),
+    ...section("expectations", expectationEntries(resolved, registry)),
+    ...section(scaled, durationEntries(resolved)),
+    ...section(`capabilities of ${plan.deployer} with ${plan.nodeKind} nodes`, capabilityEntries(resolved)),
+    ...(warnings.length > 0 ? ["", "warnings", ...warnings.map(problemText)] : []),
+  ];
+  return `${lines.join("\n")}\n`;
 }
 
-/** Returns the flag or variable that set a value, as in ` (--seed)`; an empty text if there is none. */
+/** Returns a heading and a column of labels, each with wrapped text next to it. Empty sections are omitted. */
+function section(title: string, entries: readonly Entry[]): string[] {
+  if (entries.length === 0) return [];
+  const width = Math.max(...entries.map(([label]) => label.length));
+  const rows = entries.flatMap(([label, texts]) =>
+    texts
+      .flatMap((text) => wrapped(text, COLUMNS - width - 4))
+      .map((line, i) => `  ${(i === 0 ? label : "").padEnd(width)}  ${line}`),
+  );
+  return ["", title, ...rows];
+}
+
+/** Returns a function that names the flag or variable that set a value, as in ` (--seed)`, or returns "". */
 function overrides({ sources }: ResolvedPlan): (path: string) => string {
   return (path) => {
     const override = sources.overrideOf(path);
@@ -78,48 +57,33 @@ function overrides({ sources }: ResolvedPlan): (path: string) => string {
 function networkEntries(resolved: ResolvedPlan): Entry[] {
   const { plan } = resolved;
   const by = overrides(resolved);
-  const { layout, nodes } = plan.topology;
-  const shape = {
-    star: `star around ${nodes[0]?.name}`,
-    chain: "chain",
-    full: "full mesh",
-  }[layout];
+  const { layout, nodes, limits } = plan.topology;
+  const shape = { star: `star around ${nodes[0]?.name}`, chain: "chain", full: "full mesh" }[layout];
   const laidOut = plan.customNodeKind ? "connected by their kind" : `${shape}${by("topology.layout")}`;
+  const entries: Entry[] = [["nodes", [`${namesOf(nodes, "validator")}${namesOf(nodes, "executor")}${laidOut}`]]];
+  if (new Set(nodes.map((node) => node.stake)).size > 1) entries.push(["stake", [stakes(nodes)]]);
   const patched = nodes.flatMap(({ name, configPatch }) =>
     configPatch === undefined ? [] : [`${name} (${Object.keys(configPatch ?? {}).join(", ")})`],
   );
-  const observability = Object.entries(plan.observability ?? {});
-  return [
-    ["nodes", [`${namesOf(nodes, "validator")}${namesOf(nodes, "executor")}${laidOut}`]],
-    ...(new Set(nodes.map((node) => node.stake)).size > 1 ? [["stake", [stakes(nodes)]] satisfies Entry] : []),
-    ...(patched.length > 0 ? [["patched", [patched.join(", ")]] satisfies Entry] : []),
-    ...limitsEntry(resolved),
-    ...(plan.customNodeKind ? [] : [consensusEntry(resolved)]),
-    ...(plan.wallets.count > 0
-      ? [["wallets", [wallets(plan.wallets), ...walletsTake(plan.wallets.count)]] satisfies Entry]
-      : []),
-    ...observability.map(([key, url]): Entry => [key, [String(url)]]),
-  ];
-}
-
-function limitsEntry(resolved: ResolvedPlan): Entry[] {
-  const { limits } = resolved.plan.topology;
-  if (!limits) return [];
-  const by = overrides(resolved);
-  const from = `${by("topology.limits.memoryMiB")}${by("topology.limits.cpus")}`;
-  return [["limits", [`each node ${limitsText(limits)}${from}`]]];
-}
-
-function consensusEntry(resolved: ResolvedPlan): Entry {
-  const { slotMs, k, f, tieBreak } = resolved.plan.consensus;
-  const by = overrides(resolved);
-  return [
-    "consensus",
-    [
-      `slot ${formatDuration(slotMs)}${by("consensus.slotMs")}, k ${k}${by("consensus.k")}, f ${figure(f)}${by("consensus.f")}, ` +
-        `ties by ${tieBreak}${by("consensus.tieBreak")}`,
-    ],
-  ];
+  if (patched.length > 0) entries.push(["patched", [patched.join(", ")]]);
+  if (limits) {
+    const from = `${by("topology.limits.memoryMiB")}${by("topology.limits.cpus")}`;
+    entries.push(["limits", [`each node ${limitsText(limits)}${from}`]]);
+  }
+  if (!plan.customNodeKind) {
+    const { slotMs, k, f, tieBreak } = plan.consensus;
+    const parts = {
+      slotMs: `slot ${formatDuration(slotMs)}`,
+      k: `k ${k}`,
+      f: `f ${figure(f)}`,
+      tieBreak: `ties by ${tieBreak}`,
+    };
+    const texts = Object.entries(parts).map(([key, text]) => `${text}${by(`consensus.${key}`)}`);
+    entries.push(["consensus", [texts.join(", ")]]);
+  }
+  if (plan.wallets.count > 0) entries.push(["wallets", [wallets(plan.wallets), ...walletCost(plan.wallets.count)]]);
+  for (const [key, url] of Object.entries(plan.observability ?? {})) entries.push([key, [String(url)]]);
+  return entries;
 }
 
 /**
@@ -136,7 +100,7 @@ function namesOf(nodes: readonly PlannedNode[], role: PlannedNode["role"]): stri
 const STAKES_LISTED = 8;
 
 function stakes(nodes: readonly PlannedNode[]): string {
-  const total = nodes.reduce((sum, node) => sum + node.stake, 0);
+  const total = stakeOf(nodes);
   const most = [...nodes].sort((a, b) => b.stake - a.stake).slice(0, STAKES_LISTED);
   const listed = most.map((node) => `${node.name} ${figure((100 * node.stake) / total)} %`).join(", ");
   return nodes.length > most.length ? `${listed}, and ${nodes.length - most.length} with less` : listed;
@@ -155,7 +119,7 @@ const KEY_MS = 0.06;
 const GENESIS_BYTES = 118;
 
 /** Returns the cost of making the wallets, if it takes noticeable time. */
-function walletsTake(count: number): string[] {
+function walletCost(count: number): string[] {
   const ms = count * KEY_MS;
   if (ms < 1_000) return [];
   const megabytes = Math.round((count * GENESIS_BYTES) / 1e6);
@@ -190,33 +154,31 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
 
 function setupEntries({ setup = [] }: Plan): Entry[] {
   return setup.map(({ task, options, custom }) => {
-    const told = Object.entries(options).map(([name, value]) => `${name}=${value}`);
-    return [task, [[...(custom ? ["custom"] : []), ...told].join(", ") || "with its defaults"]];
+    const given = Object.entries(options).map(([name, value]) => `${name}=${value}`);
+    return [task, [[...(custom ? ["custom"] : []), ...given].join(", ") || "with its defaults"]];
   });
 }
 
 function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Registry): Entry[] {
   const nodeKind = nodeKindOf(plan, registry);
+  const known = knownWorkloads(plan, registry);
   const described = new Map(
-    knownPieces(plan.workloads, registry.workloads).map(({ piece, kind, options }) => [
-      piece,
-      kind.describe(options, plan, forecast, nodeKind),
-    ]),
+    known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast, nodeKind)]),
   );
   return plan.workloads.map((piece) => {
     const needs = customs.workloads.get(piece.name)?.needs ?? [];
-    const custom = [own(piece), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
+    const custom = [customText(piece), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
     return [piece.name, described.get(piece) ?? custom];
   });
 }
 
 function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry): Entry[] {
-  const known = knownPieces(plan.expectations, registry.expectations);
+  const known = knownExpectations(plan, registry);
   const described = new Map(known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast)]));
-  return plan.expectations.map((piece) => [piece.name, described.get(piece) ?? [own(piece)]]);
+  return plan.expectations.map((piece) => [piece.name, described.get(piece) ?? [customText(piece)]]);
 }
 
-function own(piece: PlannedPiece): string {
+function customText(piece: Pick<PlannedPiece, "options">): string {
   const options = JSON.stringify(piece.options);
   return options === "{}" ? "custom" : `custom, with ${options}`;
 }
@@ -224,29 +186,24 @@ function own(piece: PlannedPiece): string {
 /** Returns durations that the profile scaled, before and after. */
 function durationEntries({ plan, writtenMs }: ResolvedPlan): Entry[] {
   if (plan.timeScale === 1) return [];
-  return [...writtenMs].map(([path, ms]) => [
-    path === "durationMs"
-      ? "run"
-      : path
-          .replace(/^\w+\./, "")
-          .replace(".options", "")
-          .replace(/Ms$/, ""),
-    [`${formatDuration(ms)} becomes ${formatDuration(ms * plan.timeScale)}`],
-  ]);
+  return [...writtenMs].map(([path, ms]) => {
+    const label = path === "durationMs" ? "run" : path.replace(/^\w+\.|Ms$/g, "").replace(".options", "");
+    return [label, [`${formatDuration(ms)} becomes ${formatDuration(ms * plan.timeScale)}`]];
+  });
 }
 
 function capabilityEntries({ plan, capabilities }: ResolvedPlan): Entry[] {
-  const able = capabilities.filter((row) => row.backend && row.nodeKind);
-  const backendCant = capabilities.filter((row) => !row.backend);
-  const kindCant = capabilities.filter((row) => row.backend && !row.nodeKind);
-  const list = (rows: ResolvedPlan["capabilities"]) =>
-    rows
-      .map((row) => (row.neededBy.length > 0 ? `${row.capability} (for ${row.neededBy.join(", ")})` : row.capability))
-      .join(", ");
-  const entries: [string, typeof able][] = [
-    ["yes", able],
-    [`not ${plan.deployer}`, backendCant],
-    [`not ${plan.nodeKind}`, kindCant],
+  const entry = (label: string, applies: (row: CapabilityRow) => boolean): Entry[] => {
+    const names = capabilities
+      .filter(applies)
+      .map(({ capability, neededBy }) =>
+        neededBy.length > 0 ? `${capability} (for ${neededBy.join(", ")})` : capability,
+      );
+    return names.length > 0 ? [[label, [names.join(", ")]]] : [];
+  };
+  return [
+    ...entry("yes", (row) => row.backend && row.nodeKind),
+    ...entry(`not ${plan.deployer}`, (row) => !row.backend),
+    ...entry(`not ${plan.nodeKind}`, (row) => row.backend && !row.nodeKind),
   ];
-  return entries.filter(([, rows]) => rows.length > 0).map(([label, rows]): Entry => [label, [list(rows)]]);
 }

@@ -205,3 +205,13 @@ test("documents every method in docs/scenarios.md", async () => {
     .filter((name) => !internal.includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
   assert.deepEqual(missing, []);
 });
+
+test("the option `for` of expectPromql defaults to 0", () => {
+  const { document } = scenario("promql")
+    .topologyWith((t) => t.validators(1))
+    .expectPromql("up", ">", 0)
+    .expectPromql("up", ">", 0, { for: "0s" })
+    .build();
+  const rule = { query: "up", op: ">", limit: 0, forMs: 0 };
+  assert.deepEqual(document.expectations[0]?.options, { rules: [rule, rule] });
+});

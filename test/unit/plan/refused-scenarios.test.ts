@@ -579,10 +579,10 @@ const cases: readonly Case[] = [
       ".without('agrement')",
     ],
     problems: [
-      `:4 NR-PLAN-EXPECTATION expect("livenes"): there is no such expectation | Did you mean liveness? There are ${EXPECTATIONS}.`,
+      `:4 NR-PLAN-EXPECTATION expect("livenes"): there is no such expectation | Did you mean liveness? Available: ${EXPECTATIONS}.`,
       ':5 NR-PLAN-OPTION expect("liveness") has no option "powr" | Did you mean power? Options: falseAlarm, power.',
       ':6 NR-PLAN-VALUE expect("liveness"): power is 2 | power must be below 1.',
-      `:7 NR-PLAN-EXPECTATION without("agrement"): there is no such expectation | Did you mean agreement? There are ${EXPECTATIONS}.`,
+      `:7 NR-PLAN-EXPECTATION without("agrement"): there is no such expectation | Did you mean agreement? Available: ${EXPECTATIONS}.`,
     ],
   },
   {

@@ -81,9 +81,9 @@ const cases: readonly Case[] = [
     what: "an unknown backend, node kind and profile",
     settings: { deployer: "lokal", nodeKind: "referense", profile: "quick" },
     problems: [
-      '--profile NR-PLAN-PROFILE there is no profile "quick" | There are default, fast.',
-      '--deployer NR-PLAN-UNKNOWN there is no backend "lokal" | Did you mean local? There are local, rigid.',
-      '--node-kind NR-PLAN-UNKNOWN there is no node kind "referense" | Did you mean reference? There are reference, strict.',
+      '--profile NR-PLAN-PROFILE there is no profile "quick" | Available: default, fast.',
+      '--deployer NR-PLAN-UNKNOWN there is no backend "lokal" | Did you mean local? Available: local, rigid.',
+      '--node-kind NR-PLAN-UNKNOWN there is no node kind "referense" | Did you mean reference? Available: reference, strict.',
     ],
   },
   {
@@ -92,7 +92,7 @@ const cases: readonly Case[] = [
     env: { NOMOS_RUN_DEPLOYER: "docker" },
     problems: [
       "--seed NR-PLAN-VALUE the seed is empty | Write --seed TEXT, or leave it out for a random seed.",
-      'NOMOS_RUN_DEPLOYER NR-PLAN-UNKNOWN there is no backend "docker" | There are local, rigid.',
+      'NOMOS_RUN_DEPLOYER NR-PLAN-UNKNOWN there is no backend "docker" | Available: local, rigid.',
     ],
   },
   {
