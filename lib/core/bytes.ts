@@ -1,6 +1,6 @@
 export { concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 
-/** Returns lower-case hex. */
+/** Encodes bytes as lower-case hex. */
 export function bytesToHex(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
 }

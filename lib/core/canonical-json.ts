@@ -13,12 +13,12 @@ export function digestOf(value: unknown): string {
   return `blake2b-256:${bytesToHex(blake2b(new TextEncoder().encode(canonicalJson(value)), { dkLen: 32 }))}`;
 }
 
-/** An integer in JSON, except 0. */
+/** Matches any JSON integer except 0. */
 const INTEGER = /^-?[1-9]\d*$/;
-/** JavaScript numbers represent every shorter integer exactly. */
+/** Integers with fewer than 16 digits are always exact as JavaScript numbers. */
 const LONG_INTEGER = /\d{16}/;
 
-/** Tells whether a text is an integer that a JavaScript number would round. */
+/** Returns true if the text is an integer that a JavaScript number can't represent exactly. */
 export function isRounded(text: string): boolean {
   return INTEGER.test(text) && String(Number(text)) !== text;
 }
@@ -38,7 +38,7 @@ export function parseExactly(text: string, replaced: (digits: string) => unknown
   return JSON.parse(text, reviver as (key: string, value: unknown) => unknown);
 }
 
-/** Yields every single value of a JSON document with its dotted path. The path names list elements as `--set` does. */
+/** Yields every leaf of a JSON document with its dotted path. List elements are named as in `--set` paths. */
 export function* leavesOf(value: unknown, path = ""): Generator<readonly [path: string, value: unknown]> {
   if (typeof value !== "object" || value === null) {
     yield [path, value];
@@ -50,7 +50,7 @@ export function* leavesOf(value: unknown, path = ""): Generator<readonly [path: 
   }
 }
 
-/** Returns the name of a list element. Undefined when it has none; paths then use its position. */
+/** Returns the name of a list element, or undefined if it has none. Paths then use its index. */
 export function elementName(element: unknown): string | undefined {
   const { name } = (element ?? {}) as { readonly name?: unknown };
   return typeof name === "string" ? name : undefined;

@@ -1,6 +1,6 @@
 import { orAbort } from "./wait.ts";
 
-/** Wakes everybody who waits for a change of some state. */
+/** Lets callers wait until some shared state changes. */
 export class Changes {
   readonly #waiting = new Set<() => void>();
 
@@ -8,7 +8,7 @@ export class Changes {
     for (const wake of this.#waiting) wake();
   }
 
-  /** Looks now and after each change, until `look` returns a value or throws. Rejects when the signal aborts. */
+  /** Calls `look` now and after each change, until it returns a value or throws. Rejects if the signal aborts. */
   async until<T>(look: () => T | null | undefined | false, signal?: AbortSignal): Promise<T> {
     for (;;) {
       signal?.throwIfAborted();

@@ -5,8 +5,6 @@
 export interface Clock {
   /** Milliseconds since an arbitrary origin. Never goes back. */
   now(): number;
-  /**
-   * Resolves after `ms`. Rejects with the signal's reason when `signal` aborts first.
-   */
+  /** Resolves after `ms`. Rejects with the signal's reason if `signal` aborts first. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }

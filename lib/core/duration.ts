@@ -30,7 +30,7 @@ export function durationMs(written: Duration | string): number {
   throw new CodedError("NR-CORE-DURATION", `${JSON.stringify(written)} is not a duration`, { hint: DURATION_HINT });
 }
 
-/** Formats a duration for people: `90s`, `1.5s`, `250ms`, `12m`. */
+/** Formats a duration for display: `90s`, `1.5s`, `250ms`, `12m`. */
 export function formatDuration(ms: number): string {
   if (ms >= 120_000 && ms % 60_000 === 0) return `${ms / 60_000}m`;
   if (ms >= 1_000) return `${Number((ms / 1_000).toFixed(2))}s`;

@@ -3,7 +3,7 @@ import type { ErrorCode } from "./error-codes.ts";
 const BUSY = "The machine may be too slow or too busy for this many nodes.";
 const LOGS = "The nodes' logs may show the cause: nomos-run logs RUN.";
 const OTHER_VERSION =
-  "The node is another version than nomos-run expects, or its files were changed. If the versions match, report the error and attach the run folder.";
+  "The node's version differs from the one that nomos-run expects, or its files were changed. If the versions match, report the error and attach the run folder.";
 const CLEAN = "nomos-run ps lists what is left, and nomos-run clean removes it.";
 
 /** Causes and remedies of the errors whose title, message and hint don't say enough. */
@@ -36,20 +36,20 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
   "NR-DOCKER-REMOVED":
     "docker compose down, docker rm or docker system prune was run on this engine. The inventory in run.json marks what was removed.",
   "NR-DOCKER-SERVICE":
-    "Prometheus or Grafana ended at once or wasn't ready within a minute. The image is a different program or an incompatible version, the port is taken, or the engine runs in a virtual machine with its own network. docker run IMAGE --version shows whether the image is the right one.",
+    "Prometheus or Grafana exited immediately or wasn't ready within a minute. The image is a different program or an incompatible version, the port is taken, or the engine runs in a virtual machine with its own network. docker run IMAGE --version shows whether the image is the right one.",
   "NR-DOCKER-SILENT":
-    "The engine hangs or is still starting, the machine is overloaded, or a firewall drops the traffic. Try docker version. If that hangs too, restart the engine.",
+    "The engine is hung or still starting, the machine is overloaded, or a firewall drops the traffic. Try docker version. If that hangs too, restart the engine.",
   "NR-HOST-DOWNLOAD-MISSING":
     "Perhaps the version was never released for this platform. If the task has an option for the base URL, you can set another server.",
   "NR-HOST-GUARDIAN-DIED":
-    "Something killed it, or the machine ran out of memory. No run continues without it, because it cleans up.",
-  "NR-HOST-GUARDIAN-START": `It cleans up after a run, so no run starts without it. ${BUSY}`,
+    "Something killed it, or the machine ran out of memory. The run stops, because it relies on the guardian to clean up.",
+  "NR-HOST-GUARDIAN-START": `A run can't start without the guardian, which cleans up after it. ${BUSY}`,
   "NR-HOST-REPLACED":
-    "nomos-run was built or upgraded during the run, so restarted nodes would run another version than the others.",
+    "nomos-run was built or upgraded during the run, so restarted nodes would run a different version from the others.",
   "NR-HOST-SCENARIO-EXIT":
     "A custom workload, expectation or task calls process.exit, or waits for something that can never happen. The run has no verdict; its guardian removes the nodes.",
   "NR-HOST-SCENARIO-STUCK":
-    "The file waits for something at its top level. Move the waiting into a workload: a scenario file should only describe the run.",
+    "The file waits for something at its top level. Move the await into a workload: a scenario file should only describe the run.",
   "NR-HOST-SIGNER": "The machine ran out of memory, or nomos-run has a bug. The message quotes the thread's error.",
   "NR-NODE-STATE": "Let only one fault or custom workload control a node at a time.",
   "NR-NODE-UNKILLABLE":
@@ -60,10 +60,10 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
     "An attached network doesn't provide the logs and resource use of nodes on another machine, or wallet notes from before the run. For a network on this machine, attach --run finds them.",
   "NR-NODE-ANSWER": OTHER_VERSION,
   "NR-NODE-CONFIG": "Usually, nodeConfigPatch in the scenario sets an unknown field or an invalid value.",
-  "NR-NODE-TIMEOUT": "The node is paused, overloaded or hangs. Look at its log and at the machine's load.",
+  "NR-NODE-TIMEOUT": "The node is paused, overloaded or hung. Look at its log and at the machine's load.",
   "NR-PLAN-ENVIRONMENT":
     "nomos-run env lists all variables. docs/environment.md shows what replaces those of the original Rust framework.",
-  "NR-PLAN-LOCK-ALTERED": "To judge a recorded run by other limits, use nomos-run recheck --set.",
+  "NR-PLAN-LOCK-ALTERED": "To judge a recorded run against different limits, use nomos-run recheck --set.",
   "NR-PLAN-LOCK-FOREIGN": "environment.build in a plan.lock.json names the version that wrote it.",
   "NR-PLAN-PARTITION":
     "When both sides have made k blocks of their own, they can never agree again, even after the partition ends. Heavy packet loss has the same effect.",
@@ -75,7 +75,7 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
     "The task's earlier outputs are unchanged. nomos-run task NAME --dry-run shows its inputs, outputs and steps.",
   "NR-TASK-INPUT":
     "The path is misspelt, or it is relative to another working folder. nomos-run task NAME --dry-run shows all inputs of the task.",
-  "NR-TASK-UNKNOWN": "For a task of your own, name the file that defines it with --file.",
+  "NR-TASK-UNKNOWN": "For a custom task, name the file that defines it with --file.",
   "NR-LIB-CLOSED": "Await all work before you call close(), or before an await using scope ends.",
   "NR-LIB-EVENT": "The error ended the run. Only collect events in onEvent, and check them after the run.",
   "NR-LIB-FUNDS":
@@ -88,7 +88,7 @@ export const ERROR_PAGES: Readonly<Partial<Record<ErrorCode, string>>> = {
   "NR-RUN-EMIT":
     "It may emit only observations and warnings. Their data must be a plain object of strings, finite numbers, true, false, null and arrays; a Date, NaN or an instance of a class can't be recorded.",
   "NR-RUN-FEED": `The node has a bug. ${LOGS}`,
-  "NR-RUN-FORCED": `This is the effect of a second signal, at least half a second after the first. ${CLEAN}`,
+  "NR-RUN-FORCED": `A second signal cancels the teardown if it arrives at least half a second after the first. ${CLEAN}`,
   "NR-RUN-READY": BUSY,
   "NR-RUN-RECORD": "The disk is full or too slow: choose another one with --out.",
   "NR-RUN-STAGE": `The message names the stage and its last state. ${BUSY} ${LOGS}`,

@@ -1,12 +1,11 @@
 import { ERROR_CODES, type ErrorClass, type ErrorCode } from "./error-codes.ts";
 
-/** Optional details of an error. */
 export interface ErrorFacets {
   /** Advice for the user, in one sentence. */
   readonly hint?: string;
-  /** Its place in the user's input: `file:line` of a scenario, a flag or a variable. */
+  /** Where the user's input caused the error: `file:line` of a scenario, a flag or a variable. */
   readonly at?: string | undefined;
-  /** The lines of the file that caused it, with a mark below the exact place. */
+  /** The source lines that caused the error, with a marker under the exact position. */
   readonly excerpt?: string;
   readonly cause?: unknown;
 }

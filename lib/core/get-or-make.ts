@@ -3,7 +3,7 @@ interface Entries<K, V> {
   set(key: K, value: V): unknown;
 }
 
-/** Returns the value of `key` in a map. If there is none, makes it and adds it first. */
+/** Returns the value of `key` in a map, creating and storing it first if it is missing. */
 export function getOrMake<K, V>(entries: Entries<K, V>, key: K, make: (key: K) => V): V {
   const known = entries.get(key);
   if (known !== undefined) return known;

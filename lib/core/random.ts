@@ -6,13 +6,13 @@ import { CodedError } from "./errors.ts";
 
 /** A stream of random values. Streams with different names are independent. */
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   float(): number;
-  /** Uniform integer in [min, max], both included. */
+  /** Returns a uniform random integer from `min` to `max`, inclusive. */
   int(min: number, max: number): number;
-  /** One of `items`, uniformly. */
+  /** Returns a uniformly random element of `items`. */
   pick<T>(items: readonly T[]): T;
-  /** A new array in random order. */
+  /** Returns a shuffled copy of `items`. */
   shuffle<T>(items: readonly T[]): T[];
   bytes(length: number): Uint8Array;
 }

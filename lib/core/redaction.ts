@@ -13,7 +13,6 @@ export function withoutUrlPasswords(text: string): string {
   return open.includes("@") ? open.replace(HTTP_USER, INSTEAD).replace(PASSWORD, INSTEAD) : open;
 }
 
-/** Replaces a secret. */
 const REDACTED = "[redacted]";
 
 /**
@@ -44,10 +43,13 @@ export function redactor(secrets: readonly Uint8Array[]): <T>(value: T) => T {
   };
 }
 
-/** Shorter secrets match only as whole words, since they occur by chance within others. */
+/** Secrets shorter than this match only as whole words, because they often occur inside other words by chance. */
 const SHORT = 4;
 
-/** Returns a function that redacts secrets in all texts of a value, also if URL-encoded, in base64 or cut into lines. */
+/**
+ * Returns a function that redacts secrets in all strings of a value, even if they are URL-encoded, base64-encoded or
+ * split into lines.
+ */
 export function textRedactor(secrets: readonly string[]): <T>(value: T) => T {
   const parts = secrets.flatMap((secret) => [secret, ...secret.split(/\r?\n/).filter((line) => line.length >= 8)]);
   const forms = parts.flatMap((part) => {
@@ -68,12 +70,11 @@ export function textRedactor(secrets: readonly string[]): <T>(value: T) => T {
   return (value) => inTexts(value, (text) => withoutUrlPasswords(text.replace(any, REDACTED)));
 }
 
-/** Removes passwords from the URLs in a value. */
 function withoutPasswords<T>(value: T): T {
   return inTexts(value, withoutUrlPasswords);
 }
 
-/** Changes all texts in a value. Returns the value itself when nothing changes, which is the usual case. */
+/** Applies `change` to every string in a value. Returns the same object if nothing changes, which is the usual case. */
 function inTexts<T>(value: T, change: (text: string) => string): T {
   if (typeof value === "string") return change(value) as T;
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;

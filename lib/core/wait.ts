@@ -3,7 +3,7 @@ import { formatDuration } from "./duration.ts";
 import type { ErrorCode } from "./error-codes.ts";
 import { CodedError, type ErrorFacets } from "./errors.ts";
 
-/** Result of one look at a condition. */
+/** The result of polling a condition once. */
 export type Look<T> = { readonly done: true; readonly value: T } | { readonly done: false; readonly seen: string };
 
 export interface WaitOptions<T> {
@@ -11,10 +11,10 @@ export interface WaitOptions<T> {
   /** Completes "waiting for ..." in messages. */
   readonly what: string;
   readonly timeoutMs: number;
-  /** Pause between looks, in ms. */
+  /** The polling interval, in ms. */
   readonly intervalMs: number;
   readonly signal?: AbortSignal;
-  /** Looks once. If it throws, the wait ends with that error. */
+  /** Checks the condition once. If it throws, the wait fails with that error. */
   look(): Promise<Look<T>> | Look<T>;
   /** Error code when the deadline passes; NR-CORE-DEADLINE by default. */
   readonly code?: ErrorCode;
@@ -22,7 +22,7 @@ export interface WaitOptions<T> {
 }
 
 /**
- * Waits until a condition holds, by looking at it again and again.
+ * Polls until a condition holds.
  * @throws CodedError at the deadline, with the last state seen.
  */
 export async function waitFor<T>(options: WaitOptions<T>): Promise<T> {
@@ -67,8 +67,8 @@ export async function orAbort<T>(work: Promise<T>, signal: AbortSignal): Promise
 }
 
 /**
- * Reason for aborting the deadline's own timer. A constant: an abort without a reason creates an error with a stack
- * each time.
+ * The abort reason for the deadline's timer. It is a constant because an abort without a reason creates an error with a
+ * stack trace each time.
  */
 const OVER = "the work ended before its deadline";
 

@@ -15,10 +15,10 @@ import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
 import { ChaosWorkload } from "./run/driver.ts";
 import type { PlannedFault } from "./schedule.ts";
 
-/** Most faults that `plan` lists: enough for an hour with one every 20 s. */
+/** The maximum number of faults that `plan` lists. It covers an hour with one fault every 20 s. */
 const LISTED = 200;
 
-/** Injects faults, at times that follow from the plan's seed. */
+/** The workload that injects faults. The plan's seed determines their schedule. */
 export const chaos: WorkloadKind<ChaosOptions> = {
   kind: "chaos",
   options: ChaosOptionsSchema,
@@ -101,13 +101,13 @@ function checkFirstRestart({ restart }: ChaosOptions, { durationMs, consensus }:
   const allowance = healAllowanceMs(consensus.slotMs);
   if (minDelayMs + allowance <= durationMs) return [];
   const message =
-    `no restart fits into ${formatDuration(durationMs)}: the first comes after ${formatDuration(minDelayMs)} at the earliest, ` +
+    `no restart fits into ${formatDuration(durationMs)}: the first starts after ${formatDuration(minDelayMs)} at the earliest, ` +
     `and needs up to ${formatDuration(allowance)} to heal`;
   const hint = `Use a withRunDuration of at least ${formatDuration(minDelayMs + allowance)}, or a shorter minDelay.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.restart.minDelayMs", message, hint }];
 }
 
-/** Warns when so many faults can't happen that the run will be inconclusive. */
+/** Warns if so many faults will be skipped that the run will be inconclusive. */
 function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
   const judged = plan.expectations.find(({ kind }) => kind === "coverage");
   if (!judged) return [];

@@ -8,36 +8,35 @@ import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from 
 
 /* Options that several faults have, and their definitions. */
 
-/** A fault that hits nodes. */
+/** Options of a fault that affects nodes. */
 export interface NodeFault extends FaultTimes {
-  /** The nodes to hit; `one()` by default. */
+  /** The nodes to affect; `one()` by default. */
   readonly targets?: FaultTargets;
 }
 
-/** A fault that hits nodes for some time. */
+/** Options of a fault that affects nodes for a given duration. */
 export interface LastingFault extends NodeFault {
-  /** Duration; `"10s"` by default. */
+  /** How long the fault lasts; `"10s"` by default. */
   readonly for?: Duration;
 }
 
-/** A fault of links. */
+/** Options of a fault that affects the links between nodes. */
 export interface LinkFault extends FaultTimes {
-  /** Duration; `"10s"` by default. */
+  /** How long the fault lasts; `"10s"` by default. */
   readonly for?: Duration;
   /** The nodes whose links are affected; `all()` by default. */
   readonly targets?: FaultTargets;
-  /** Single links, by the names of their two nodes, instead of `targets`. */
+  /** Individual links, each given as two node names. Replaces `targets`. */
   readonly links?: readonly (readonly [string, string])[];
   /** Affects only messages sent by the first node of each pair, or by a target; false by default. */
   readonly oneWay?: boolean;
 }
 
-/** Defines a duration. */
 export function duration<Key extends string, Value>(key: Key, schema: v.GenericSchema<unknown, Value>) {
   return { key, schema, read: readDuration } satisfies Field<Key, Value>;
 }
 
-/** Defines the targets. @param pick the choice by default */
+/** Defines the option `targets`, with `pick` as its default. */
 export function targets(pick: (typeof PICKS)[number]) {
   return {
     key: "targets",
@@ -48,7 +47,7 @@ export function targets(pick: (typeof PICKS)[number]) {
 
 const time = v.optional(v.nullable(positive), null);
 
-/** The times that every fault has. */
+/** The timing options that all faults share. */
 export const TIMES = {
   at: duration("atMs", time),
   every: duration("everyMs", time),
@@ -94,7 +93,12 @@ function readTargets(call: string, value: unknown): Read<Json> {
     return { value: { pick: pick as string, role: role ?? null } };
   }
   const choices = "one(), minority(), majority(), share(1 / 3), all() or leaders()";
-  return isNot(call, value, "a choice of nodes", `Write a node's name, a list of names, or ${choices} of "nomos-run".`);
+  return isNot(
+    call,
+    value,
+    "a valid set of targets",
+    `Write a node's name, a list of names, or ${choices} from "nomos-run".`,
+  );
 }
 
 function readLinks(call: string, value: unknown): Read<string[][]> {

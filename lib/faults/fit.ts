@@ -7,7 +7,7 @@ import { keepsQuorum } from "./targets.ts";
 
 /** The state of the network when a fault is due. */
 export interface NetworkThen {
-  /** Faults from which the network has not recovered, with the nodes that they hit. */
+  /** Faults that the network hasn't recovered from yet. */
   readonly open: readonly PlannedFault[];
   /** Nodes that were started but aren't running. */
   readonly stopped: ReadonlySet<string>;
@@ -16,8 +16,8 @@ export interface NetworkThen {
 }
 
 /**
- * Returns the missing nodes that a fault needs: targets, or both ends of a link. Null if none is missing; an empty list
- * if the targets run but no link has two running ends.
+ * Returns the nodes that a fault needs but that are down, or null if the fault can run. A link fault needs at least one
+ * link with both ends running. If there is no such link although its targets are running, the list is empty.
  */
 export function missingFor(
   fault: PlannedFault,

@@ -8,13 +8,12 @@ import { kindOf } from "./kinds.ts";
 import type { ChaosOptions } from "./options.ts";
 import { absentAt, faultSchedule, joinTimes, type PlannedFault } from "./schedule.ts";
 
-/** A planned fault, with what the plan shows about it before the run. */
+/** A scheduled fault, with a prediction of whether the run will skip it. */
 export interface ForeseenFault extends PlannedFault {
-  /** The reason why it can't happen, if the plan shows one. The run skips it for the same reason. */
+  /** Why the run is certain to skip this fault. Absent if the fault may happen. */
   readonly skipped?: string;
   /**
-   * Earlier faults that must have healed by then; otherwise the run skips this one. Only the run shows how long they
-   * take.
+   * Earlier faults that must have healed first, or the run skips this one. Their recovery time isn't known in advance.
    */
   readonly ifHealed?: readonly string[];
 }
@@ -22,19 +21,19 @@ export interface ForeseenFault extends PlannedFault {
 /** A fault with its times, in ms from the start of the drive. */
 interface Timed {
   readonly fault: PlannedFault;
-  /** Earliest start and latest end. */
+  /** The fault's earliest start (`from`) and latest end (`until`). */
   readonly from: number;
   readonly until: number;
-  /** Time until which it lasts for certain, once it has started. */
+  /** Once started, the fault is certain to last until this time. */
   readonly holds: number;
-  /** True if it is certain to start at its time. */
+  /** True if the fault is certain to start on schedule. */
   readonly sure: boolean;
 }
 
 /**
- * Returns the faults of a run in order of time, including those that can't happen. Both `plan` and the run use this
- * list. A fault at a random time is left out if it has no time to heal; one with a time from the scenario stays in the
- * list.
+ * Returns a run's faults in chronological order, including those that will be skipped. Both `plan` and the run use this
+ * list. A randomly timed fault is dropped if it has no time to heal, but an explicitly timed one stays and is marked as
+ * skipped.
  */
 function foreseeFaults(
   plan: Plan,
@@ -78,7 +77,7 @@ function timesOf(fault: PlannedFault, slotMs: number, timings: ReadonlyMap<strin
   const pause = fault.follows?.pauseMs ?? 0;
   const from = before ? before.from + pause : fault.at;
   const until = before ? before.until + pause + span : fault.at + span;
-  // For a fault at the same time, this one counts as started.
+  // Hold for at least 1 ms, so that a fault scheduled at the same time sees this one as active.
   return { fault, from, until, holds: from + Math.max(held, 1), sure: !before && fault.targets.length > 0 };
 }
 
@@ -105,7 +104,10 @@ function hasNoProcess(fault: PlannedFault): boolean {
   return kindOf(fault).takesDown === "stopped" && heldMs(fault.options) > 0;
 }
 
-/** If only the run chooses a fault's target, assumes the worst case: another node, the one with the most stake. */
+/**
+ * Assumes the worst case for targets that are chosen at run time: the node with the most stake that no other fault
+ * affects.
+ */
 function atWorst(faults: readonly PlannedFault[], nodes: readonly PlannedNode[]): readonly PlannedFault[] {
   if (faults.every(({ targets }) => targets.length > 0)) return faults;
   const taken = new Set(faults.flatMap(({ targets }) => targets));
@@ -116,7 +118,7 @@ function atWorst(faults: readonly PlannedFault[], nodes: readonly PlannedNode[])
   });
 }
 
-/** Returns the message that a fault has no time to heal before the drive ends. */
+/** Explains why a fault is skipped when too little of the drive is left. */
 export function tooLate(leftMs: number, spanMs: number): string {
   const left = formatDuration(Math.max(0, Math.round(leftMs)));
   return `${left} of the drive are left, but recovery can take ${formatDuration(spanMs)}`;
@@ -127,10 +129,10 @@ function isAtRandom({ options }: PlannedFault): boolean {
   return options === undefined || options.minDelayMs !== null;
 }
 
-/** The faults of a plan, as its seed draws them. */
+/** The fault schedule that a plan's seed produces. */
 export interface PlannedChaos {
   readonly options: ChaosOptions;
-  /** The time at which each latecomer joins, in ms from the start of the drive. */
+  /** When each late node joins, in ms from the start of the drive. */
   readonly joins: ReadonlyMap<string, number>;
   readonly schedule: readonly PlannedFault[];
   /** The faults that the run will try, including those that can't happen. */
@@ -139,7 +141,7 @@ export interface PlannedChaos {
 
 const cache = new WeakMap<Plan, PlannedChaos>();
 
-/** Returns the faults of a plan. They are drawn only once, because many checks need them. */
+/** Returns the fault schedule of a plan. The result is cached, because many checks need it. */
 export function chaosIn(plan: Plan, options: ChaosOptions): PlannedChaos {
   return getOrMake(cache, plan, () => {
     const drawn = {

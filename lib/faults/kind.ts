@@ -10,11 +10,11 @@ import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Read } from "../plan/read.ts";
 import type { LinkBook } from "./run/links.ts";
 
-/** An option of a fault: how authors write it, and how the plan holds it. */
+/** Describes an option of a fault: how to read it from a scenario, and how the plan stores it. */
 export interface Field<Key extends string = string, Value = unknown> {
-  /** Its name in the plan. */
+  /** The option's key in the plan. */
   readonly key: Key;
-  /** Its valid values and its default. An option without a default is required. */
+  /** Defines the valid values and the default. An option without a default is required. */
   readonly schema: v.GenericSchema<unknown, Value>;
   /** Reads what the author wrote. @param call the call and the option, for messages */
   read(call: string, value: unknown): Read<Json>;
@@ -23,7 +23,7 @@ export interface Field<Key extends string = string, Value = unknown> {
 /** The definitions of all options that authors can write, except for the times. */
 export type Fields<Written> = { readonly [Name in Exclude<keyof Written, keyof FaultTimes>]-?: Field };
 
-/** The options that the plan holds for these fields. */
+/** The type of these options as the plan stores them. */
 export type OptionsOf<F> = PlannedTimes & {
   readonly [Name in keyof F as F[Name] extends Field<infer Key> ? Key : never]: F[Name] extends Field<
     string,
@@ -35,11 +35,11 @@ export type OptionsOf<F> = PlannedTimes & {
 
 /** Start times in the plan, in ms from the start of the drive: once, at intervals or at random. */
 export interface PlannedTimes {
-  /** The first start. */
+  /** When the fault first starts. */
   readonly atMs: number | null;
   /** Interval between starts; without `atMs`, also the time of the first. */
   readonly everyMs: number | null;
-  /** Shortest and longest time to the next start, which is uniform between them. */
+  /** The time to the next start is drawn uniformly from `minDelayMs` to `maxDelayMs`. */
   readonly minDelayMs: number | null;
   readonly maxDelayMs: number | null;
 }
@@ -49,7 +49,7 @@ export type Effect = Partial<Omit<LinkCondition, "from" | "to">>;
 
 /** The links that a fault affects, and how. */
 export interface LinkEffect<Options = unknown> {
-  /** Set if it makes sense to cut links although their ends stay connected through other nodes. */
+  /** Set if the fault is useful even when the ends of a cut link stay connected through other nodes. */
   readonly allowsDetours?: true;
   effect(options: Options): Effect;
   /** Returns the affected links, one entry for each direction. */
@@ -60,52 +60,52 @@ export interface LinkEffect<Options = unknown> {
   ): readonly (readonly [from: string, to: string])[];
 }
 
-/** The longest time in ms that a fault keeps sides apart without a break. */
+/** The longest uninterrupted time for which a fault splits the network, in ms. */
 export interface Apart {
   readonly ms: number;
-  /** Reason why it is longer than the author may expect, after a comma. */
+  /** Explains why the split lasts longer than the author may expect. Starts with a comma. */
   readonly why?: string;
-  /** The option to change, if not the duration. */
+  /** The option that the author should change; `forMs` by default. */
   readonly option?: string;
 }
 
-/** Everything about one kind of fault. */
+/** Defines a kind of fault: its options, its checks and how to inject it. */
 export interface FaultKind<Options = unknown> {
-  /** Its options, by the names that authors use. Their order is that of messages. */
+  /** The fault's options, by the names that authors use. Messages list them in this order. */
   readonly fields: Readonly<Record<string, Field>>;
   /** Capabilities that backend and node kind must have. */
   readonly needs: readonly Capability[];
-  /** The state of its targets if they are down: without a process, or frozen. The other nodes must then keep a quorum. */
+  /** Whether the fault stops or freezes its targets. If it does, the remaining nodes must keep a quorum. */
   readonly takesDown: "stopped" | "frozen" | false;
-  /** Its effect on links; null if it has none. */
+  /** The fault's effect on links, or null if it has none. */
   readonly links: LinkEffect<Options> | null;
-  /** Set if its targets and the other nodes ignore each other although they are connected. */
+  /** Set if the targets and the other nodes reject each other's blocks while they stay connected. */
   readonly isolates?: true;
-  /** Set if its targets start only with the fault. */
+  /** Set if the targets aren't started until this fault runs. */
   readonly joins?: true;
-  /** The fault that hits its targets one after another, each when the previous one has recovered. */
+  /** If set, this fault is applied to one target at a time, each after the previous one has recovered. */
   readonly inTurn?: "restart";
-  /** Returns how long it keeps sides apart at a time. By default, as long as it lasts. */
+  /** Returns the longest uninterrupted split that the fault causes. Defaults to the fault's duration. */
   apart?(options: Options, plan: Plan): Apart;
-  /** Returns the time in ms that its targets need besides the usual time to recover. */
+  /** Returns how much extra time the targets need to recover, in ms. */
   backlogMs?(options: Options): number;
-  /** Finds problems that it has on every backend. Names and times are checked for all kinds. */
+  /** Finds problems that don't depend on the backend. Node names and timing are already checked for all kinds. */
   checkWritten?(options: Options, nodes: readonly RosterEntry[]): readonly Objection[];
-  /** Finds problems in a plan. */
+  /** Finds problems that depend on the resolved plan. */
   check?(options: Options, plan: Plan): readonly Objection[];
-  /** Finds what can run, but may not show what the author wants to see. */
+  /** Returns warnings about settings that are valid but may give misleading results. */
   warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): readonly Objection[];
-  /** Returns its size for `nomos-run plan`, such as `300ms` or `20 %`. */
+  /** Describes the fault's magnitude for `nomos-run plan`, such as `300ms` or `20 %`. */
   size?(options: Options): string;
-  /** Returns its targets for `nomos-run plan`, if their names alone don't tell. */
+  /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */
   whom?(options: Options, targets: readonly string[], nodes: readonly PlannedNode[]): string;
-  /** Returns what it does to these targets, and how to see its effect. */
+  /** Returns the steps that inject, verify and undo the fault on these targets. */
   act(options: Options, targets: readonly string[], book: LinkBook): Act;
 }
 
 /** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, or `minDelay` with `maxDelay`. */
 export interface FaultTimes {
-  /** The first start, and the only one without other times. */
+  /** When the fault first starts. Without `every` or `minDelay`, it happens only once. */
   readonly at?: Duration;
   /** Interval between starts; without `at`, also the time of the first. */
   readonly every?: Duration;
@@ -114,20 +114,19 @@ export interface FaultTimes {
   readonly maxDelay?: Duration;
 }
 
-/** Makes a fault, checks that it took effect, and undoes it. */
+/** Injects a fault, verifies that it took effect, and undoes it. */
 export interface Act {
-  /** Makes the fault. */
   begin(ctx: RunContext): Promise<void>;
-  /** Keeps changing what `begin` made, until this time on the run's clock. */
+  /** Runs while the fault is active, for faults that change over time. `until` is a time on the run's clock. */
   during?(ctx: RunContext, until: number): Promise<void>;
-  /** Looks for the effect, independently of the call that made the fault. */
+  /** Checks whether the fault has taken effect, independently of the call that injected it. */
   look(ctx: RunContext): Promise<Look<string>>;
   /** Undoes the fault; absent if `begin` leaves nothing to undo. */
   end?(ctx: RunContext): Promise<void>;
-  /** True if the effect shows only after the end: a wiped disk is known to be empty once its node is back. */
+  /** True if the effect can only be verified after `end`. For example, a wipe shows only once the node is back. */
   readonly showsAfterEnd?: boolean;
   /** Returns the nodes that must recover from the fault. */
   affected(ctx: RunContext): readonly string[];
-  /** Extra time to heal, ms: a node whose clock was ahead waits for the time to catch up. */
+  /** Extra recovery time in ms. For example, a node whose clock was ahead must wait for real time to catch up. */
   readonly backlogMs?: number;
 }

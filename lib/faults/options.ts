@@ -9,7 +9,7 @@ import { FAULT_KINDS, type FaultName } from "./kinds.ts";
  * milliseconds: scenarios write it as a `Duration`, and a profile scales it.
  */
 
-/** A fault of a scenario, as the plan holds it. */
+/** A fault's options as the plan stores them. */
 export type FaultOptions = {
   readonly [K in FaultName]: { readonly kind: K } & ((typeof FAULT_KINDS)[K] extends FaultKind<infer Options>
     ? Options
@@ -40,7 +40,7 @@ export type RandomRestarts = v.InferOutput<typeof RandomRestartsSchema>;
 export const ChaosOptionsSchema = v.strictObject({
   restart: v.optional(v.nullable(RandomRestartsSchema), null),
   faults: v.optional(v.array(fault), []),
-  /** Most nodes that faults may take down at the same time. */
+  /** The maximum number of nodes that faults may take down at the same time. */
   maxUnavailable: v.optional(v.pipe(wholeFromOne, v.maxValue(MAX_NODES)), 1),
 });
 export type ChaosOptions = v.InferOutput<typeof ChaosOptionsSchema>;

@@ -9,23 +9,23 @@ import { chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
 export interface PlannedFault {
-  /** `<workload> 1 ...`, in order of time. */
+  /** The fault's id, such as `chaos 1`. Faults are numbered in chronological order. */
   readonly fault: string;
   readonly kind: FaultName;
-  /** The nodes that it hits. Empty if the run chooses: the leader of the newest block. */
+  /** The target nodes. Empty for `leaders()`, which is resolved at run time. */
   readonly targets: readonly string[];
   /** Start, in ms from the start of the drive. */
   readonly at: number;
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
-   * For a fault in a sequence: the time between the end of the previous fault and this one, which also never starts
-   * before `at`.
+   * Set for later faults in a sequence. This one starts `pauseMs` after the previous one is over, but never before
+   * `at`.
    */
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }
 
-/** Most occurrences of one fault. The schedule ends there, however long the run is. */
+/** A repeating fault is scheduled at most this many times, however long the run is. */
 const MAX_OCCURRENCES = 10_000;
 
 type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
@@ -33,7 +33,7 @@ type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
 };
 
 /**
- * Returns the faults of a run, in order of time: a pure function of the plan. Each fault of the options has its own
+ * Returns a run's faults in chronological order. The result depends only on the plan. Each configured fault has its own
  * random stream, so adding one doesn't change the others.
  * @param workload the workload's name; each workload has a different schedule
  */
@@ -58,7 +58,7 @@ export function faultSchedule(
   return numbered(workload, drawn);
 }
 
-/** Returns when each latecomer joins, in ms from the start of the drive. */
+/** Returns when each late node joins, in ms from the start of the drive. */
 export function joinTimes(
   { seed, durationMs }: Pick<Plan, "seed" | "durationMs">,
   workload: string,
@@ -93,7 +93,7 @@ function occurrence(
   const { takesDown, inTurn } = FAULT_KINDS[options.kind] as FaultKind;
   const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
   const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable);
-  // A sequence without nodes stays in the schedule, so the plan's checks can find it.
+  // A sequence without targets stays in the schedule, so that the plan's checks can report it.
   if (!inTurn || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
   return targets.map((target) => ({
@@ -146,8 +146,7 @@ function numbered(workload: string, drawn: readonly Drawn[]): PlannedFault[] {
 /**
  * Returns restarts at random times, in order of time. The time between two restarts is uniform between the delays. The
  * target is uniform among the nodes whose cooldown is over; if there is none, the restart waits for the first one.
- * @param joins when latecomers join. Until then they can't be targets, and neither can nodes that the others need
- *   without them
+ * @param joins when the late nodes join. Until then, neither they nor the nodes needed for a quorum can be targets
  */
 export function restartSchedule(
   seed: string,

@@ -5,13 +5,13 @@ import type { RosterEntry } from "../model/workload.ts";
 import { figure } from "../plan/shown.ts";
 import { stakeOf } from "../plan/topology.ts";
 
-/** Ways to choose targets without names or figures. */
+/** The target selectors that take no node names or numbers. */
 export const PICKS = ["one", "minority", "majority", "all", "leaders"] as const;
 
 /** A role that a choice of targets may be limited to. */
 export type TargetRole = "validator" | "executor";
 
-/** A choice of nodes that the seed or the run makes. */
+/** Selects target nodes, either from the seed or at run time. */
 export interface TargetChoice {
   readonly pick: (typeof PICKS)[number] | "share";
   readonly role: TargetRole | null;
@@ -22,7 +22,7 @@ export interface TargetChoice {
 /** The targets of a fault: one or more nodes by name, or a choice. */
 export type FaultTargets = string | readonly string[] | TargetChoice;
 
-/** Chooses one random node without which more than half of the stake stays up. */
+/** Chooses one random node such that more than half of the stake stays up without it. */
 export function one(role?: TargetRole): TargetChoice {
   return { pick: "one", role: role ?? null };
 }
@@ -68,7 +68,7 @@ export const targetsSchema = v.union([
 ]);
 export type Targets = v.InferOutput<typeof targetsSchema>;
 
-/** Returns true if this much stake makes a chain that the rest can't outgrow: more than half of the total. */
+/** Returns true if more than half of the stake is up, so that the remaining nodes can't build a longer chain. */
 export function keepsQuorum(alive: number, total: number): boolean {
   return 2 * alive > total;
 }
@@ -78,16 +78,16 @@ export function stakePercent(some: readonly RosterEntry[], nodes: readonly Roste
   return `${figure((100 * stakeOf(some)) / stakeOf(nodes))} %`;
 }
 
-/** Returns the nodes that a choice can fall on, in the network's order. */
+/** Returns the nodes that a selector may pick, in network order. */
 export function candidates(targets: Targets, nodes: readonly RosterEntry[]): readonly RosterEntry[] {
   if (Array.isArray(targets)) return nodes.filter(({ name }) => targets.includes(name));
   return nodes.filter(({ role }) => targets.role === null || role === targets.role);
 }
 
 /**
- * Returns the nodes that a fault hits; none if only the run can choose them, or if there is no candidate.
- * @param absent nodes that haven't joined yet. A choice skips them, but uses as many random numbers as with them
- * @param dispensable returns true if a choice of one node may fall on this node
+ * Returns a fault's targets. The list is empty if they are chosen at run time or if no node qualifies.
+ * @param absent nodes that haven't joined yet. They are never picked, but they don't change the number of random draws
+ * @param dispensable returns true if the network keeps a quorum without this node
  */
 export function chooseTargets(
   targets: Targets,
@@ -120,7 +120,7 @@ export function chooseTargets(
   }
 }
 
-/** Returns the largest set of nodes that a choice can hit. */
+/** Returns the largest set of nodes that a selector can pick. */
 export function mostTargets(targets: Targets, nodes: readonly RosterEntry[]): readonly RosterEntry[] {
   const among = candidates(targets, nodes);
   if (Array.isArray(targets)) return among;
@@ -147,7 +147,7 @@ function aroundHalf(
   return nodes;
 }
 
-/** Returns the nodes that fit into a part of the stake, each after those before it. */
+/** Greedily takes nodes in order, skipping any that would push their total stake above `most`. */
 function fitting(
   nodes: readonly RosterEntry[],
   most: number,

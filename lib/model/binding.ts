@@ -15,8 +15,8 @@ const boundNodeSchema = v.object({
   /** Port for connections between nodes. */
   peerPort: port,
   /**
-   * Address and ports for the runner, if it can't use those that other nodes use. The node then listens on all
-   * addresses.
+   * The address and ports that the runner uses if it can't reach those that peers use. The node then listens on all
+   * interfaces.
    */
   reach: v.optional(v.object({ host: v.string(), apiPort: port, testingPort: port })),
 });

@@ -8,7 +8,7 @@ export interface RunningNode {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
   readonly client: NodeClient;
-  /** Number of this start, from 1. */
+  /** How many times the node has been started, including this time. */
   readonly start: number;
   /** The backend's name for the process: `pid 4711`, a container or a pod. */
   readonly handle: string;
@@ -19,13 +19,13 @@ export interface StoppedNode {
   readonly state: "stopped";
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
-  /** Reason for its end; absent before its first start. */
+  /** Why the node stopped. Absent if it was never started. */
   readonly why?: string;
 }
 
 export type Node = RunningNode | StoppedNode;
 
-/** The end of a node's process. `expected` when a control call caused it. */
+/** Reports that a node's process exited. `expected` is true if a control call caused the exit. */
 export interface NodeEnd {
   readonly node: string;
   readonly start: number;
@@ -71,8 +71,8 @@ export interface NodeControl {
    */
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Replaces the conditions of all links; links that aren't listed become clear. Resolves when every node that runs and
-   * isn't paused has applied them. Nodes that start, restart, join or resume later apply them at once.
+   * Replaces the conditions of all links; unlisted links return to normal. Resolves once every running, unpaused node
+   * has applied them. Nodes that start, restart, join or resume later apply them immediately.
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
   /**
@@ -80,7 +80,7 @@ export interface NodeControl {
    * do.
    */
   setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
-  /** Resumes paused nodes, clears all links and corrects all clocks. Starts no stopped node. */
+  /** Resumes paused nodes, clears all link conditions and resets all clocks. Stopped nodes stay stopped. */
   release(signal?: AbortSignal): Promise<void>;
 }
 
@@ -99,30 +99,29 @@ export interface Cluster {
   onEnd(listener: (end: NodeEnd) => void): () => void;
   /** Observes a node's process independently of the control calls, to verify that a fault took effect. */
   observe(name: string): Promise<ProcessObservation>;
-  /** Returns the lines of a node's log so far, of all its starts. Absent when the backend has no logs. */
+  /** Returns a node's log lines so far, across all restarts. Absent if the backend has no logs. */
   log?(name: string): Iterable<string>;
-  /** Looks whether a node has any state on disk. Absent when the backend can't look. */
+  /** Checks whether a node has any state on disk. Absent if the backend can't check this. */
   hasState?(name: string): Promise<boolean>;
   /**
    * Returns how the kernel has filtered a node's traffic with its peers since a fault installed the filters; null when
    * the node isn't running. Absent when nodes apply link conditions themselves.
    */
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
-  /** Measures a node's use of the machine; null when it isn't running. Absent when the backend can't measure it. */
+  /** Returns a node's CPU and memory usage, or null if it isn't running. Absent if the backend can't measure it. */
   usage?(name: string): Promise<ProcessUsage | null>;
 }
 
 /** Packets between a node and one peer, as the kernel of the node counts them. */
 export interface FilteredPeer {
   readonly peer: string;
-  /** Direction as the node sees it. */
+  /** The direction, from the node's point of view. */
   readonly way: "in" | "out";
   /** Packets that reached the filter. */
   readonly seen: number;
   readonly dropped: number;
   /**
-   * Only for a link to the peer with limited bandwidth: its rate in kbit/s, the bytes that it carried, and how often
-   * packets had to wait.
+   * Set only if the link has a bandwidth limit: its rate in kbit/s, the bytes sent, and how often packets were queued.
    */
   readonly line?: { readonly kbit: number; readonly bytes: number; readonly waited: number };
 }
@@ -139,6 +138,6 @@ export interface ProcessUsage {
 export interface ProcessObservation {
   readonly alive: boolean;
   readonly paused: boolean;
-  /** Changes with every start. */
+  /** Identifies the process, and changes with every start. */
   readonly identity: string | null;
 }

@@ -3,7 +3,7 @@ import type { LinkCondition } from "./cluster.ts";
 
 /** Conditions that faults impose on one node, in the form that node kinds render and apply. */
 export interface NodeConditions {
-  /** Conditions for messages that it sends, by peer; links to other peers are clear. */
+  /** The conditions for outgoing messages, by peer. Links to other peers are unaffected. */
   readonly links: Readonly<Record<string, SentUnder>>;
   /** Added to the node's clock, in ms. */
   readonly clockOffsetMs: number;
@@ -11,7 +11,7 @@ export interface NodeConditions {
 
 /** Conditions for everything that a node sends to one peer. */
 export interface SentUnder extends Pick<LinkCondition, "delayMs" | "jitterMs" | "loss"> {
-  /** The two have no connection, whichever of them dials. */
+  /** True if the two nodes can't connect at all, whichever of them dials. */
   readonly blocked: boolean;
 }
 

@@ -36,7 +36,7 @@ export interface Leftover {
   readonly remove: string;
 }
 
-/** Facts about a chain that existed before the run. Only the network can tell them. */
+/** Describes a chain that existed before the run, as queried from its nodes. */
 export interface FoundChain {
   /** A final block that all nodes have in their chains. */
   readonly root: SeenBlock;
@@ -48,19 +48,25 @@ export interface FoundChain {
 export interface Deployment {
   /** Reserves addresses and everything else that must be known before files are rendered. */
   reserve(signal: AbortSignal): Promise<Binding>;
-  /** Returns the address at which nodes reach their machine, once it is reserved. Absent if that is the loopback address. */
+  /**
+   * Returns the address at which nodes reach their host; call it after `reserve`. Absent if that is the loopback
+   * address.
+   */
   gateway?(): string;
-  /** Replaces the services of the runner's machine, if nodes can't reach it. */
+  /** Overrides the services that the runner provides, for nodes that can't reach the runner's machine. */
   readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
-  /** Renders, delivers and starts all nodes at once. Resolves when they have started, which is before they answer. */
+  /**
+   * Renders and delivers the files of all nodes, and starts the nodes concurrently. Doesn't wait for them to respond.
+   */
   deploy(binding: Binding, signal: AbortSignal): Promise<Cluster>;
   /**
-   * Resolves when the run loses its nodes from outside, for example when the engine stops. Such a run can't be judged.
+   * Resolves if something external removes the nodes, for example when the Docker Engine stops. Such a run can't be
+   * judged.
    */
   readonly lost?: Promise<CodedError>;
   /** Describes the existing chain, once addresses are reserved. Only for networks that existed before the run. */
   found?(): FoundChain;
-  /** Hands over this process's work for the nodes, so that they can outlive it. */
+  /** Hands off the work that this process does for the nodes, so that they can keep running after it exits. */
   handOver?(): Promise<void>;
   /**
    * Removes everything that the run created, until two passes in a row find nothing. Returns what it couldn't remove.
@@ -73,20 +79,20 @@ export interface SimulatedTime extends Clock {
   /** Lets time pass until `work` has settled. */
   drive<T>(work: Promise<T>): Promise<T>;
   /**
-   * Reports code that waits for 0 ms again and again.
+   * Reports code that keeps sleeping for 0 ms, so that virtual time never advances.
    * @param listener called once, synchronously, from within such a wait
    */
   onStandstill(listener: () => void): void;
-  /** Completes work with the real world, such as writing a file, while virtual time stands still. */
+  /** Runs real I/O, such as writing a file, while virtual time is paused. */
   outside<T>(work: () => Promise<T>): Promise<T>;
 }
 
-/** A backend. */
+/** A backend that runs nodes, such as local processes, Docker or Kubernetes. */
 export interface Deployer {
   readonly name: string;
-  /** Faults that it supports. */
+  /** Returns the faults that the backend supports. */
   capabilities(): readonly Capability[];
-  /** Those of its capabilities that work only if nodes apply them to themselves. */
+  /** The capabilities that work only if the nodes can apply the fault themselves. */
   readonly needsNodes: readonly Capability[];
   /** The only node kinds that it can run; absent when it can run all. */
   readonly nodeKinds?: readonly string[];
@@ -94,7 +100,10 @@ export interface Deployer {
   readonly mostNodes?: number;
   /** Set when it enforces the plan's limits on memory and processor time. */
   readonly holdsLimits?: true;
-  /** Set when nodes run in pods. Its plans have settings for them, and it calls the node kind's `prepare` itself. */
+  /**
+   * Set if nodes run in pods. Plans then include Kubernetes settings, and the backend calls the node kind's `prepare`
+   * itself.
+   */
   readonly hasPods?: true;
   /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
   readonly attaches?: true;
@@ -103,7 +112,7 @@ export interface Deployer {
    * live in this process. They start no processes, so they need no guardian.
    */
   simulate?(): SimulatedTime;
-  /** Refuses invalid settings of the backend before the run has a folder. @throws CodedError */
+  /** Validates the backend's settings before the run folder is created. @throws CodedError */
   checkSettings?(): void;
   open(context: DeployContext): Deployment;
 }

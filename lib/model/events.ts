@@ -60,7 +60,7 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     ms,
   }),
-  /** Slot 0 on the run's clock. */
+  /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
   /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */
   "node.started": v.object({ node: id, start: int, handle: v.string(), by: v.picklist(["run", "fault", "foreign"]) }),
@@ -96,7 +96,10 @@ export const EVENT_SCHEMAS = {
     residentBytes: v.number(),
     privateBytes: v.number(),
   }),
-  /** Metrics that a node pushed, or those of its `/metrics` that thresholds limit: for each metric, the sum of its samples. */
+  /**
+   * Metrics that a node pushed, or that were scraped from `/metrics` for thresholds. Each value is the sum of the
+   * metric's samples.
+   */
   "node.metrics": v.object({ node: id, values: v.record(v.string(), v.number()) }),
   /**
    * Result of searching a node's log at the end of the settle stage. `rule` is the rule's position in the plan; `first`
@@ -126,9 +129,9 @@ export const EVENT_SCHEMAS = {
   /** A node's view of the chain changed. `libHeight` is null until the feed has seen that block. */
   "chain.view": v.object({ node: id, tip: id, height: int, slot: int, lib: id, libHeight: v.nullable(int) }),
   /**
-   * A node's statement about its chain can't be true: its blocks give its tip another `height` or `slot`, its `lib` is
-   * not an ancestor of its tip, or it lacks a `block` of its own chain. `said` is the node's statement, `seen` is what
-   * its blocks show.
+   * A node reported something about its chain that can't be true: the `height` or `slot` of its tip doesn't match its
+   * blocks, its `lib` is not an ancestor of its tip, or it lacks a `block` of its own chain. `said` is what the node
+   * reported, and `seen` is what its blocks show.
    */
   "node.contradiction": v.object({
     node: id,
@@ -144,9 +147,8 @@ export const EVENT_SCHEMAS = {
   "window.opened": v.object({ slot: int, height: int }),
   "window.closed": v.object({ slot: int, height: int }),
   /**
-   * Processor use of the machine that drives the network, in percent of its processor time: its own work, and the time
-   * that its host gave to others. Covers the drive, or the time until the run ended if it didn't get that far. Only on
-   * Linux, and not in simulations.
+   * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
+   * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.
    */
   "machine.load": v.object({
     cores: int,
@@ -154,11 +156,11 @@ export const EVENT_SCHEMAS = {
     stolenPercent: v.number(),
     /** Average share of the time that the nodes' processes waited for a processor. Absent in runs of older builds. */
     waitedPercent: v.optional(v.number()),
-    /** Processors that a quota allows the run, and how long it throttled the run. */
+    /** The run's CPU quota, and how long the quota throttled it. */
     quotaCpus: v.optional(v.number()),
     heldBackMs: v.optional(ms),
   }),
-  /** This program neither ran nor waited for a processor for the last `ms`: its machine was frozen or asleep. */
+  /** The runner was neither running nor runnable for the last `ms`, because its machine was frozen or suspended. */
   "machine.stalled": v.object({ ms, asleep: v.boolean() }),
   /** The Kubernetes API server didn't answer for the last `ms`, so the runner could neither see nor control the nodes. */
   "backend.away": v.object({ ms }),
@@ -185,7 +187,9 @@ export const EVENT_SCHEMAS = {
     tx: id,
     node: id,
     duplicate: v.optional(v.literal(true)),
-    /** Set when the node made the transaction itself: `tx` is then the request's id, and this the transaction's. */
+    /**
+     * Set if the node built the transaction itself. `tx` is then the request's id, and `made` is the transaction's id.
+     */
     made: v.optional(id),
   }),
   /** A node refused the transaction. `final` is true when no other node will be asked. */
@@ -202,9 +206,9 @@ export const EVENT_SCHEMAS = {
     generator: v.optional(v.boolean()),
   }),
   /**
-   * A search for the highest rate tried `rate` from the time `from` on. It counts the transactions scheduled from
-   * `countFrom` until before `countUntil`. `drained` is true when the chain had included everything before the next
-   * rate.
+   * One step of the search for the highest rate, which tried `rate` starting at `from`. It counts transactions
+   * scheduled from `countFrom` up to, but excluding, `countUntil`. `drained` is true if the chain had included them all
+   * before the next step.
    */
   "limit.probe": v.object({
     workload: v.string(),
@@ -240,7 +244,7 @@ export const EVENT_SCHEMAS = {
    * digest of the recovered data, to compare with that of `blob.dispersed`.
    */
   "blob.read": v.object(blobRead),
-  /** The same during the drive, when faults may keep holders away. */
+  /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
   "blob.sampled": v.object(blobRead),
   /** The wallets' notes in the genesis. Amounts are decimal text. */
   "wallets.funded": v.object({
@@ -279,7 +283,7 @@ export const EVENT_SCHEMAS = {
     values: v.record(v.string(), v.number()),
     error: v.nullable(v.string()),
   }),
-  /** Times of a round of requests to one of a node's endpoints, or the failure that ended the round. */
+  /** The latencies of a round of requests to one endpoint of a node, or the failure that ended the round. */
   "bench.measured": v.object({
     node: id,
     endpoint: v.string(),
@@ -304,7 +308,7 @@ export const EVENT_SCHEMAS = {
   }),
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),
-  /** A message for people that doesn't change the verdict. */
+  /** A human-readable warning that doesn't affect the verdict. */
   warning: v.object({ text: v.string() }),
   error: v.object({ code: v.string(), message: v.string(), hint: v.nullable(v.string()), stage: v.string() }),
   "run.verdict": v.object({

@@ -25,7 +25,10 @@ export interface Evidence {
  */
 export interface Expectation {
   readonly name: string;
-  /** `false` if problems of the machine can't make it fail. Its failures then count even on a troubled machine. */
+  /**
+   * Set to `false` if an overloaded or stalled machine can't cause this expectation to fail. Its failures then always
+   * count.
+   */
   readonly dependsOnPace?: boolean;
   /** Runs from the baseline to the end of the settle stage, until `ctx.signal` aborts. */
   observe?(ctx: RunContext): Promise<void>;
@@ -34,10 +37,10 @@ export interface Expectation {
   judge(evidence: Evidence): Judgement;
 }
 
-/** A schema of options, by whose keys authors set them. A key that ends in `Ms` can also be written as a duration. */
+/** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
 export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntries };
 
-/** Converts a length of the run to what the author has to write for it, in ms. */
+/** Converts a run duration to the value that the author must write to get it, undoing the profile's scaling. */
 export type AsWritten = (durationMs: number) => number;
 
 /** Everything that planning and judging need to know about one kind of expectation. */
@@ -46,30 +49,30 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
-   * The plans that have it: all, those that act on nodes, those with a workload that brings it, or those that ask for it. A
-   * plan can ask for all but those that a workload brings.
+   * When a plan gets this expectation: always, with node control, with the workload that adds it, or on request. A
+   * scenario can request any expectation except one that belongs to a workload that it lacks.
    */
   readonly comes: "always" | "with-control" | "with-workload" | "on-request";
   /** Set if a custom expectation of the same name replaces it, because older scenarios may already use the name. */
   readonly isReplaceable?: true;
   /** True if it judges the blockchain. Nodes without one can't have it. */
   readonly needsChain: boolean;
-  /**
-   * True if it can fail because the machine stood still or had too little processor time. Such a failure says nothing
-   * about the network.
-   */
+  /** True if a stalled or overloaded machine can make it fail. Such a failure says nothing about the network. */
   readonly dependsOnPace: boolean;
   /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
   readonly awaitsFinality?: true;
   /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
-  /** Options that plans of earlier versions lack, where today's defaults would change old verdicts. */
+  /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
   readonly formerly?: Readonly<Record<string, Json>>;
-  /** Returns true if an option is a time of the machine, which no profile scales. @param path dotted path in the options */
+  /**
+   * Returns true if an option is a wall-clock duration, which profiles don't scale. @param path dotted path in the
+   * options
+   */
   isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
   /** Returns the names of its numeric figures, which thresholds can limit. */
   figures(options: Options): readonly string[];
-  /** Pairs the figures of a judgement with their limits. Absent if it has none that a run can come near to. */
+  /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
   describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];
   /**
@@ -77,7 +80,10 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
    * @param nodeKind the metrics that the plan's nodes are known to have
    */
   object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: Pick<NodeKind, "metrics">): readonly Objection[];
-  /** Finds what can run, but may not show what the author wants to see. Paths are those in the plan. */
+  /**
+   * Returns warnings about settings that are valid but may give misleading results. Their paths start at the plan's
+   * root.
+   */
   warn?(
     options: Options,
     plan: Plan,
@@ -85,11 +91,11 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
     nodeKind: Pick<NodeKind, "occupancy">,
     asWritten: AsWritten,
   ): readonly Objection[];
-  /** Returns why it can't judge a network that the run attaches to, after its name; null if it can. */
+  /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
-  /** As in {@link Expectation}. */
+  /** `observe`, `collect` and `judge` work as in {@link Expectation}. */
   observe?(ctx: RunContext, options: Options): Promise<void>;
   collect?(ctx: RunContext, options: Options): Promise<void>;
   judge(evidence: Evidence, options: Options): Judgement;

@@ -10,7 +10,7 @@ export interface SeenBlock {
   readonly messages: readonly { readonly channel: ChannelId; readonly id: MessageId; readonly blob: BlobId | null }[];
 }
 
-/** A block as nodes of every kind can show it. Its height follows from its parent's. */
+/** The parts of a block that every node kind can report. The height is derived from the parent's. */
 export interface BlockOutline extends Omit<SeenBlock, "height"> {
   /** The key that signed the header. */
   readonly leaderKey: string;

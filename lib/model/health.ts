@@ -1,28 +1,28 @@
 import type { Look, WaitOptions } from "../core/wait.ts";
 import type { RunningNode } from "./cluster.ts";
 
-/** A condition to wait for. Its value says in a few words what was seen. */
+/** A condition to poll for. Its result briefly describes what was observed. */
 export type Wait = Pick<WaitOptions<string>, "what" | "timeoutMs" | "intervalMs" | "look">;
 
-/** Returns the wait for these nodes to recover. It takes `backlogMs` longer than usual. */
+/** Returns the condition that these nodes have recovered. `backlogMs` extends the usual timeout. */
 export type Recovery = (nodes: readonly string[], backlogMs: number, signal: AbortSignal) => Wait;
 
-/** Tells whether nodes work: by the chain that they make or, if they make none, by the health checks of their kind. */
+/** Checks whether nodes are healthy, based on their chain or, if they have none, on their kind's health checks. */
 export interface Health {
-  /** Pause between two looks at a starting node, in ms. */
+  /** The interval for polling a starting node, in ms. */
   readonly lookMs: number;
   /** Follows every node until the signal aborts, and records when it answers and when it doesn't. */
   follow(signal: AbortSignal): Promise<void>;
-  /** Asks every running node once more, so that the record has everything that the nodes have. */
+  /** Polls every running node one last time, so that the recorded events are up to date. */
   catchUp(signal: AbortSignal): Promise<void>;
-  /** Looks whether a started node is ready. The value is the number of peers that it needed. */
+  /** Checks whether a started node is ready. The result is the number of peers that it needed. */
   ready(node: RunningNode, signal: AbortSignal): Promise<Look<number>>;
-  /** Waits until the nodes, which are ready, work together. */
+  /** Waits until the ready nodes work together as a network. */
   baseline(timeoutMs: number, signal: AbortSignal): Promise<void>;
   /** Waits until every node works again after all faults have ended, except those that died. */
   healed(dead: ReadonlySet<string>, timeoutMs: number, signal: AbortSignal): Promise<void>;
-  /** Notes how far the nodes are when a fault ends, because they must get further to have recovered. */
+  /** Records the nodes' progress when a fault ends. They must advance past that point to count as recovered. */
   recovery(): Recovery;
-  /** Describes a node's answer. Rejects if it doesn't answer. */
+  /** Queries a node and summarises its response. Rejects if the node doesn't respond. */
   answer(node: RunningNode, signal: AbortSignal): Promise<string>;
 }

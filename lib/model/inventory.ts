@@ -5,7 +5,7 @@ export interface InventoryItem {
   readonly kind: "process" | "container" | "network" | "volume" | "kubernetes" | "filter" | "socket" | "file";
   /** Unique in the run: `pid 4711 @ 123456` for a process. */
   readonly id: string;
-  /** Name for people: `validator-0, start 2`. */
+  /** A human-readable name, such as `validator-0, start 2`. */
   readonly name: string;
   readonly by: MadeBy;
 }
@@ -13,8 +13,7 @@ export interface InventoryItem {
 /** Records everything that a run creates outside its own process, with one item for each start of a process. */
 export interface Inventory {
   /**
-   * Adds an item as soon as it has an id. `gone` must look at the real process, container or file, not at a record of
-   * it.
+   * Adds an item as soon as it has an id. `gone` must check the actual process, container or file, not a cached record.
    */
   add(item: InventoryItem, gone: () => Promise<boolean>): void;
   /** Notes that something outside the run removed this item. */

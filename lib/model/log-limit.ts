@@ -1,8 +1,6 @@
-/**
- * Maximum size of a node's log in the run folder, on every backend. A longer log loses its oldest lines, always whole
- * ones.
- */
 const MIB = 2 ** 20;
+
+/** The maximum size of a node's log in the run folder, on every backend. Beyond it, the oldest lines are dropped. */
 export const MOST_LOG_BYTES = 256 * MIB;
 
 /** Returns the first line of a log that has lost its oldest lines, without a newline. */

@@ -67,10 +67,10 @@ export interface DaMembership {
   readonly assignations: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The answer of a node that was asked to make a transaction and to submit it. */
+/** The result of asking a node to build and submit a transaction. */
 export type Made = { readonly accepted: true; readonly tx: TxHash } | Rejection;
 
-/** A wallet that a node keeps. It chooses notes, pays the fee, signs, and submits. */
+/** A wallet that a node manages. The node selects notes, pays the fee, signs and submits. */
 export interface NodeWallet {
   /** Pays an amount from the notes of one key to another. */
   pay(

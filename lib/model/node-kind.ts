@@ -14,17 +14,17 @@ export interface RenderedFile {
   readonly content: string | Uint8Array;
 }
 
-/** Another program that runs as a node. */
+/** An external program that runs as a node. */
 export interface NodeProgram {
   /** Absolute path on this machine, or inside `image`. */
   readonly path: string;
   /** By default, a backend with containers builds an image from the program and its C libraries. */
   readonly image?: string;
-  /** Files and folders of this machine that such an image needs too, by their paths in it. */
+  /** Extra local files and folders to copy into that image, keyed by their path in the image. */
   readonly extras?: Readonly<Record<string, string>>;
 }
 
-/** Runs a program of an image to its end, in place of this machine's Docker Engine. */
+/** Runs a program from an image to completion. Backends provide this as an alternative to the local Docker Engine. */
 export type RunInImage = (
   image: string,
   path: string,
@@ -35,7 +35,7 @@ export type RunInImage = (
 /** Returns the URL to which a node pushes its metrics. */
 export type MetricsUrlOf = (node: string) => string;
 
-/** Facts and services of a run that its binding lacks. */
+/** Additional information and services that a node kind needs in `bind`. */
 export interface BindContext {
   /** The address at which nodes reach the machine that they run on. */
   readonly gateway: string;
@@ -62,11 +62,11 @@ export interface RenderedNode {
    * unless it handles it.
    */
   readonly stopSignal?: "SIGINT" | "SIGKILL";
-  /** How the node comes into a network that already runs. Absent if it starts as at first. */
+  /** How the node starts when the network is already running. Absent if that is the same as its first start. */
   readonly later?: LaterStart;
 }
 
-/** How the shares of blobs are checked and put together. */
+/** Verifies the shares of a blob and reassembles it. */
 export interface BlobCode {
   /** Returns true if a share belongs to its blob. */
   isSound(share: Share): boolean;
@@ -74,7 +74,7 @@ export interface BlobCode {
   recover(shares: readonly Share[]): Uint8Array;
 }
 
-/** A node's start after the others, or after its own end. */
+/** Settings for a node that joins late or restarts. */
 export interface LaterStart {
   /** Files that replace those of the first start. */
   readonly files: readonly RenderedFile[];
@@ -100,11 +100,11 @@ export interface Service {
   lacks(node: RunningNode, signal: AbortSignal): Promise<string | null>;
 }
 
-/** Wallets whose secrets the nodes have. Each node can pay from all of them. */
+/** Wallets whose private keys the nodes hold. Each node can pay from all of them. */
 export interface KeptWallets {
   /** The plan's wallets in order. */
   readonly keys: readonly NotePublicKey[];
-  /** Messages that the nodes can pay for at a time: each binds a note until it is in a block. */
+  /** How many messages can be in flight. Each one locks a note until it is included in a block. */
   readonly messages: number;
   /** True if the nodes follow the wallets' notes themselves, so that later runs can pay from them too. */
   readonly serveLaterRuns: boolean;
@@ -117,7 +117,7 @@ export interface NodeKind {
   readonly name: string;
   /** Faults that its nodes should survive. */
   readonly capabilities: readonly Capability[];
-  /** Those faults that its nodes can apply to themselves when a backend can't; absent when there are none. */
+  /** The faults that the nodes can apply to themselves if the backend can't inject them. */
   readonly applies?: readonly Capability[];
   /** False if its nodes have no API for tests, and use that port for something else. */
   readonly hasTestingApi?: false;
@@ -133,13 +133,13 @@ export interface NodeKind {
   readonly blobStep?: number;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
   readonly longestSilenceMs?: number;
-  /** Longest time in which a restarted node's blocks reach nobody, in ms. Absent if its peers hear it at once. */
+  /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
   readonly unheardMs?: number;
-  /** Consensus parameters of plans that set none; absent when those of the embedded node fit. */
+  /** The default consensus parameters. Absent if they are the same as the embedded node's. */
   readonly consensus?: Consensus;
-  /** Finds what its nodes can't carry, with paths in the plan. */
+  /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   objections?(plan: Plan): readonly Objection[];
-  /** Finds what its nodes are known to fail at in some runs. */
+  /** Warns of settings with which nodes of this kind are known to fail in some runs. */
   warnings?(plan: Plan): readonly Objection[];
   /**
    * Finds out whether this machine can run such nodes, before anything starts.
@@ -149,7 +149,7 @@ export interface NodeKind {
   /** Returns a node's program after `prepare`. Only for kinds that can't render before `bind`. */
   programOf?(node: PlannedNode): NodeProgram;
   /**
-   * Makes what depends on the nodes' addresses and takes time. Called once, before the first `render`.
+   * Does slow preparation that depends on the nodes' addresses. Called once, before the first `render`.
    * @throws CodedError if that fails
    */
   bind?(plan: Plan, binding: Binding, context: BindContext): Promise<void>;
@@ -164,7 +164,7 @@ export interface NodeKind {
   leaderOf?(plan: Plan, block: Block): string | null;
   /** Returns how blobs are coded and distributed over these nodes, or null when the nodes don't hold blobs. */
   da(nodes: readonly { name: string }[]): Plan["da"];
-  /** Returns the code of its nodes' blobs. Absent if they hold none. Called only after `bind`. */
+  /** Returns the erasure code for blobs. Absent if the nodes don't store blobs. Called only after `bind`. */
   blobCode?(): BlobCode;
   /** Derives the chain's initial state from the plan and its seed. Equal plans give equal states. */
   genesis(plan: Plan): Genesis;

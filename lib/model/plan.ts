@@ -7,7 +7,7 @@ const ms = v.pipe(v.number(), v.minValue(0));
 
 /** Plain JSON. Options of workloads and expectations can hold nothing else. */
 export type Json = string | number | boolean | null | readonly Json[] | { readonly [key: string]: Json };
-// With its exact type, declarations that contain it would expand without end.
+// The type is annotated because the inferred one would expand infinitely in declaration files.
 const json: v.GenericSchema<unknown, Json> = v.custom<Json>(
   (value) => value !== undefined && typeof value !== "function",
   "must be JSON",
@@ -103,7 +103,7 @@ const observability = v.object({
   metricsQueryUrl: v.optional(v.string()),
   /** Full URL that nodes push OTLP metrics to over HTTP. */
   metricsOtlpIngestUrl: v.optional(v.string()),
-  /** Shown to people, but never queried. */
+  /** Only displayed, never queried. */
   grafanaUrl: v.optional(v.string()),
 });
 export const OBSERVABILITY_URLS = v.keyof(observability).options;
@@ -135,7 +135,7 @@ export const PlanSchema = v.object({
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
   wallets: v.object({ count, totalFunds: count }),
-  /** The code of blobs, and the holders of their shares; null when the node kind decides that itself. */
+  /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),
   workloads: v.array(piece),
   expectations: v.array(piece),

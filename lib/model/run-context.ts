@@ -16,13 +16,13 @@ export interface RunContext {
   readonly nodeKind: NodeKind;
   /** The run's clock: 0 at the start of the run. */
   readonly clock: Clock;
-  /** Slot 0 on the run's clock. */
+  /** The time at which slot 0 starts, on the run's clock. */
   readonly chainStart: number;
   /** End of the drive on the run's clock. */
   readonly driveEnds: number;
   readonly cluster: Cluster;
   readonly feed: BlockFeed;
-  /** Tells whether nodes work, whether or not they make a chain. */
+  /** Checks whether nodes are healthy, with or without a blockchain. */
   readonly health: Pick<Health, "answer" | "recovery">;
   readonly wallets: readonly Wallet[];
   readonly events: EventSink;
@@ -41,7 +41,7 @@ export interface RunContext {
    */
   readonly $: Shell;
   /**
-   * Signs rows of transfers in advance in another thread, for rates at which signing would delay them. The thread ends
+   * Pre-signs sequences of transfers in a worker thread, for rates at which signing would delay them. The thread ends
    * with the run at the latest. Absent in simulations.
    */
   readonly signAhead?: (rows: readonly SigningRow[]) => SignAhead;

@@ -11,14 +11,14 @@ export interface Wallet extends WalletKeys {
   /** `wallet-user-0 ...` */
   readonly label: string;
   readonly pk: NotePublicKey;
-  /** Its note in the genesis. */
+  /** The wallet's note in the genesis block. */
   readonly note: NoteId;
   readonly value: bigint;
 }
 
 /**
- * Start of a row of transfers. The first transfers a wallet's whole note to the wallet itself, the next does the same
- * with the new note, and so on. So all of them can be computed in advance.
+ * The start of a sequence of transfers. Each one sends the wallet's entire note back to the same wallet, so the whole
+ * sequence can be computed in advance.
  */
 export type SigningRow = Pick<Wallet, "secret" | "key" | "isSecret" | "note" | "value">;
 

@@ -30,7 +30,7 @@ export interface SpawnedProcess {
   readonly exited: Promise<Exit>;
 }
 
-/** Receives news of a process, even after the caller of `spawn` has given up. */
+/** Receives events about a process, even after the caller of `spawn` has stopped waiting. */
 export interface SpawnListener {
   /** The process was started; it may have ended since. */
   started(process: Pick<SpawnedProcess, "pid" | "startTicks">): void;

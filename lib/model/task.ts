@@ -3,7 +3,7 @@ import type { Shell } from "./shell.ts";
 
 /** An option of a task, written as `name=value`. */
 export interface TaskOption {
-  /** One line for lists. */
+  /** A one-line description, shown in listings. */
   readonly summary: string;
   /** Value when nobody sets the option. An option without a default may be omitted; its value is then undefined. */
   readonly default?: string;
@@ -28,9 +28,9 @@ export interface TaskGiven<Option extends string = string> {
 
 /** Everything besides options that a task's result depends on. */
 export interface TaskInputs {
-  /** Files and folders; their content counts. */
+  /** Files and folders whose content affects the result. */
   readonly files: readonly string[];
-  /** Any other values. */
+  /** Other values that affect the result, such as versions. */
   readonly values: Readonly<Record<string, string>>;
 }
 
@@ -56,7 +56,7 @@ export interface TaskContext<Option extends string = string, Output extends stri
   readonly signal: AbortSignal;
   /** Reports progress. `done` and `total` must have the same unit. */
   progress(text: string, done?: number, total?: number | null): void;
-  /** Reports a permanent message. */
+  /** Logs a message that stays visible, unlike progress updates. */
   note(text: string): void;
   /**
    * Downloads a file, retrying temporary failures and resuming partial downloads. Resolves with its SHA-256 in
@@ -80,20 +80,23 @@ export interface TaskContext<Option extends string = string, Output extends stri
  */
 export interface Task {
   readonly name: string;
-  /** One line for lists. */
+  /** A one-line description, shown in listings. */
   readonly description: string;
   readonly options: Readonly<Record<string, TaskOption>>;
-  /** Values of secret options that a scenario passed, by option and by the placeholder in its plan. */
+  /**
+   * The secret values that a scenario passed, keyed by option name and by the placeholder that stands for them in the
+   * plan.
+   */
   readonly handed: Map<string, string>;
   /** Names of tasks that must run first. */
   readonly needs: readonly string[];
-  /** Version of the task's method. Change it when the same inputs give different outputs. */
+  /** A version tag for the task's implementation. Change it when the same inputs give different outputs. */
   readonly recipe: string;
   /** Time limit in ms. */
   readonly timeoutMs: number;
-  /** Set if its notes are a document, which `nomos-run task` prints without anything else. */
+  /** Set if the task's notes are its output, so that `nomos-run task` prints them and nothing else. */
   readonly prints?: true;
-  /** Programs that it runs. */
+  /** Returns the programs that the task needs on the PATH. */
   tools(given: TaskGiven): readonly string[];
   inputs(given: TaskGiven): TaskInputs;
   /** Returns the paths of its outputs by name. A task without outputs runs every time. */
@@ -103,7 +106,7 @@ export interface Task {
   run(context: TaskContext): Promise<void>;
 }
 
-/** News about a running task. */
+/** An event that a running task reports. */
 export type TaskEvent =
   | { readonly type: "started"; readonly task: string; readonly options: Readonly<Record<string, string>> }
   | {

@@ -25,7 +25,7 @@ export interface Judgement {
   readonly findings: readonly string[];
 }
 
-/** The part of a run's history that has the culprits of a figure. */
+/** The part of a run's history that explains a figure. */
 export type Topic =
   | "slow-transactions"
   | "lost-transactions"
@@ -35,12 +35,12 @@ export type Topic =
   | "gaps"
   | "lag";
 
-/** A figure beside its limit. */
+/** A measured figure together with its limit. */
 export interface Margin {
   readonly figure: string;
   readonly value: number;
   readonly side: "at most" | "at least";
   readonly limit: number;
-  /** Absent if the judgement's own findings name the culprits. */
+  /** Absent if the judgement's findings already name the causes. */
   readonly topic?: Topic | undefined;
 }

@@ -9,9 +9,9 @@ import type { RunContext } from "./run-context.ts";
 export interface Objection {
   readonly code: ErrorCode;
   readonly path: string;
-  /** The problem, with its numbers. */
+  /** What is wrong, including the value and the limit. */
   readonly message: string;
-  /** What would work. */
+  /** How to fix the problem. */
   readonly hint: string;
 }
 
@@ -33,7 +33,7 @@ export interface Forecast {
   readonly minimumBlocks: number;
   /** Probability that liveness fails a chain at half speed. */
   readonly powerAtHalfSpeed: number;
-  /** Number of judged slots from which that probability is 95 %. */
+  /** The number of judged slots needed for `powerAtHalfSpeed` to reach 95 %. */
   readonly shortestWindowSlots: number;
   /** Probability that two healthy nodes disagree at the LIB within the window. */
   readonly naturalConflict: number;
@@ -61,7 +61,7 @@ export interface WrittenNetwork {
   readonly wallets: number;
 }
 
-/** The means of a run that attaches to a network. */
+/** What a run is allowed and able to do on an attached network. */
 export interface AttachMeans {
   readonly allowWrites: boolean;
   /** Number of wallets that the run has keys for. */
@@ -82,7 +82,10 @@ export interface WorkloadKind<Options = unknown> {
   readonly kind: string;
   /** Schema of its options, with their defaults. All functions get options that it has checked. */
   readonly options: v.GenericSchema<unknown, Options>;
-  /** Its effect on nodes, such as `chaos adds faults`; absent if it leaves them alone. Needs `enableNodeControl()`. */
+  /**
+   * Describes how the workload controls nodes, such as `chaos adds faults`. If set, the plan needs
+   * `enableNodeControl()`.
+   */
   readonly controlsNodes?: string;
   /** Paths in the plan that `checkWritten` relies on. It is skipped if a value there was refused. */
   readonly reads: readonly string[];
@@ -90,15 +93,15 @@ export interface WorkloadKind<Options = unknown> {
   needs(options: Options): readonly Capability[];
   /** Returns the nodes that it starts during the run. */
   joinsLate?(options: Options): readonly string[];
-  /** Returns the parts that need a blockchain, with messages to be continued by `a blockchain`. */
+  /** Returns the options that need a blockchain. The words "a blockchain" are appended to each message. */
   usesChain(options: Options): readonly Pick<Objection, "path" | "message">[];
   /** Finds problems that the workload has on every backend and node kind. */
   checkWritten(options: Options, network: WrittenNetwork): readonly Objection[];
   /** Finds all problems in a plan whose network and wallets are valid. */
   check(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
-  /** Finds what can run, but may not show what the author wants to see. */
+  /** Returns warnings about settings that are valid but may give misleading results. */
   warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy" | "unheardMs">): readonly Objection[];
-  /** Finds what it lacks on a network that the run attaches to; absent if it never writes to the chain. */
+  /** Finds reasons why the workload can't run on an attached network. Absent if it never writes to the chain. */
   attach?(options: Options, plan: Plan, means: AttachMeans): readonly Objection[];
   /** Returns lines for `nomos-run plan`. */
   describe(
@@ -107,7 +110,7 @@ export interface WorkloadKind<Options = unknown> {
     forecast: Forecast,
     nodeKind: Pick<NodeKind, "predictableMessageIds" | "keptWallets">,
   ): readonly string[];
-  /** Returns what will happen when, for `nomos-run plan --json`. */
+  /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];
   /** Returns the expectations that a plan gets with this workload, unless it switches them off by name. */
   expectations(options: Options): readonly Pick<PlannedPiece, "kind" | "name" | "options">[];

@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 
-/** `at name (place:line:column)` or `at place:line:column`. */
+/** Matches a stack frame: `at name (file:line:column)` or `at file:line:column`. */
 const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/gm;
 
 /**
@@ -14,7 +14,10 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   return place && `${place.path}:${place.line}`;
 }
 
-/** Yields the places in a stack trace, innermost first. Modules of Node and of the bundled program keep their names. */
+/**
+ * Yields the locations in a stack trace, innermost first. Node's modules and the bundled program appear under their own
+ * names.
+ */
 export function* placesIn(stack: string): Generator<{ readonly path: string; readonly line: string }> {
   for (const [, place = "", line = ""] of stack.matchAll(FRAME)) yield { path: pathOf(place), line };
 }

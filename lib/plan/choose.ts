@@ -39,7 +39,7 @@ export interface Settings {
   readonly environment?: Environment;
 }
 
-/** A backend, as far as planning needs it. */
+/** The parts of a backend that planning needs. */
 export type Backend = Registry["deployers"] extends ReadonlyMap<string, infer B> ? B : never;
 
 /** The backend, node kind, profile and seed of a plan. */
@@ -91,7 +91,7 @@ export function choose(
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(settings, deployerName, deployer, sources);
   const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
-    const message = `nodes of the kind ${nodeKind.name} can't run on the backend ${deployer.name}, whose nodes are part of this program`;
+    const message = `nodes of the kind ${nodeKind.name} can't run on the backend ${deployer.name}, which only runs embedded nodes`;
     const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`;
     findings.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
@@ -128,26 +128,31 @@ function kindOfProgram(
   return logos === undefined ? "nomos" : "logos";
 }
 
-/** The real node's parameters, except that the smaller id wins ties: only then can healthy nodes be sure to agree. */
+/**
+ * The real node's parameters, except that the smaller block id wins ties. Only that rule guarantees that healthy nodes
+ * agree.
+ */
 const DEFAULT_CONSENSUS: Consensus = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" };
 
-/** Returns the parameters of a plan that sets none. */
 export function defaultConsensus({ consensus }: Pick<NodeKind, "consensus">): Consensus {
   return consensus ?? DEFAULT_CONSENSUS;
 }
 
-/** For tests on the embedded node. With k 10 and such short slots, one stall of the machine could outlast finality. */
+/**
+ * The profile `fast`. It raises k, because with k 10 and such short slots, one stall of the machine could outlast
+ * finality.
+ */
 export const FAST_CONSENSUS = { slotMs: 250, k: 40 } as const;
 
 export interface ResolvedConsensus {
   readonly consensus: Consensus;
   /** Factor for the scenario's durations, which keeps the number of slots the same as without the profile. */
   readonly timeScale: number;
-  /** Explicit settings that the profile replaced. */
+  /** Warnings about explicit settings that the profile replaced. */
   readonly warnings: readonly Finding[];
 }
 
-/** Returns the parameters in force: the profile's, else the environment's, else the scenario's, else the defaults. */
+/** Takes each consensus parameter from the profile, the environment, the scenario or the default, in that order. */
 export function resolveConsensus(
   written: Readonly<Partial<Consensus>>,
   { nodeKind, profile }: Pick<Choice, "nodeKind" | "profile">,

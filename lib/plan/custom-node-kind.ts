@@ -9,8 +9,8 @@ import type { Registry } from "../model/registry.ts";
 import type { Customs } from "./written.ts";
 
 /**
- * Faults that work with any program, because some backend makes them without its help. Faults of links need a backend that
- * runs nodes in containers.
+ * Faults that work with any program, because a backend can inject them without the program's help. Link faults need a
+ * backend that runs nodes in containers.
  */
 export const CUSTOM_CAPABILITIES = [
   "node.restart",
@@ -70,7 +70,7 @@ export interface CustomNodeKind<Client = unknown> {
   /** Returns a client for a node. The transport carries HTTP to it on every backend. */
   connect(node: BoundNode, transport: Transport): Client;
   /**
-   * Returns what keeps the node from being healthy, in a few words, or null if it is healthy. Rejects if it doesn't answer.
+   * Returns a short reason why the node is unhealthy, or null if it is healthy. Rejects if the node doesn't respond.
    * The run uses this to tell when the network is ready, when a fault has healed and which nodes are reachable.
    */
   lacks(client: Client, node: PlannedNode, options: CallOptions): Promise<string | null>;
@@ -148,7 +148,7 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
 function clientOf(custom: CustomNodeKind, node: BoundNode, transport: Transport): NodeClient {
   const refuse = async (): Promise<never> => {
     throw new CodedError("NR-NODE-KIND", `${node.name} has no blockchain: it is of the kind ${custom.name}`, {
-      hint: "Use the client of its own kind: kind.client(node).",
+      hint: "Use the custom kind's client: kind.client(node).",
     });
   };
   const client = custom.connect(node, transport);

@@ -10,7 +10,7 @@ interface Definition<Value = unknown> {
   readonly meaning: string;
   /** Describes a valid value, in words that follow "must be". */
   readonly form: string;
-  /** True if `0` is an ordinary value. Otherwise it means off, as an empty text and `false` always do. */
+  /** True if `0` is an ordinary value. Otherwise it means off, just like an empty string or `false`. */
   readonly zeroCounts?: boolean;
   /** Returns the value, or undefined if the text is malformed. */
   parse(text: string): Value | undefined;
@@ -27,7 +27,7 @@ function path(name: string, meaning: string): Definition<string> {
 
 function nodeCount(name: string, meaning: string): Definition<number> {
   const parse = (value: string) => (DECIMAL.test(value) ? whole(Number(value)) : undefined);
-  return { name, meaning, form: "a whole number from 0", zeroCounts: true, parse };
+  return { name, meaning, form: "a whole number of at least 0", zeroCounts: true, parse };
 }
 
 function toggle(name: string, meaning: string): Definition<boolean> {
@@ -55,7 +55,7 @@ const VARIABLES = {
   k: {
     name: "CONSENSUS_SECURITY_PARAM",
     meaning: "security parameter k: blocks until finality (10)",
-    form: "a whole number from 1",
+    form: "a whole number of at least 1",
     parse: (text: string) => positive(text, whole),
   },
   demoValidators: nodeCount("NOMOS_DEMO_VALIDATORS", "number of validators in the demo (1)"),
@@ -74,7 +74,7 @@ const VARIABLES = {
     parse: (text: string) => PROFILES.find((profile) => profile === text),
   },
   deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
-  out: path("NOMOS_RUN_OUT", "parent of all run folders (.nomos-run)"),
+  out: path("NOMOS_RUN_OUT", "folder in which run folders are created (.nomos-run)"),
   keep: toggle("TESTNET_RUNNER_PRESERVE", "keep the nodes up after the run, like --keep (off)"),
   printEndpoints: toggle(
     "TESTNET_PRINT_ENDPOINTS",
@@ -89,7 +89,7 @@ const VARIABLES = {
   logFilter: text(
     "NOMOS_LOG_FILTER",
     "a list such as libp2p=warn,cryptarchia=debug",
-    "the only targets that real nodes log, with their levels (the node's choice)",
+    "log targets and their levels for real nodes; other targets aren't logged (the node's default)",
   ),
   tracesUrl: text(
     "NOMOS_OTLP_ENDPOINT",
@@ -99,12 +99,12 @@ const VARIABLES = {
   metricsUrl: text(
     "NOMOS_OTLP_METRICS_ENDPOINT",
     "an http or https URL",
-    "URL to which real nodes push metrics over HTTP (that of the plan, else this program)",
+    "URL to which real nodes push metrics over HTTP (the plan's URL, or this program)",
   ),
   metricsInterval: text(
     "OTEL_METRIC_EXPORT_INTERVAL",
     "a whole number of milliseconds",
-    "time between two pushes of a real node's metrics (5000)",
+    "interval at which real nodes push metrics (5000)",
   ),
   grafanaUrl: url("NOMOS_GRAFANA_URL", "URL of Grafana, shown by plan (none)"),
   circuitsVersion: text(
@@ -130,7 +130,7 @@ const VARIABLES = {
   nodeVersion: text(
     "LOGOS_BLOCKCHAIN_NODE_VERSION",
     "a release such as 0.3.1",
-    "release whose rules apply to a logos-blockchain-node of another version (its own)",
+    "release to assume for a logos-blockchain-node of another version (the version it reports)",
   ),
   validatorBinary: path("NOMOS_NODE_BIN", "nomos-node to run instead of the embedded node (none)"),
   executorBinary: path("NOMOS_EXECUTOR_BIN", "nomos-executor for executors (beside nomos-node, or from the PATH)"),
@@ -188,12 +188,12 @@ const VARIABLES = {
   image: text(
     "NOMOS_RUN_IMAGE",
     "the name of an image",
-    "image of this program for pods (the one that the task load-image loads)",
+    "nomos-run image for pods (the one loaded by the task load-image)",
   ),
   registry: text(
     "NOMOS_RUN_REGISTRY",
     "a registry with an optional path",
-    "registry from which pods pull the images that this program names (none)",
+    "registry from which pods pull the default images (none)",
   ),
   pullPolicy: text(
     "NOMOS_TESTNET_IMAGE_PULL_POLICY",
@@ -203,13 +203,20 @@ const VARIABLES = {
   podTimeout: text(
     "K8S_RUNNER_DEPLOYMENT_TIMEOUT_SECS",
     "a number of seconds above 0",
-    "time that a pod may take to start (180)",
+    "timeout for a pod to start (180)",
   ),
   keepPods: toggle("K8S_RUNNER_PRESERVE", "like --keep, but only for runs on Kubernetes (off)"),
   logRequests: toggle("K8S_RUNNER_DEBUG", "list all requests to the cluster in kubernetes.log in the run folder (off)"),
   kzgMode: text("NOMOS_KZG_MODE", "inImage or hostPath", "where nomos nodes in pods find the KZG parameters (inImage)"),
-  kzgFolder: path("NOMOS_KZG_DIR_REL", "for hostPath, their folder on the cluster's machines (none)"),
-  kzgName: text("NOMOS_KZG_FILE", "a file name", "for hostPath, their file in that folder (kzgrs_test_params)"),
+  kzgFolder: path(
+    "NOMOS_KZG_DIR_REL",
+    "with hostPath, the folder of the KZG parameters on the cluster's machines (none)",
+  ),
+  kzgName: text(
+    "NOMOS_KZG_FILE",
+    "a file name",
+    "with hostPath, the file name of the KZG parameters (kzgrs_test_params)",
+  ),
 } as const satisfies Readonly<Record<string, Definition>>;
 
 type EnvironmentKey = keyof typeof VARIABLES;
@@ -221,17 +228,16 @@ type EnvironmentValues = {
 /** The values that are set, with the variables that set them. */
 export interface Environment {
   readonly values: Partial<EnvironmentValues>;
-  /** The variable that set each value, by the name that was used: its own or its twin's. */
+  /** The name of the variable, or of its alias, that set each value. */
   readonly from: Readonly<Partial<Record<EnvironmentKey, string>>>;
 }
 
-/** Nothing set. */
 export const NO_ENVIRONMENT: Environment = { values: {}, from: {} };
 
 /** An environment variable that affects planning or tasks. */
 export interface Variable extends Definition {
   readonly key: EnvironmentKey;
-  /** Its name since the node was renamed in 2026: `LOGOS_BLOCKCHAIN_X` for `NOMOS_X`. */
+  /** The variable's alias since the node was renamed in 2026: `LOGOS_BLOCKCHAIN_X` for `NOMOS_X`. */
   readonly twin: string | undefined;
 }
 
@@ -271,7 +277,7 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   return { values: values as Partial<EnvironmentValues>, from };
 }
 
-/** Reads a variable or its twin: null if neither is set, else the value or a problem. `from` is the name that was set. */
+/** Reads a variable or its alias. Returns null if neither is set. `from` is the name that was set. */
 export function valueInForce(
   entry: Variable,
   env: Readonly<Record<string, string | undefined>>,
@@ -310,7 +316,7 @@ function shown(text: string | undefined): string {
 
 const DECIMAL = /^\d+(\.\d+)?$/;
 
-/** Applies `use` to a number above 0. */
+/** Parses a number above 0 and passes it to `use`. */
 function positive(text: string, use: (value: number) => number | undefined): number | undefined {
   const value = DECIMAL.test(text) ? Number(text) : 0;
   return value > 0 && Number.isFinite(value) ? use(value) : undefined;

@@ -7,7 +7,9 @@ import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./pieces.ts";
 import { stakeOf } from "./topology.ts";
 
-/** Blocks beyond k for the last message: one that includes it, and one in case a reorg drops it. */
+/**
+ * The last message needs two blocks besides the k for finality: one to include it, and one in case a reorg drops it.
+ */
 const INCLUSION_BLOCKS = 2;
 /** Safety margin in standard deviations: about one run in 500 needs longer. */
 const SETTLE_DEVIATIONS = 3;
@@ -65,8 +67,8 @@ function withoutChain(driveSlots: number): Forecast {
 }
 
 /**
- * Returns the length of settle, in slots: the time until the drive's last messages and blocks are final. 0 if the plan has
- * no workload and judges no final blocks.
+ * Returns the length of the settle stage in slots, which is the time until the drive's last messages and blocks are
+ * final. It is 0 if the plan has no workload and judges no final blocks.
  */
 export function settleSlotsOf(plan: Plan, p: number, { expectations }: Expectations): number {
   const awaitsFinality = plan.expectations.some(({ kind }) => expectations.get(kind)?.awaitsFinality);

@@ -3,8 +3,8 @@ import type { Environment } from "./environment.ts";
 import type { Sources } from "./sources.ts";
 
 /**
- * Returns the settings of pods: the environment's, else the scenario's, else the defaults. The plan's schema checks the
- * variables, so that a wrong one troubles only runs on Kubernetes.
+ * Takes each pod setting from the environment, the scenario or the default, in that order. The plan's schema validates
+ * the variables later, so that an invalid one only affects runs on Kubernetes.
  */
 export function kubernetesSettings(
   written: Partial<KubernetesSettings> | undefined,

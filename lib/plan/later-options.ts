@@ -9,9 +9,7 @@ import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
 import type { JsonObject } from "./written.ts";
 
-/**
- * Adds options to a recorded plan that the version that wrote it didn't have. Plans of this version stay unchanged.
- */
+/** Fills in options that didn't exist yet when a plan was recorded. Plans from this version are unchanged. */
 export function withLaterOptions(plan: Plan, registry: Pick<Registry, "workloads" | "expectations">): Plan {
   return {
     ...plan,
@@ -61,7 +59,7 @@ export function withOtherLimits(
     if (list !== "expectations" || name === undefined || option.length === 0) {
       refuse(
         " for a run that has ended",
-        "A recorded run can be judged by other limits: expectations.<name>.<option>.",
+        "For a recorded run, you can only change the options of expectations: expectations.<name>.<option>.",
       );
       continue;
     }

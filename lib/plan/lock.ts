@@ -11,7 +11,7 @@ export const lockEnvironment = v.object({
   scenarioDigest: v.nullable(v.string()),
   /** Path of that file: `/absolute/path.scenario.ts#name`, without `#name` for the default export. */
   scenario: v.optional(v.string()),
-  /** The same for its copy in the run folder, relative to that folder. */
+  /** Like `scenario`, but for the file's copy in the run folder, and relative to that folder. */
   sources: v.optional(v.string()),
   /** The command line that repeats the run, in the folder where it was started. */
   command: v.optional(v.string()),
@@ -30,7 +30,6 @@ export interface PlanLock {
   readonly environment: LockEnvironment;
 }
 
-/** Returns the lock of a resolved plan. */
 export function lockPlan(plan: Plan, environment: LockEnvironment): PlanLock {
   return { plan, digest: digestOf(plan), environment };
 }

@@ -1,10 +1,10 @@
 import { closest, distance } from "fastest-levenshtein";
 
-/** Shorter words are contained in too many names to identify one. */
+/** Substring matches need at least this many characters. Shorter words occur in too many names. */
 const SHORTEST_PART = 4;
 /** A word of this length may have one typo, a word twice as long two, and so on. */
 const LETTERS_PER_EDIT = 3;
-/** Most names that a message lists; it only counts the rest. */
+/** The maximum number of names that a message lists. The rest are only counted. */
 const MOST_LISTED = 12;
 
 /** Returns a candidate that contains the word, else the one with the fewest edits. Needs at least one candidate. */
@@ -42,7 +42,7 @@ function withoutSharedEnding(a: string, b: string): readonly [string, string] {
   return ending !== "" && b.endsWith(ending) ? [a.slice(0, -ending.length), b.slice(0, -ending.length)] : [a, b];
 }
 
-/** Returns `Did you mean X? `, or an empty text if no candidate is near. The list of candidates follows it. */
+/** Returns `Did you mean X? `, or "" if no candidate is close. Callers append the list of candidates. */
 export function didYouMean(written: string, candidates: readonly string[]): string {
   const candidate = meant(written, candidates);
   return candidate === undefined ? "" : `Did you mean ${candidate}? `;
@@ -53,24 +53,24 @@ export function available(written: string, candidates: readonly string[]): strin
   return `${didYouMean(written, candidates)}Available: ${candidates.join(", ")}.`;
 }
 
-/** Returns `The nearest is X. `, or an empty text if no candidate is near. A hint on how to list them all follows it. */
+/** Returns `The closest match is X. `, or "" if no candidate is close. Callers append more advice. */
 export function theNearest(written: string, candidates: readonly string[]): string {
   const candidate = meant(written, candidates);
-  return candidate === undefined ? "" : `The nearest is ${candidate}. `;
+  return candidate === undefined ? "" : `The closest match is ${candidate}. `;
 }
 
 /**
- * Returns `The nearest is X.`, or a list of the candidates if none is near.
+ * Returns `The closest match is X.`, or a list of the candidates if none is near.
  * @param candidates at least one
  * @param place their location, such as ` in FOLDER`
  */
 export function nearestOrAll(written: string, candidates: readonly string[], place = ""): string {
   const candidate = meant(written, candidates);
-  if (candidate !== undefined) return `The nearest${place} is ${candidate}.`;
+  if (candidate !== undefined) return `The closest match${place} is ${candidate}.`;
   return `There ${candidates.length === 1 ? "is" : "are"} ${listed(candidates)}${place}.`;
 }
 
-/** Joins the names. Lists only the first ones if there are many. */
+/** Joins the names with commas, and truncates a long list. */
 function listed(names: readonly string[]): string {
   const left = names.length - MOST_LISTED;
   return left <= 1 ? names.join(", ") : `${names.slice(0, MOST_LISTED).join(", ")} and ${left} more`;

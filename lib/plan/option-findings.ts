@@ -13,7 +13,7 @@ export function optionFindings(schema: v.GenericSchema, options: unknown, path: 
   });
 }
 
-/** Types in words that follow "must be". */
+/** Type names, phrased to follow "must be". */
 const TYPES: Readonly<Record<string, string>> = {
   number: "a number",
   string: "text",

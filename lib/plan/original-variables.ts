@@ -1,7 +1,7 @@
 /**
- * The fate of a variable of the Rust framework that this program doesn't read. `replaced`: something else does its job, so
- * setting it is harmless. `refused`: it would change the network under test, so ignoring it could mislead.
- * `dropped`: it has nothing left to control.
+ * What became of a variable of the Rust framework that this program doesn't read. `replaced`: something else does its
+ * job, so setting it is harmless. `refused`: it would change the network under test, so ignoring it could mislead.
+ * `dropped`: the feature that it controlled no longer exists.
  */
 type Fate = "replaced" | "refused" | "dropped";
 
@@ -34,7 +34,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   // the network
   ...all(
     "dropped",
-    "Deadlines are generous and only end what hangs, so there is nothing to set.",
+    "Timeouts are generous and only catch hangs, so they need no tuning.",
     "SLOW_TEST_ENV COMPOSE_RUNNER_HTTP_TIMEOUT_SECS",
   ),
   ...all("dropped", "It is always on for nodes of the kind nomos; others don't read it.", "POL_PROOF_DEV_MODE"),
@@ -112,7 +112,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
 
 /** Returns the variable's name since the node was renamed in 2026; undefined if its name didn't change. */
 export function twinOf(name: string): string | undefined {
-  // The program with the new name is another one, which needs other files.
+  // The renamed binary is a different program with different configuration files, so this variable has no alias.
   if (name === "NOMOS_NODE_BIN") return undefined;
   return name.startsWith("NOMOS_") ? name.replace("NOMOS_", "LOGOS_BLOCKCHAIN_") : undefined;
 }

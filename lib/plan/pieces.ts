@@ -39,7 +39,7 @@ export class PieceResolver {
       const present = pieces.get(name);
       const kind = builtInKind(written, this.#kinds.expectations);
       if (!present && kind?.comes === "with-workload") {
-        const message = `the expectation ${name} has nothing to judge: the plan lacks the workload for it`;
+        const message = `the expectation ${name} has nothing to judge: the plan doesn't have the workload that it checks`;
         refuse(`expectations.${name}`, message, "Add the workload, or remove the call to expect.");
         continue;
       }
@@ -137,7 +137,7 @@ function known<Kind extends { readonly options: v.GenericSchema }>(
   });
 }
 
-/** Returns what descriptions need to know about the plan's node kind. Custom kinds aren't in the registry. */
+/** Returns the properties of the plan's node kind that descriptions need. Custom kinds aren't in the registry. */
 export function nodeKindOf(
   { nodeKind }: Plan,
   { nodeKinds }: Pick<Registry, "nodeKinds">,
@@ -147,7 +147,7 @@ export function nodeKindOf(
 
 /**
  * Scales every duration that depends on slots: each number whose key ends in `Ms`, at any depth.
- * @param isMachineTime returns true for a path to a machine time, such as an HTTP timeout, which stays unchanged
+ * @param isMachineTime returns true for the path of a wall-clock duration, such as an HTTP timeout, which stays unchanged
  * @returns the scaled options, and the original value of each duration by its dotted path
  */
 export function scaleDurations(

@@ -6,11 +6,11 @@ import type { WrittenPlan } from "./written.ts";
 /** An error in the user's input, or a warning about it. */
 export interface Problem {
   readonly code: ErrorCode;
-  /** The error, with the value and the limit. */
+  /** What is wrong, including the value and the limit. */
   readonly message: string;
   /** The cause: `file:line` of a scenario, a flag or a variable. Absent if unknown. */
   readonly at?: string;
-  /** The fix. */
+  /** How to fix the problem. */
   readonly hint: string;
 }
 
@@ -33,7 +33,7 @@ export interface RefusedDraft {
   readonly wrong: readonly string[];
 }
 
-/** Reports all problems of a plan at once. The message lists them. */
+/** An error that lists all problems of a plan together. */
 export class RefusedPlan extends CodedError {
   readonly what: string;
   readonly problems: readonly Problem[];

@@ -12,12 +12,12 @@ export type Read<T> = { readonly value: T } | { readonly refusal: Omit<Objection
 
 /** Names that are safe in file names, labels and `--set` paths. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
-const NAME_HINT = "A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.";
+const NAME_HINT = "A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.";
 
 /** Reads a whole number. @param call the call as its author wrote it, such as `validators(-1)` */
 export function readWhole(call: string, value: unknown, min: number, max = Number.MAX_SAFE_INTEGER): Read<number> {
   if (typeof value === "number" && Number.isInteger(value) && value >= min && value <= max) return { value };
-  const range = max === Number.MAX_SAFE_INTEGER ? `from ${min}` : `from ${min} to ${max}`;
+  const range = max === Number.MAX_SAFE_INTEGER ? `of at least ${min}` : `from ${min} to ${max}`;
   return isNot(call, value, `a whole number ${range}`, `Write a whole number ${range}.`, "NR-PLAN-COUNT");
 }
 
@@ -83,7 +83,7 @@ export function readJsonObject(call: string, value: unknown): Read<JsonObject> {
   return isNot(call, value, "an object", "Write an object, such as { key: 1 }.", "NR-PLAN-JSON");
 }
 
-/** Deepest nesting of objects and lists that every part of the program can process. */
+/** The maximum nesting depth that all parts of the program can process. */
 const MOST_LEVELS = 500;
 const TOO_DEEP = `it is more than ${MOST_LEVELS} levels deep`;
 
@@ -110,7 +110,6 @@ export function isPlainObject(value: unknown): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }
 
-/** Refuses an argument. */
 export function refusal(message: string, hint: string, code: ErrorCode = "NR-PLAN-VALUE"): Read<never> {
   return { refusal: { code, message, hint } };
 }

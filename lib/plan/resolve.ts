@@ -75,7 +75,7 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
 /** The parts of the plan that the forecast depends on. */
 const FORECAST_READS = ["profile", "nodeKind", "consensus", "topology", "durationMs"];
 
-/** Resolves the plan, or finds its problems. @param wrong known wrong parts; grows with each problem found */
+/** Resolves the plan, or finds its problems. @param wrong the invalid parts so far; new ones are added */
 function examine(
   written: WrittenPlan,
   settings: Settings,
@@ -159,7 +159,7 @@ function draftPlan(
   const asWritten = document.durationMs ?? DEFAULT_RUN_MS;
   pieces.writtenMs.set("durationMs", asWritten);
   if (settings.durationMs !== undefined) sources.override("durationMs", "--duration");
-  // Nodes of a service connect by themselves; a layout only matters for a blockchain.
+  // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
   const layout = nodeKind.service ? "full" : topology.layout;
   const nodes = withNeighbours(layout, roster(topology));
   const plan: Plan = {

@@ -7,7 +7,7 @@ import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
 
-/** Fields that can't be set, with the alternative. `*` matches any one step. */
+/** Fields that `--set` can't change, each with a hint. `*` matches any one path segment. */
 const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["v", "It is the version of the plan's format."],
   ["name", "Rename the scenario in its file."],
@@ -70,7 +70,7 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
 interface Place {
   readonly holder: Container;
   readonly key: string;
-  /** The steps, with elements of lists by name, as in findings. */
+  /** The path segments, with list elements named as in findings. */
   readonly names: readonly string[];
 }
 
@@ -88,7 +88,7 @@ function find(document: Container, steps: readonly string[]): Place | undefined 
   return undefined;
 }
 
-/** Returns the key for a step of a path, which may also be the name of a list's element. */
+/** Returns the key for a path segment, which may also be the name of a list element. */
 function keyOf(holder: Json, step: string): string | undefined {
   if (typeof holder !== "object" || holder === null) return undefined;
   if (step !== "length" && Object.hasOwn(holder, step)) return step;
@@ -103,7 +103,7 @@ function covers(pattern: string, names: readonly string[]): boolean {
   return steps.length <= names.length && steps.every((step, i) => step === "*" || step === names[i]);
 }
 
-/** Returns true if whole objects and lists may be replaced: in options, patches and the settings of pods. */
+/** Returns true if `--set` may replace an entire object or list here. It may in options, patches and pod settings. */
 function isFree(names: readonly string[]): boolean {
   if (names[0] === "kubernetes") return names.length > 1;
   return names.slice(0, -1).some((name, i) => (name === "options" && i === 2) || (name === "configPatch" && i === 3));
@@ -182,7 +182,7 @@ function unknownPath(document: Container, given: string, written: string): Omit<
   };
 }
 
-/** Nodes whose fields are suggested; the others have the same fields. */
+/** Suggestions cover only the first few nodes, because all nodes have the same fields. */
 const NODES_LISTED = 4;
 
 /** Returns the paths of all fields that can be set, with elements of lists by name. */

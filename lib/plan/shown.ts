@@ -1,4 +1,4 @@
-/** Characters that are invisible on a terminal or change the order of others. */
+/** Characters that are invisible in a terminal or change the text direction. */
 const UNSEEN = /[\u007f-\u009f\u00ad\u200b-\u200f\u2028-\u202e\u2060-\u206f\ufeff]/g;
 
 /** Formats a value for a message, in at most 60 characters. */
@@ -20,13 +20,13 @@ function kindOfObject(value: object): string {
   return name === undefined || name === "Object" ? "an object" : `a ${name}`;
 }
 
-/** Formats a number for people: at most three significant digits, whole numbers in full. */
+/** Formats a number for display. Integers are shown in full, and other numbers with three significant digits. */
 export function figure(value: number): string {
   if (Number.isInteger(value)) return String(value);
   return String(Number(value.toPrecision(3)));
 }
 
-/** Formats a probability for people: `99.3 %`, `1e-6` if it is very low, `> 99.9 %` if it is nearly certain. */
+/** Formats a probability for display: `99.3 %`, `1e-6` if it is very low, or `> 99.9 %` if it is nearly certain. */
 export function chance(probability: number): string {
   if (probability === 0) return "0";
   if (probability < 0.001) return probability.toExponential(1).replace(".0e", "e");

@@ -21,7 +21,7 @@ export class Sources {
     return this.#overrides.get(path);
   }
 
-  /** Returns the origin of this part, or else of the smallest part around it that has one. */
+  /** Returns the origin of this part, or of its closest ancestor that has one. */
   at(path: string): string | undefined {
     for (let part = path; ; part = part.slice(0, Math.max(0, part.lastIndexOf(".")))) {
       const at = this.#overrides.get(part) ?? this.#sites.get(part);

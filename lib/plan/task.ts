@@ -36,7 +36,7 @@ function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: st
   throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, { hint: `${part} must be ${form}.`, at });
 }
 
-/** Returns an option's objection to a value, in words that follow "it". An error in its check is an objection, too. */
+/** Returns why a value is invalid, phrased to follow "it". An exception in the option's check also makes it invalid. */
 export function objection(option: TaskOption, value: string): string | undefined {
   try {
     return option.check?.(value);
@@ -62,7 +62,7 @@ export interface TaskDefinition<Option extends string = string, Output extends s
   readonly values?: Given<Readonly<Record<string, string>>, Option>;
   /** Files and folders that it creates: paths by name, relative to the working directory. Without any, it always runs. */
   readonly outputs?: Given<Readonly<Record<Output, string>>, Option>;
-  /** Its steps for `--dry-run`, one line each. */
+  /** The steps that `--dry-run` shows, one line each. */
   readonly steps?: Given<readonly string[], Option>;
   /** Time limit; `"30m"` by default. */
   readonly timeout?: Duration;
@@ -71,7 +71,10 @@ export interface TaskDefinition<Option extends string = string, Output extends s
    * @example run: async ({ $, out }) => void (await $`openssl rand -out ${out.key} 32`)
    */
   run(context: TaskContext<Option, Output>): Promise<void>;
-  /** Replaces the source of `run` in that check. Change it when the same inputs should give a new result. */
+  /**
+   * A version tag that is used instead of the source of `run` to detect changes. Change it when the same inputs should
+   * give a new result.
+   */
   readonly recipe?: string;
 }
 
@@ -140,7 +143,7 @@ const SECRET_PLACEHOLDER = /^\[secret( \d+)?\]$/;
 const SECRET_NAME =
   /(^|[-_])(token|secret|password|passwd|passphrase|credentials|(api|access|private|secret)[-_]?key)$/i;
 
-/** Returns true if an option is secret: by its author's setting, else by its name or variable. */
+/** Returns true if an option is marked as secret or, without a mark, if its name or variable suggests a secret. */
 export function isSecret(name: string, { secret, variable = "" }: TaskOption): boolean {
   if (secret !== undefined) return secret;
   return [name, variable].some((word) => SECRET_NAME.test(word.replace(/([a-z\d])([A-Z])/g, "$1_$2")));

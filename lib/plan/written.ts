@@ -15,7 +15,7 @@ export type JsonObject = { readonly [key: string]: Json };
 interface CustomPart {
   /** Plain JSON. The profile scales each number whose key ends in `Ms` as a duration, unless `unscaled` names it. */
   readonly options?: JsonObject;
-  /** Names of options that no profile scales because they are machine times, such as the `timeoutMs` of a request. */
+  /** Options that profiles must not scale because they are wall-clock durations, such as a request's `timeoutMs`. */
   readonly unscaled?: readonly string[];
   /** Names of the metrics that it records with `ctx.metric`: a letter, then letters, digits and underscores. */
   readonly metrics?: readonly string[];
@@ -32,7 +32,7 @@ export interface CustomWorkload extends Workload, CustomPart {
 /** A custom expectation. Its `options` are part of the plan, so `--set` can change them. */
 export interface CustomExpectation extends Expectation, CustomPart {}
 
-/** The parts of a plan that are code from its scenario file, by name. */
+/** The custom code that a scenario file supplies, by name. */
 export interface Customs {
   readonly workloads: ReadonlyMap<string, CustomWorkload>;
   readonly expectations: ReadonlyMap<string, CustomExpectation>;
@@ -53,7 +53,7 @@ export interface WrittenPiece {
   readonly custom: boolean;
 }
 
-/** The author's own settings, without defaults, flags and environment. */
+/** The settings that the scenario file makes, before defaults, flags and environment variables are applied. */
 export interface WrittenDocument {
   readonly name: string;
   readonly seed: string | null;
@@ -84,7 +84,7 @@ export interface WrittenDocument {
 /** A global symbol, so that plans from another copy of this module are recognised. */
 const WRITTEN = Symbol.for("nomos-run.written-plan");
 
-/** Global for the same reason. */
+/** Also a global symbol, so that other copies of this module recognise it. */
 const REFUSED = Symbol.for("nomos-run.refused-plan");
 
 /** The result of `build()`, which scenario files export. Everything except `customs` can be serialised. */
@@ -97,7 +97,7 @@ export interface WrittenPlan {
   readonly [REFUSED]?: RefusedPlan;
 }
 
-/** Marks the builder's result as a plan. */
+/** Brands the builder's result, so that `isWrittenPlan` recognises it. */
 export function writtenPlan(parts: Omit<WrittenPlan, typeof WRITTEN>): WrittenPlan {
   return Object.freeze({ [WRITTEN]: 1 as const, ...parts });
 }

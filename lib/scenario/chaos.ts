@@ -19,7 +19,7 @@ import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
 export type { Bandwidth, ClockOffset, Delay, Flap, Join, LastingFault, Loss, NodeFault, Partition, RollingRestart };
 
-/** Options that make `restart` a scheduled fault instead of random restarts. */
+/** With any of these options, `restart` adds a scheduled fault instead of random restarts. */
 const SCHEDULED = ["at", "every", "targets"];
 
 /** Options of random restarts. Chained calls can set them as well. */
@@ -121,7 +121,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   }
 
   /**
-   * Cuts links again and again, as a bad cable does. Nodes may stay connected through others.
+   * Cuts and restores links repeatedly, like a loose cable. Nodes may stay connected through others.
    * @example .flap({ at: "20s", for: "40s", cut: "2s", period: "10s", links: [["validator-0", "validator-1"]] })
    */
   flap(options: Flap): this {
@@ -217,5 +217,5 @@ type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}
   ? `${First}${Capitalize<CamelCase<Rest>>}`
   : Name;
 
-/** A method for each kind of fault. */
+/** Makes the compiler check that the builder has a method for each kind of fault. */
 type FaultMethods = { readonly [Name in FaultName as CamelCase<Name>]: (options: never) => unknown };

@@ -22,7 +22,6 @@ export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): v
   for (const expectation of workload.expectations?.() ?? []) addExpectation(draft, expectation, at);
 }
 
-/** Adds a custom expectation. */
 export function addExpectation(draft: Draft, expectation: CustomExpectation, at: Site): void {
   if (typeof expectation?.judge !== "function") {
     const message = `withExpectation: ${shown(expectation)} is not an expectation`;
@@ -31,7 +30,6 @@ export function addExpectation(draft: Draft, expectation: CustomExpectation, at:
   if (addPiece(draft, "expectations", expectation, at)) draft.customExpectations.set(expectation.name, expectation);
 }
 
-/** Sets the custom node kind. */
 export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void {
   const part = draft.part("nodeKind", at);
   const lacking = (["render", "connect", "lacks"] as const).find((call) => typeof kind?.[call] !== "function");
@@ -44,7 +42,7 @@ export function setNodeKind(draft: Draft, kind: CustomNodeKind, at: Site): void 
     ? capabilities.find((one) => !CUSTOM_CAPABILITIES.includes(one))
     : capabilities;
   if (!Array.isArray(capabilities) || unknown !== undefined) {
-    const message = `withNodeKind(${shown(kind.name)}) capabilities: ${shown(unknown)} can't be done to nodes of your own kind`;
+    const message = `withNodeKind(${shown(kind.name)}) capabilities: ${shown(unknown)} is not supported for custom nodes`;
     return part.refuse(message, `Available: ${CUSTOM_CAPABILITIES.join(", ")}.`);
   }
   if (part.take(readName("withNodeKind", kind.name))) draft.customNodeKind = kind;
@@ -98,7 +96,7 @@ function readMetrics(call: string, value: unknown): Read<string[] | null> {
   const invalid: unknown = value.find((name) => typeof name !== "string" || !/^[A-Za-z][A-Za-z0-9_]{0,62}$/.test(name));
   if (invalid !== undefined || value.includes(undefined)) return refuse(`${call}: ${shown(invalid)} is not a name`);
   const twice: unknown = value.find((name, i) => value.indexOf(name) !== i);
-  return twice === undefined ? { value: [...value] } : refuse(`${call}: ${shown(twice)} is in it twice`);
+  return twice === undefined ? { value: [...value] } : refuse(`${call}: ${shown(twice)} is listed twice`);
 }
 
 /** Options of a task in a scenario. The task receives them as text. */

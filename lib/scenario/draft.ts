@@ -75,7 +75,7 @@ export class Draft {
       },
     });
     if (problems.length === 0) return written;
-    // The empty path stands for the call of scenario(...), where only the name can be wrong.
+    // The empty path is the scenario(...) call itself, where only the name can be wrong.
     const wrong = [...[...this.log.refused].map((path) => path || "name"), ...findings.map(({ path }) => path)];
     throw new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong });
   }

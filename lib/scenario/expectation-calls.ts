@@ -20,7 +20,7 @@ import {
   switchOff,
 } from "./expectations.ts";
 
-/** The calls of a scenario that determine how its runs are judged. */
+/** The builder methods that determine how a scenario's runs are judged. */
 export class ExpectationCalls {
   /** @internal */
   protected readonly draft: Draft;
@@ -72,8 +72,8 @@ export class ExpectationCalls {
   }
 
   /**
-   * Limits how much of its machine each node may use. Works with the backend local on Linux. The same as
-   * `expect("resources", limits)`.
+   * Limits each node's CPU and memory usage. Works with the local backend on Linux. The same as `expect("resources",
+   * limits)`.
    * @example .expectResources({ maxCpuPercent: 50, maxResidentMiB: 200 })
    */
   expectResources(limits: ExpectationOptions<"resources">): this {
@@ -98,7 +98,7 @@ export class ExpectationCalls {
   }
 
   /**
-   * Limits every series of a PromQL query, which is asked once a second. Needs `withMetricsQueryUrl` or
+   * Sets a limit for every series of a PromQL query, which is evaluated once a second. Needs `withMetricsQueryUrl` or
    * NOMOS_METRICS_QUERY_URL.
    * @param options `for`: the time that a series must stay beyond the limit to fail; 0 by default
    * @example .expectPromql("max(nomos_run_node_height) - min(nomos_run_node_height)", "<", 4, { for: "30s" })

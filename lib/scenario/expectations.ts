@@ -165,6 +165,6 @@ export function addSometimes(
 function stateJudgement(seen: boolean): Judgement {
   const details = { figures: { seen }, limits: { seen: true }, findings: [] };
   if (seen) return { outcome: "passed", summary: "the run reached this state", ...details };
-  const summary = "the run never reached this state, so it shows nothing about it";
+  const summary = "the run never reached this state, so it didn't test it";
   return { outcome: "inconclusive", summary, ...details };
 }

@@ -6,19 +6,19 @@ import type { Draft } from "./draft.ts";
 import { type Limits, type MemorySize, memoryOf, takeLimits } from "./limits.ts";
 import type { Site } from "./part.ts";
 
-/** Settings of the nodes' pods. Other backends than `k8s` ignore them. */
+/** Settings for the nodes' pods. Backends other than `k8s` ignore them. */
 export interface KubernetesOptions {
   /** The image of nomos-run; by default the one that `nomos-run task load-image` loads. */
   readonly image?: string;
-  /** Registry of the images that nomos-run names itself, such as `"registry.example.org/team"`. */
+  /** The registry to pull nomos-run's default images from, such as `"registry.example.org/team"`. */
   readonly registry?: string;
-  /** `"Never"` for images that were loaded by `load-image`, else `"IfNotPresent"`. */
+  /** Defaults to `"Never"` for images loaded by `load-image`, and to `"IfNotPresent"` for all others. */
   readonly pullPolicy?: "Always" | "IfNotPresent" | "Never";
   /** Names of Secrets for private registries. They must exist in the namespace. */
   readonly pullSecrets?: readonly string[];
-  /** What the scheduler reserves for each node; `"128MiB"` and 0.05 processors by default. */
+  /** The resources that the scheduler reserves for each node; `"128MiB"` and 0.05 processors by default. */
   readonly requests?: Limits;
-  /** The label of machines over whose values pods are spread; `"kubernetes.io/hostname"` by default, null for none. */
+  /** The topology key that pods are spread across; `"kubernetes.io/hostname"` by default. Null disables spreading. */
   readonly spread?: string | null;
   /** Labels that a machine must have. */
   readonly nodeSelector?: Readonly<Record<string, string>>;
@@ -27,11 +27,13 @@ export interface KubernetesOptions {
   readonly security?: "restricted" | "baseline";
   /** Read-only files and folders of the cluster's machines, by their paths in the pod. */
   readonly hostPaths?: Readonly<Record<string, string>>;
-  /** What stop, kill and restart end: the node's `"process"`, the default, or its whole `"pod"`. */
+  /** Whether stop, kill and restart terminate only the node's `"process"` (the default) or its whole `"pod"`. */
   readonly outages?: "process" | "pod";
-  /** Size of a persistent volume for each node. By default nodes have one only with `outages: "pod"`, of `"1GiB"`. */
+  /**
+   * Size of each node's persistent volume. By default, nodes get one only with `outages: "pod"`, and it has `"1GiB"`.
+   */
   readonly storage?: MemorySize;
-  /** Storage class of these volumes; the cluster's default by default. */
+  /** Storage class of the nodes' volumes. If omitted, the cluster's default class is used. */
   readonly storageClass?: string;
   /** How long a pod may be unschedulable, crash or lack its image; `"10s"` by default. */
   readonly grace?: Duration;

@@ -13,7 +13,7 @@ const BUILDERS = [
   ChaosRestartBuilder,
 ] as const;
 
-/** Methods that authors don't call. */
+/** Internal methods, which are never suggested. */
 const INTERNAL = ["constructor", "set", "optionsPart", "setAll"];
 
 /** Returns the names of all builder methods, to suggest one when a scenario calls a method that doesn't exist. */

@@ -94,8 +94,8 @@ export class Part {
     }
     this.wrote();
     if (closure(builder) instanceof Promise) {
-      const message = `${call} was given an async function, and a plan can't wait for it`;
-      this.refuse(message, "Await outside, before the scenario is built.");
+      const message = `${call} was given an async function, but builder calls must be synchronous`;
+      this.refuse(message, "Await the result before you build the scenario.");
     }
   }
 }

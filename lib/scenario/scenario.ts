@@ -251,7 +251,7 @@ export class ScenarioBuilder extends ExpectationCalls {
     return this;
   }
 
-  /** Returns the scenario itself. Optional. */
+  /** Returns this builder unchanged. Calling this is optional. */
   apply(): this {
     return this;
   }

@@ -126,13 +126,13 @@ export class TopologyBuilder {
 
   /**
    * Sets which of two equally long chains an embedded node keeps.
-   * @param rule `"smaller-id"`, the default, makes nodes agree at once; `"first-seen"` is the real node's rule
+   * @param rule `"smaller-id"`, the default, makes nodes agree immediately; `"first-seen"` is the real node's rule
    */
   tieBreak(rule: Consensus["tieBreak"]): this {
     return this.#consensus("tieBreak", callSite(this.tieBreak), readTieBreak(rule));
   }
 
-  /** Returns to the scenario. Optional. */
+  /** Returns the scenario's builder. Calling this is optional. */
   apply(): ScenarioBuilder {
     return this.#scenario;
   }

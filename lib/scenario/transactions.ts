@@ -20,7 +20,7 @@ import { WorkloadBuilder } from "./workload-builder.ts";
 
 /** A part of the drive with its own rate. Needs either `rate` or `ratePerSecond`. */
 export interface Stage {
-  /** Duration. */
+  /** How long the stage lasts. */
   readonly for: Duration;
   /** Transactions per block at the start of the stage; can be 0. */
   readonly rate?: number;
@@ -84,7 +84,10 @@ const LIMIT_KEYS = [
 
 const { rate, users } = TransactionsOptionsSchema.entries;
 
-/** Configures transfers between wallets. Each wallet has one in flight. The clock sets their pace, not the chain's answers. */
+/**
+ * Configures transfers between wallets. Each wallet has one in flight. They are sent on a fixed schedule, regardless of
+ * how fast the chain responds.
+ */
 export class TransactionsBuilder extends WorkloadBuilder {
   /** The name of the method that set the load. */
   #loadSetBy: string | undefined;

@@ -24,7 +24,7 @@ export class WorkloadBuilder {
     this.#scenario = scenario;
   }
 
-  /** Returns to the scenario. Optional. */
+  /** Returns the scenario's builder. Calling this is optional. */
   apply(): ScenarioBuilder {
     return this.#scenario;
   }
@@ -58,7 +58,7 @@ export function readOption(call: string, key: string, schema: v.GenericSchema, v
   return limit("gt_value") === 0 ? readPositive(call, value) : readNotNegative(call, value);
 }
 
-/** A rule of a schema, or a schema that contains others. */
+/** A valibot action, or a schema that wraps others. */
 interface Rule {
   readonly type: string;
   readonly requirement?: number;
@@ -70,7 +70,7 @@ interface Rule {
 function rulesOf(schema: object): readonly Rule[] {
   const rule = schema as Rule;
   if (rule.wrapped) return rulesOf(rule.wrapped);
-  // The first part of a pipe is the same schema without the rest.
+  // A pipe's first item is its base schema.
   return rule.pipe ? rule.pipe.flatMap((part) => (part === schema ? [] : rulesOf(part))) : [rule];
 }
 

@@ -60,8 +60,8 @@ function between(n: number, p: number, from: number, to: number): number {
 }
 
 /**
- * Returns the value if it is a probability. NaN makes every comparison false, so a test would always pass; this stops
- * it.
+ * Returns the value if it is a probability. This catches NaN, which makes every comparison false and would let any
+ * statistical test pass.
  * @throws CodedError NR-CORE-INTERNAL when the value is not in [0, 1].
  */
 export function probability(value: number, what: string): number {

@@ -35,7 +35,7 @@ export function longestEmptyRun(success: readonly number[], alpha: number): numb
 }
 
 /**
- * Stands for the logarithm of 0, for trials that never fail. Its exponential is practically 0, but differences stay
+ * A finite substitute for log(0), for trials that never fail. Its exponential is practically 0, but differences stay
  * finite.
  */
 const NEVER = -690;

@@ -1,6 +1,5 @@
 /**
- * Returns the largest value, or `least` when there are none. `Math.max(...values)` overflows the stack when there are
- * very many.
+ * Returns the largest value, or `least` if the list is empty. `Math.max(...values)` overflows the stack for long lists.
  */
 export function largest(values: Iterable<number>, least = Number.NEGATIVE_INFINITY): number {
   let most = least;
@@ -8,7 +7,7 @@ export function largest(values: Iterable<number>, least = Number.NEGATIVE_INFINI
   return most;
 }
 
-/** Returns the smallest value, or infinity when there are none. */
+/** Returns the smallest value, or Infinity if the list is empty. */
 export function smallest(values: Iterable<number>): number {
   let least = Number.POSITIVE_INFINITY;
   for (const value of values) if (value < least) least = value;

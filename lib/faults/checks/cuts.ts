@@ -14,14 +14,17 @@ import { heldMs } from "./faults.ts";
 
 type Sides = readonly (readonly PlannedNode[])[];
 
-/** Time for a node to stop, start and respond, in ms. Longer than on an idle machine, and not scaled by a profile. */
+/**
+ * How long a node may take to stop, start and respond, in ms. It allows for a busy machine, and profiles don't scale
+ * it.
+ */
 export const RETURN_MS = 3_000;
-/** Most sides of a cut whose sizes are listed; for more sides, only their number is given. */
+/** Messages list the size of each side only if a split has at most this many sides. */
 const COUNTED_SIDES = 6;
 
 /**
- * Returns the sides into which a fault splits the layout; null for a fault that splits nothing. Stopping a node also
- * splits the network if others are connected only through it, such as the hub of a star.
+ * Returns the groups into which a fault splits the network, or null if it doesn't split it. Stopping a node also splits
+ * the network if other nodes are connected only through it, as with the hub of a star.
  */
 export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): Sides | null {
   const { options, targets } = fault;
@@ -36,9 +39,9 @@ export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): S
   return [alone, nodes.filter((node) => !alone.includes(node))].filter((side) => side.length > 0);
 }
 
-/** Returns the sides into which the other nodes fall without these; null if they stay connected. */
+/** Returns the groups that remain once these nodes are gone, or null if the other nodes stay connected. */
 function sidesWithout(gone: readonly string[], nodes: readonly PlannedNode[]): Sides | null {
-  // A peer of all nodes keeps them connected. Checking each link of a large mesh would take too long.
+  // Shortcut for large meshes: a remaining node that is linked to all others keeps them connected.
   if (nodes.some(({ name, neighbours }) => !gone.includes(name) && neighbours.length === nodes.length - 1)) return null;
   const sides = connectedGroups(nodes.filter(({ name }) => !gone.includes(name)));
   return sides.length > 1 ? sides : null;
@@ -55,7 +58,7 @@ function apartBy(fault: PlannedFault, plan: Plan): Apart {
   return kind.apart?.(options, plan) ?? { ms: held + (kind.backlogMs?.(options) ?? 0) };
 }
 
-/** Refuses a pause or a cut that ends the connections of nodes that never dial again. */
+/** Refuses a pause or cut that is long enough to drop connections, if the nodes never reconnect on their own. */
 export function checkSilence(
   path: string,
   [fault]: readonly PlannedFault[],
@@ -73,7 +76,7 @@ export function checkSilence(
   return [{ code: "NR-PLAN-NODE-KIND", path: `${path}.${option}`, message, hint }];
 }
 
-/** Returns the first occurrence of a fault that outlasts finality or cuts nothing. */
+/** Reports the first occurrence of a fault that outlasts finality or doesn't split the network at all. */
 export function checkCuts(
   path: string,
   occurrences: readonly PlannedFault[],
@@ -103,8 +106,8 @@ export function checkCuts(
 }
 
 /**
- * Returns sample targets for a fault whose target only the run chooses: one node for each combination of stake and
- * number of peers, the one in the middle of the layout.
+ * Returns representative versions of a fault whose target is chosen at run time. Nodes are grouped by stake and peer
+ * count, and the middle node of each group stands in for it.
  */
 function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): readonly PlannedFault[] {
   if (fault.targets.length > 0 || !fault.options) return [fault];
@@ -144,7 +147,7 @@ function outlastsFinality(
       `finalise different blocks (k ${k}) and never agree again`,
     hint:
       held <= 0 || !Number.isFinite(held)
-        ? `No length is safe: use ${others}a larger securityParam, or expectDivergence().`
+        ? `No duration is safe: use ${others}a larger securityParam, or expectDivergence().`
         : `Use at most ${safe} slots (${formatDuration(held)}), ${others}a larger securityParam, or expectDivergence().`,
   };
 }

@@ -9,7 +9,7 @@ import { FAULT_KINDS } from "../kinds.ts";
 import type { FaultOptions } from "../options.ts";
 import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
-/** Checks one fault by itself: its times, the names it uses, and the stake that stays up. */
+/** Checks one fault in isolation: its timing, the node names it uses, and the stake that stays up. */
 export function checkFault(
   path: string,
   fault: FaultOptions,
@@ -41,8 +41,8 @@ function checkTimes(path: string, fault: FaultOptions): Objection[] {
     return [{ code, path, message: `${kind} has no start time`, hint }];
   }
   if ((minDelayMs === null) !== (maxDelayMs === null) || (everyMs !== null && minDelayMs !== null)) {
-    const hint = "Use either every, or minDelay and maxDelay.";
-    return [{ code, path, message: `${kind} has times that can't be combined`, hint }];
+    const hint = "Set either every, or both minDelay and maxDelay.";
+    return [{ code, path, message: `${kind} has an invalid combination of every, minDelay and maxDelay`, hint }];
   }
   const order = minDelayMs !== null && maxDelayMs !== null ? checkDelayOrder(path, minDelayMs, maxDelayMs) : [];
   if (order.length > 0) return order;
@@ -81,7 +81,7 @@ function checkNames(path: string, fault: FaultOptions, nodes: readonly RosterEnt
     }));
   }
   if (candidates(targets, nodes).length > 0) return [];
-  const message = `${fault.kind} is limited to a role that no node has`;
+  const message = `${fault.kind} targets a role that no node has`;
   return [{ code: "NR-PLAN-NO-TARGET", path, message, hint: "Choose from all nodes, or add nodes of that role." }];
 }
 

@@ -15,8 +15,8 @@ import { checkCuts, checkSilence, RETURN_MS } from "./cuts.ts";
 import { heldMs } from "./faults.ts";
 
 /**
- * Least time between an instant fault, such as a kill, and the end of the drive, in ms. It is enough for a process to
- * stop, start and respond, and for five slots to show that its chain grows, even on a busy machine.
+ * Returns the minimum time from an instant fault, such as a restart, to the end of the drive, in ms. This lets the
+ * process restart, even on a busy machine, and leaves five slots to show that its chain grows.
  */
 export function healAllowanceMs(slotMs: number): number {
   return RETURN_MS + 5 * slotMs;
@@ -28,7 +28,7 @@ export function spanMs(fault: PlannedFault, slotMs: number): number {
   return heldMs(fault.options) + backlog + healAllowanceMs(slotMs);
 }
 
-/** Most peers that a hint lists. */
+/** The maximum number of peers that a hint lists. */
 const LISTED_PEERS = 5;
 
 /**
@@ -115,14 +115,14 @@ function checkOverlappingDelays(options: ChaosOptions, schedule: readonly Planne
     if (longest < slotMs) continue;
     const message =
       `${open.length} delays overlap at ${formatDuration(delay.at)} and add up: messages would take up to ${formatDuration(longest)}, but ` +
-      `a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late to be built on`;
+      `a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late for the next leader`;
     const hint = `End one before the next starts, or keep their sum below ${formatDuration(slotMs / 2)}.`;
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: `options.faults.${delay.entry}.delayMs`, message, hint }];
   }
   return [];
 }
 
-/** Returns a fault's targets; every node if only the run can choose them. */
+/** Returns a fault's targets, or all nodes if the targets are chosen at run time. */
 function targetsOrAll({ targets }: PlannedFault, { topology }: Plan): readonly string[] {
   return targets.length > 0 ? targets : topology.nodes.map(({ name }) => name);
 }
@@ -162,7 +162,7 @@ function checkEarly(
   return [];
 }
 
-/** Returns true if the choice found no node. The leader of the newest block doesn't count: the run chooses it. */
+/** Returns true if no node qualified as a target. `leaders()` is exempt, because it is resolved at run time. */
 function hasNoTarget({ options, targets }: PlannedFault): boolean {
   return (
     targets.length === 0 && options !== undefined && "pick" in options.targets && options.targets.pick !== "leaders"
@@ -170,8 +170,8 @@ function hasNoTarget({ options, targets }: PlannedFault): boolean {
 }
 
 /**
- * Checks that blobs can be dispersed before latecomers join: there must be an executor, and each subnetwork needs a
- * member.
+ * Checks that blobs can be dispersed before the late nodes join. That needs an executor, and a member in each
+ * subnetwork.
  */
 function checkHolders(plan: Plan): Objection[] {
   const { da, topology, workloads } = plan;
@@ -191,6 +191,6 @@ function checkHolders(plan: Plan): Objection[] {
   const message =
     `blobs are dispersed from the start of the drive, but ${empty.length} of ${da.members.length} subnetworks have no member ` +
     `until ${missing} join, so no blob could be written`;
-  const hint = "Choose latecomers that don't share a subnetwork, remove daWith, or add nodes.";
+  const hint = "Choose late joiners from different subnetworks, remove daWith, or add nodes.";
   return [{ code, path, message, hint }];
 }

@@ -7,8 +7,8 @@ import { keepsQuorum } from "../targets.ts";
 import { checkDelayOrder, checkFault } from "./faults.ts";
 
 /**
- * Returns the nodes that random restarts may hit: those of the included roles without which more than half of the stake
- * stays up. A single validator is never one of them.
+ * Returns the nodes that random restarts may target. A node qualifies if its role is included and more than half of the
+ * stake stays up without it. The network's only validator never qualifies.
  */
 export function chaosTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): RosterEntry[] {
   const total = stakeOf(nodes);
@@ -63,7 +63,7 @@ function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): O
   const total = stakeOf(nodes);
   const best = total - included.reduce((least, node) => Math.min(least, node.stake), total);
   return refuse(
-    `no node can be restarted: at most ${figure((100 * best) / total)} % of the stake would stay up, and more than half must`,
+    `no node can be restarted: at most ${figure((100 * best) / total)} % of the stake would stay up, but more than half must`,
     nodes.length < 3 ? "Use at least 3 nodes." : "Spread the stake over more nodes.",
   );
 }

@@ -11,7 +11,7 @@ import type { PlannedFault } from "../schedule.ts";
 /** A smaller chance of a fork isn't worth a warning. */
 const LEAST_CHANCE = 0.005;
 
-/** Warns if a restarted node may finalise its own blocks before its peers hear it again. */
+/** Warns if a restarted node may finalise its own fork before its blocks reach its peers again. */
 export function unheardRestarts(
   schedule: readonly PlannedFault[],
   plan: Plan,

@@ -18,7 +18,7 @@ export interface Bandwidth extends LinkFault {
   readonly rate: LineRate;
 }
 
-/** The lowest bandwidth, with which a full-length packet takes 1.5 s, and the highest, as fast as an unlimited link. */
+/** At the lowest bandwidth, a full-size packet takes 1.5 s. The highest is as fast as an unlimited link. */
 const LEAST_KBIT = 8;
 const MOST_KBIT = 10_000_000;
 const UNIT_KBIT = { kbit: 1, mbit: 1_000, gbit: 1_000_000 } as const;
@@ -49,9 +49,8 @@ function readRate(call: string, value: unknown): Read<number> {
 }
 
 /**
- * Looks for bandwidth limits in the senders' kernels. Every running sender must have a line to its peer that is no
- * wider than the fault allows, and packets must have waited for at least one line: an idle line is no evidence of the
- * fault.
+ * Verifies bandwidth limits in the senders' kernels. Every running sender must limit traffic to its peer to at most the
+ * fault's rate. Packets must also have been queued on at least one link, because an idle link proves nothing.
  */
 async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
@@ -71,8 +70,8 @@ async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]
     bytes += found.line?.bytes ?? 0;
     waited += (found.line?.waited ?? 0) + found.dropped;
   }
-  const seen = `${packets} packets came to ${limited.length} lines, which carried ${(bytes / 1_000).toFixed(1)} kB`;
+  const seen = `${packets} packets crossed ${limited.length} rate-limited links, which carried ${(bytes / 1_000).toFixed(1)} kB`;
   return waited > 0
-    ? { done: true, value: `${seen}; they had to wait ${waited} times` }
-    : { done: false, seen: `${seen}; none had to wait, because the lines can carry more` };
+    ? { done: true, value: `${seen}; they were queued ${waited} times` }
+    : { done: false, seen: `${seen}; none was queued, because the traffic stayed below the limit` };
 }

@@ -14,11 +14,11 @@ export interface ClockOffset extends LastingFault {
 
 const fields = {
   ...LASTING_FIELDS,
-  /** Positive is ahead, negative is behind. */
+  /** A positive offset sets the clock ahead, and a negative one sets it back. */
   offset: { key: "offsetMs", schema: v.pipe(v.number(), v.finite()), read: readOffset },
 } as const satisfies Fields<ClockOffset>;
 
-/** Sets clocks ahead or behind. Nodes refuse blocks from such a clock, and that clock refuses theirs. */
+/** Sets clocks ahead or back. An affected node and its peers then reject each other's blocks. */
 export const clockOffset: FaultKind<OptionsOf<typeof fields>> = {
   fields,
   needs: ["clock.offset"],
@@ -47,7 +47,7 @@ function readOffset(call: string, value: unknown): Read<number> {
   return readDuration(call, value);
 }
 
-/** Sets clocks ahead or behind. Evidence: the slot that a node considers current. */
+/** The offset is verified by the current slot that each target reports. */
 function clockAct(targets: readonly string[], offsetMs: number): Act {
   const setAll = async ({ cluster, signal }: RunContext, ms: number) => {
     await Promise.all(targets.map((target) => cluster.control.setClockOffset(target, ms, signal)));

@@ -37,7 +37,7 @@ export const delay: FaultKind<Options> = {
       return [{ code: "NR-PLAN-VALUE", path: "", message: "delay needs delay or jitter", hint }];
     }
     if (longest < slotMs) return [];
-    const message = `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}: every block would arrive too late to be built on`;
+    const message = `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late for the next leader`;
     const hint = `Keep delay and jitter together below ${formatDuration(slotMs / 2)}.`;
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: "delayMs", message, hint }];
   },
@@ -47,15 +47,15 @@ export const delay: FaultKind<Options> = {
   act: (options, targets, book) => linksAct(links, options, targets, book, createDelayObserver(book)),
 };
 
-/** Rounds of probes to compare, before and during a delay. One is enough if every trip is clearly longer. */
+/** The number of probe rounds before and during a delay. One round is enough if every round trip is clearly slower. */
 const ROUNDS = 5;
 /** A timer may fire this much early, because clocks are read in whole ms. */
 const TIMER_MS = 2;
 
 /**
- * Looks for a delay in round trips. None may be shorter than the delays of both directions. Compared with the time
- * before the fault, and without the delays of other faults, the median must have grown by at least half of the expected
- * delay. That detects even a delay smaller than the links' own jitter.
+ * Verifies a delay by measuring round trips. None may be faster than the sum of the delays in both directions. After
+ * subtracting the delays of other faults, the median must have grown by at least half of the expected delay. This
+ * detects even a delay that is smaller than the links' natural jitter.
  */
 function createDelayObserver(book: LinkBook): LinkObserver {
   const before: number[] = [];

@@ -11,7 +11,7 @@ import { doneIf } from "../run/processes.ts";
 export interface Flap extends LinkFault {
   /** Length of each cut. */
   readonly cut: Duration;
-  /** Time from the beginning of one cut to that of the next. */
+  /** Time from the start of one cut to the start of the next. */
   readonly period: Duration;
 }
 
@@ -24,21 +24,21 @@ type Options = OptionsOf<typeof fields>;
 
 const links: LinkEffect<Options> = { allowsDetours: true, effect: () => ({ loss: 1 }), pairs: linkPairs };
 
-/** Longest time in ms until nodes try to connect again. Not scaled by a profile. */
+/** The maximum backoff before nodes reconnect, in ms. Profiles don't scale it. */
 const RECONNECT_MS = 2_000;
 
-/** Cuts links again and again. */
+/** Cuts and restores links repeatedly. */
 export const flap: FaultKind<Options> = {
   fields,
   needs: ["link.partition"],
   takesDown: false,
   links,
 
-  /** Between two cuts, the sides need time to connect and to exchange their blocks. Without it, they stay apart. */
+  /** Between cuts, the sides need time to reconnect and exchange blocks. If the gap is too short, they stay split. */
   apart({ cutMs, periodMs, forMs }, { consensus: { slotMs } }) {
     const between = periodMs - cutMs;
     if (between >= RECONNECT_MS + HEALING_SLOTS * slotMs) return { ms: cutMs, option: "cutMs" };
-    const why = `, because ${formatDuration(between)} between two cuts are too short to agree`;
+    const why = `, because ${formatDuration(between)} between cuts is too short for the nodes to converge`;
     return { ms: forMs, why, option: "periodMs" };
   },
 
@@ -58,10 +58,10 @@ export const flap: FaultKind<Options> = {
   act: flapAct,
 };
 
-/** Evidence: the links were cut, connected their ends, and were cut again. */
+/** The fault counts as effective once the links were seen cut, restored and cut again. */
 function flapAct(options: Options, targets: readonly string[], book: LinkBook): Act {
   const cut = linksAct(links, options, targets, book, createLossObserver(book, options.oneWay));
-  /** False also while the links change. */
+  /** Also false while the links are being changed. */
   let isCut = false;
   const seen: boolean[] = [];
   return {
@@ -90,7 +90,7 @@ function flapAct(options: Options, targets: readonly string[], book: LinkBook): 
     async look(ctx) {
       const before = isCut;
       const look = await cut.look(ctx);
-      // While the links change, the look shows neither state for certain.
+      // Ignore the result if the links changed during the check, because it could show either state.
       if (isCut === before && look.done === isCut && seen.at(-1) !== isCut) seen.push(isCut);
       const cuts = seen.filter(Boolean).length;
       return doneIf(cuts > 1, `${cuts} cuts seen; ${look.done ? look.value : look.seen}`);

@@ -29,10 +29,10 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
     const early = total - stakeOf(candidates(targets, nodes));
     if (keepsQuorum(early, total)) return [];
     const message = `only ${figure((100 * early) / total)} % of the stake is up before the late nodes join, but more than half must be`;
-    return [{ code: "NR-PLAN-QUORUM", path: "", message, hint: "Choose fewer latecomers, or add nodes." }];
+    return [{ code: "NR-PLAN-QUORUM", path: "", message, hint: "Let fewer nodes join late, or add nodes." }];
   },
 
-  /** Checks that the network is connected without its latecomers. */
+  /** Checks that the network is connected before the late nodes join. */
   check({ targets }, { topology: { nodes, layout } }) {
     const early = nodes.filter(({ name }) => !targets.includes(name));
     if (connectedGroups(early).length <= 1) return [];
@@ -44,7 +44,7 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
   act: (_options, targets) => joinAct(targets),
 };
 
-/** Starts nodes that join late according to the plan. Evidence: a process that answers where there was none. */
+/** The join is verified once a node that had no process responds. */
 function joinAct(targets: readonly string[]): Act {
   const early = new Map<string, string>();
   return {

@@ -47,9 +47,7 @@ function readLoss(call: string, value: unknown): Read<number> {
 
 type Occupancy = Pick<NodeKind, "occupancy">;
 
-/**
- * The plan warns if loss breaks agreement with at least this probability. The estimate can be up to ten times too high.
- */
+/** Warn if the loss breaks agreement with more than this probability. The estimate can be up to ten times too high. */
 const WARNED_FROM = 1e-3;
 /** Messages that a node needs to catch up over one link: a block, the request for missing ones, and the answer. */
 const TO_CATCH_UP = { received: 2, sent: 1 };
@@ -98,9 +96,7 @@ function catchesUp({ name, neighbours }: PlannedNode, losses: ReadonlyMap<string
   return 1 - fails.reduce((product, fail) => product * fail, 1);
 }
 
-/**
- * Returns the most likely way in which a node is isolated for several slots in a row while both sides make k blocks.
- */
+/** Estimates the probability that a node stays isolated for so many consecutive slots that both sides make k blocks. */
 function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, nodeKind: Occupancy): number {
   const { consensus, topology } = plan;
   if (perSlot >= 1) return 0;
@@ -116,7 +112,7 @@ function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, no
   return most;
 }
 
-/** Returns the largest loss, in hundredths, without a warning. */
+/** Returns the largest loss that causes no warning, in steps of 0.01. */
 function mostLoss(fault: Options, plan: Plan, nodeKind: Occupancy): number {
   for (let percent = Math.floor(100 * fault.loss); percent > 1; percent--) {
     const loss = percent / 100;

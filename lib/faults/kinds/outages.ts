@@ -7,7 +7,7 @@ export const stop = outage("stop");
 /** Kills processes, and starts them again at the end. */
 export const kill = outage("kill");
 
-/** Evidence of an outage: no process. */
+/** An outage is verified by checking that the targets have no process. */
 function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof LASTING_FIELDS>> {
   return {
     fields: LASTING_FIELDS,

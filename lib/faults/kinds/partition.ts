@@ -9,7 +9,7 @@ import { createLossObserver } from "../run/loss-observer.ts";
 import { type FaultTargets, mostTargets, nodeName } from "../targets.ts";
 
 export interface Partition extends FaultTimes {
-  /** Duration; `"10s"` by default. */
+  /** How long the fault lasts; `"10s"` by default. */
   readonly for?: Duration;
   /** The nodes to cut off from all others; `minority()` by default. */
   readonly targets?: FaultTargets;
@@ -64,7 +64,9 @@ export const partition: FaultKind<Options> = {
     if (sides >= 2) return [];
     const message = `the partition of these ${nodes.length} nodes has only one side`;
     const hint =
-      nodes.length < 3 ? "Name the nodes of one side, or use at least 3 nodes." : "Leave some nodes to the other side.";
+      nodes.length < 3
+        ? "Name the nodes of one side, or use at least 3 nodes."
+        : "Leave at least one node on the other side.";
     return [{ code: "NR-PLAN-VALUE", path: "", message, hint }];
   },
 

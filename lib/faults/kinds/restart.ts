@@ -4,7 +4,7 @@ import { everyLook, lookForNewProcess } from "../run/processes.ts";
 
 const fields = { targets: targets("one") } satisfies Fields<NodeFault>;
 
-/** Replaces processes by new ones with the same files and addresses. */
+/** Restarts nodes with the same files and addresses. */
 export const restart: FaultKind<OptionsOf<typeof fields>> = {
   fields,
   needs: ["node.restart"],
@@ -13,7 +13,7 @@ export const restart: FaultKind<OptionsOf<typeof fields>> = {
   act: restartAct,
 };
 
-/** Restarts nodes: SIGTERM, a grace period, SIGKILL, then a start. Evidence: new processes that answer. */
+/** Sends SIGTERM, then SIGKILL after a grace period, then starts the node. Verified once a new process responds. */
 export function restartAct(_options: unknown, targets: readonly string[]): Act {
   const before = new Map<string, string | null>();
   return {

@@ -14,8 +14,8 @@ export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
 };
 
 /**
- * Stops processes, deletes their state, and starts them again at the end. Evidence: empty disks before the start, if
- * the backend can check them, and nodes that process their whole chain again.
+ * Stops the targets, deletes their state, and restarts them when the fault ends. This is verified in two ways: the disk
+ * must be empty before the restart, if the backend can check that, and the node must reprocess the whole chain.
  */
 function wipeAct(targets: readonly string[]): Act {
   const before = new Map<string, string | null>();
@@ -42,7 +42,10 @@ function wipeAct(targets: readonly string[]): Act {
   };
 }
 
-/** Checks that a node has processed its whole chain again. With its old state, it would add only missed blocks. */
+/**
+ * Checks that a node has reprocessed the whole chain. If it had kept its state, it would only process the blocks that
+ * it missed.
+ */
 async function lookForFreshChain(
   { cluster, nodeKind, signal }: RunContext,
   target: string,
@@ -52,7 +55,7 @@ async function lookForFreshChain(
   if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
   const { identity } = await cluster.observe(target);
   if (identity === before) return { done: false, seen: `the process is still the old one, ${identity}` };
-  // Without metrics of the chain, the empty disk is the only evidence.
+  // Without chain metrics, the empty disk is the only evidence.
   if (!nodeKind.metrics?.length && cluster.hasState)
     return { done: true, value: `${target} started with an empty disk` };
   return orNotYet(signal, async () => {

@@ -12,7 +12,7 @@ import { LinkBook } from "./links.ts";
 
 type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
 
-/** Injects faults on a schedule that follows from the seed. */
+/** Injects faults according to the schedule that the seed produces. */
 export class ChaosWorkload implements Workload {
   readonly name: string;
   readonly #options: ChaosOptions;
@@ -79,7 +79,7 @@ export class ChaosWorkload implements Workload {
     const { nodes } = plan.topology;
     const down = cluster.nodes().filter((node) => node.state === "stopped");
     const names = (some: typeof down) => new Set(some.map((node) => node.planned.name));
-    // A node that has yet to join is missing stake too, but no fault stopped it.
+    // Nodes that haven't joined yet reduce the live stake, but don't count as stopped by a fault.
     const stopped = names(down.filter(({ why }) => why !== undefined));
     const toJoin = names(down.filter(({ why }) => why === undefined));
     const missing = missingFor(planned, { stopped, toJoin }, nodes);
@@ -94,7 +94,7 @@ export class ChaosWorkload implements Workload {
     const left = driveEnds - clock.now();
     const { slotMs } = plan.consensus;
     const span = spanMs(planned, slotMs);
-    // A fault that just fits according to the plan starts a little late in practice.
+    // Faults start slightly late in practice, so allow one extra slot if the plan says that this one fits.
     const late = planned.at + span <= plan.durationMs ? slotMs : 0;
     return left + late >= span ? null : tooLate(left, span);
   }
@@ -109,7 +109,7 @@ async function newestLeader({ cluster, events, feed, nodeKind, plan, signal }: R
       if (block) return nodeKind.leaderOf?.(plan, block) ?? null;
     } catch (thrown) {
       signal.throwIfAborted();
-      events.emit("warning", { text: `can't find out the current leader: ${errorText(thrown)}` });
+      events.emit("warning", { text: `can't determine the current leader: ${errorText(thrown)}` });
     }
   }
   return null;

@@ -7,17 +7,17 @@ import { heldMs } from "../checks/faults.ts";
 import type { Act } from "../kind.ts";
 import type { PlannedFault } from "../schedule.ts";
 
-/** Longest search for the effect of a fault without a duration, ms; five slots are added. */
+/** How long to wait for the effect of an instant fault, in ms. Five slots are added to this. */
 const EFFECT_TIMEOUT_MS = 10_000;
 
-/** Recorded if the drive ended before the effect showed. Anything seen later isn't the fault's effect. */
+/** Recorded if the drive ended before any effect was seen. Later observations can't be attributed to the fault. */
 const NOT_IN_TIME = "the drive ended before any effect was seen";
 
 type Phase = "planned" | "begun" | "ended" | "over";
 
 /**
- * One fault, from its start to the network's recovery. The result of the control call proves nothing. Evidence of the
- * effect comes from processes, links and the nodes' answers, and evidence of the recovery from the nodes' chains.
+ * Runs one fault from injection to recovery. A successful control call proves nothing, so the effect is verified by
+ * observing processes, links and node responses, and recovery by observing the nodes' chains.
  */
 export class FaultRun {
   readonly planned: PlannedFault;
@@ -25,13 +25,13 @@ export class FaultRun {
   readonly #heldByOthers: () => ReadonlySet<string>;
   #phase: Phase = "planned";
   #effective = false;
-  /** True once the record says that no effect was seen. */
+  /** True once `fault.ineffective` has been recorded. */
   #missed = false;
   #startedAt = 0;
-  /** The wait for the nodes to recover; null until the fault has ended. */
+  /** Creates the wait for recovery. Null until the fault has ended. */
   #recovery: Recovery | null = null;
 
-  /** @param heldByOthers returns the nodes that other faults hold now, which would explain a chain that stands still */
+  /** @param heldByOthers returns the nodes that other faults currently affect, which may explain a stalled chain */
   constructor(planned: PlannedFault, act: Act, heldByOthers: () => ReadonlySet<string>) {
     this.planned = planned;
     this.#act = act;
@@ -43,12 +43,12 @@ export class FaultRun {
     return this.#phase === "begun" || this.#phase === "ended";
   }
 
-  /** Returns the nodes that it holds now: none before it begins or after it ends. */
+  /** Returns the nodes that the fault currently affects. The list is empty before it begins and after it ends. */
   held(ctx: RunContext): readonly string[] {
     return this.#phase === "begun" ? this.#act.affected(ctx) : [];
   }
 
-  /** Makes the fault and waits for the recovery. @throws CodedError the error of a control call, after recording it */
+  /** Injects the fault and waits for recovery. If a control call fails, records the error and rethrows it. */
   async run(ctx: RunContext): Promise<void> {
     const { clock, events, signal } = ctx;
     this.#phase = "begun";
@@ -68,19 +68,22 @@ export class FaultRun {
     await this.#verify(ctx);
   }
 
-  /** Completes a fault that was open when the drive ended; the run has undone it. Rejects only if the signal aborts. */
+  /**
+   * Completes a fault that was still active when the drive ended and that the run has since undone. Rejects only if the
+   * signal aborts.
+   */
   async complete(ctx: RunContext): Promise<void> {
     if (this.#phase === "begun") this.#ended(ctx);
     await this.#verify(ctx);
   }
 
-  /** Waits for the fault's duration while looking for its effect. */
+  /** Keeps the fault active for its duration, and polls for its effect in the meantime. */
   async #hold(ctx: RunContext): Promise<void> {
     const { clock, plan, signal } = ctx;
     const held = heldMs(this.planned.options);
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
-    changes?.catch(() => undefined); // Its error is thrown below.
+    changes?.catch(() => undefined); // `await changes` rethrows the error below.
     if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs);
     await clock.sleep(Math.max(0, until - clock.now()), signal);
     await changes;
@@ -132,7 +135,10 @@ export class FaultRun {
     }
   }
 
-  /** Waits until every affected node has recovered. Starts over if another fault held one of them meanwhile. */
+  /**
+   * Waits until every affected node has recovered. Restarts the timeout if another fault affected one of them
+   * meanwhile.
+   */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, signal } = ctx;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.

@@ -4,7 +4,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Act, LinkEffect } from "../kind.ts";
 import { combined, linkConditions } from "../links.ts";
 
-/** Looks for the effect of conditions on links. */
+/** Verifies that link conditions have taken effect. */
 export interface LinkObserver {
   /** Called before the conditions are imposed. */
   before?(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<void>;
@@ -33,7 +33,7 @@ export function linksAct<Options>(
   };
 }
 
-/** Returns those of the links whose ends are both running and are neighbours. */
+/** Keeps only the links that exist in the layout and have both ends running. */
 export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[]): readonly LinkCondition[] {
   const running = new Map(cluster.running().map(({ planned }) => [planned.name, planned.neighbours]));
   return conditions.filter(({ from, to }) => running.has(to) && running.get(from)?.includes(to));
@@ -45,7 +45,6 @@ export class LinkBook {
   #inForce: readonly LinkCondition[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
-  /** Applies the conditions of a fault. */
   impose(
     control: NodeControl,
     fault: object,
@@ -56,13 +55,12 @@ export class LinkBook {
     return this.#apply(control, signal);
   }
 
-  /** Removes the conditions of a fault. */
   lift(control: NodeControl, fault: object, signal: AbortSignal): Promise<void> {
     this.#faults.delete(fault);
     return this.#apply(control, signal);
   }
 
-  /** Returns the conditions last applied, for all faults together. The array is the same until the next change. */
+  /** Returns the combined conditions that were last applied. The array's identity changes only when they do. */
   inForce(): readonly LinkCondition[] {
     return this.#inForce;
   }

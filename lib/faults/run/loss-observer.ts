@@ -6,9 +6,9 @@ import { bothWays, byPair, type Pairs, peersOf, probeAll, type Trip } from "./pr
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
- * Looks for loss: in the kernels' packet counts if there are any, else in probes that don't come back. If the fault
- * drops every message, no probe may come back. Otherwise, the share of lost probes must be closer to what is expected
- * with the fault than to what other faults cause without it. A link that is cut both ways has no connection for a probe, so the number of peers shows it.
+ * Verifies packet loss from the kernel's counters if they are available, and otherwise by sending probes. With total
+ * loss, no probe may return. With partial loss, the observed rate must be closer to the rate expected with this fault
+ * than without it. A link that is cut in both directions can't carry probes, so peer counts are checked instead.
  */
 export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserver {
   let others: Pairs = new Map();
@@ -42,14 +42,14 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
   };
 }
 
-/** Returns the probability that a probe gets lost, there or back. */
+/** Returns the probability that a probe is lost in either direction. */
 function chanceOfLoss(trip: Trip, pairs: Pairs): number {
   return 1 - bothWays(trip, pairs).reduce((survives, { loss }) => survives * (1 - loss), 1);
 }
 
 /**
- * Looks for cut or lossy links in the packet counts of the kernels. For every running node that receives over such
- * links, its own kernel or a sender's must have dropped a packet. Nodes whose peers are all down are left out.
+ * Verifies cut or lossy links from the kernels' packet counters. For every running node that receives over such links,
+ * its kernel or a sender's must have dropped a packet. Nodes whose peers are all down are ignored.
  */
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;

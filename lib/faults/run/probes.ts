@@ -52,7 +52,7 @@ export function peersOf(conditions: readonly LinkCondition[]): ReadonlyMap<strin
   return peers;
 }
 
-/** Conditions by `from>to`. */
+/** Link conditions, keyed by `from>to`. */
 export type Pairs = ReadonlyMap<string, LinkCondition>;
 
 export function byPair(conditions: readonly LinkCondition[]): Pairs {
@@ -64,7 +64,7 @@ export function bothWays({ from, to }: Trip, pairs: Pairs): readonly LinkConditi
   return [pairs.get(`${from}>${to}`), pairs.get(`${to}>${from}`)].filter((one) => one !== undefined);
 }
 
-/** Returns the running ends of links by name, each with an identity that changes when the node restarts. */
+/** Maps each link end that is running and not paused to its process identity, which changes on restart. */
 async function awake(
   { cluster }: RunContext,
   conditions: readonly LinkCondition[],

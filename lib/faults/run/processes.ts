@@ -2,7 +2,7 @@ import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
-/** Longest wait for a node's answer. */
+/** The timeout for a request to a node. */
 export const CALL_TIMEOUT_MS = 2_000;
 
 /** Sends the same control call to all targets concurrently. */
@@ -35,7 +35,7 @@ export async function orNotYet(signal: AbortSignal, check: () => Promise<Look<st
   }
 }
 
-/** Combines the looks at all items into one, which is done when all of them are. */
+/** Checks all items concurrently. The combined result is done only if every check is. */
 export async function everyLook<T>(
   items: readonly T[],
   look: (item: T) => Promise<Look<string>>,
@@ -46,7 +46,7 @@ export async function everyLook<T>(
   return { done: true, value: looks.flatMap((one) => (one.done ? [one.value] : [])).join("; ") };
 }
 
-/** Looks for a process that answers, other than the one before the fault. */
+/** Checks that the node has a new process and that it responds. */
 export async function lookForNewProcess(
   { cluster, health, signal }: RunContext,
   target: string,
@@ -66,7 +66,7 @@ export async function lookForNewProcess(
   }
 }
 
-/** Returns a figure from a node's metrics; null if there is none with that name. */
+/** Returns the value of a metric from Prometheus text, or null if the metric is missing. */
 export function gauge(metrics: string, name: string): number | null {
   const value = new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1];
   return value === undefined ? null : Number(value);

@@ -86,7 +86,7 @@ function whyUnsupported(
     return { why, hint: useInstead("backend", others, "does it for them") };
   }
   if (backend.attaches) {
-    const why = "but a run doesn't change the nodes of a network that it attaches to";
+    const why = "but a run can't control the nodes of an attached network";
     return { why, hint: "Remove it, or deploy a new network for the plan: nomos-run run." };
   }
   if (!has.backend)
@@ -100,7 +100,7 @@ function useInstead(noun: string, others: readonly { readonly name: string }[], 
   return `Use a ${noun} that ${verb}: ${others.map(({ name }) => name).join(", ")}.`;
 }
 
-/** Formats limits for people: `512 MiB of memory, 0.5 processors`. */
+/** Formats limits for display: `512 MiB of memory, 0.5 processors`. */
 export function limitsText({ memoryMiB, cpus }: NodeLimits): string {
   const memory = memoryMiB === undefined ? [] : [`${figure(memoryMiB)} MiB of memory`];
   const processors = cpus === undefined ? [] : [`${figure(cpus)} ${cpus === 1 ? "processor" : "processors"}`];

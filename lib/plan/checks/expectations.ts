@@ -56,7 +56,7 @@ export function checkWithout(
 
 /**
  * Finds problems of expectations in this plan.
- * @param wrong known wrong parts of the plan, which are not checked
+ * @param wrong parts of the plan that are already known to be invalid; they are skipped
  */
 export function checkExpectations(
   plan: Plan,
@@ -72,7 +72,7 @@ export function checkExpectations(
     .flatMap(({ path, kind, options }) => within(path, kind.object?.(options, plan, forecast, nodeKind)));
 }
 
-/** Finds parts of a plan that can run, but may not show what the author wants to see. */
+/** Returns warnings about settings that are valid but may give misleading results. */
 export function planWarnings(
   plan: Plan,
   forecast: Forecast,
@@ -99,7 +99,7 @@ function nothingJudged(plan: Plan): Finding[] {
   return [{ code: "NR-PLAN-UNJUDGED", path: "expectations", message, hint }];
 }
 
-/** Finds the parts of a plan that are impossible or not allowed on a network that the run attaches to. */
+/** Finds the parts of a plan that can't run, or aren't allowed, on an attached network. */
 export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMeans, registry: Registry): Finding[] {
   const nodeKind = nodeKindOf(plan, registry);
   const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): Finding[] => {
@@ -112,9 +112,9 @@ export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMean
     }
     const kept = nodeKind.keptWallets?.(plan);
     if (!kept || (means.isOwnRun && kept.serveLaterRuns)) return within(path, kind.attach(options, plan, means));
-    const message = `the workload ${piece.name} pays from wallets that only the run that started the nodes knows`;
+    const message = `the workload ${piece.name} needs wallets that are known only to the run that started the nodes`;
     const hint = kept.serveLaterRuns
-      ? "Attach to a network of nomos-run up with --run, or remove the workload."
+      ? "Use --run to attach to a network that nomos-run up started, or remove the workload."
       : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
     return [{ code: "NR-ATTACH-WALLETS", path, message, hint }];
   });

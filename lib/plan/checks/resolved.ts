@@ -17,7 +17,7 @@ import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 /**
  * Finds the problems of a resolved plan on its node kind. Flags and the environment may have changed what `build`
  * checked. Skips checks that rely on a wrong value.
- * @param wrong known wrong parts
+ * @param wrong parts of the plan that are already known to be invalid
  */
 export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Finding[] {
   const hasKind = wrong.sound("profile", "nodeKind");
@@ -46,7 +46,7 @@ export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wr
   ];
 }
 
-/** @param hasBlocks false if the chain would have none, which skips the checks that depend on them */
+/** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
 function checkWorkloads(
   plan: Plan,
   nodeKind: NodeKind,
@@ -112,7 +112,7 @@ function checkShape(plan: Plan): Finding[] {
   });
 }
 
-/** Converts a schema's path to one with node names, as sources use them. */
+/** Replaces the node index in a schema path with the node's name, which is how sources are keyed. */
 function namedPath(plan: Plan, path: string): string {
   return path.replace(
     /^topology\.nodes\.(\d+)/,

@@ -10,7 +10,7 @@ import type { Customs, WrittenDocument } from "../written.ts";
 export function plannedSetup({ setup }: WrittenDocument, customs: Customs): readonly PlannedTask[] {
   return setup.map(({ task: name, options }) => {
     const task = customs.tasks.get(name);
-    // Tasks given by name are only known here, so their secret options are found only now.
+    // The builder can't look up tasks that are given by name, so their secrets are replaced here.
     return { task: name, options: task ? withoutSecrets(task, options) : { ...options }, custom: task !== undefined };
   });
 }

@@ -59,7 +59,9 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
   const by = overrides(resolved);
   const { layout, nodes, limits } = plan.topology;
   const shape = { star: `star around ${nodes[0]?.name}`, chain: "chain", full: "full mesh" }[layout];
-  const laidOut = plan.customNodeKind ? "connected by their kind" : `${shape}${by("topology.layout")}`;
+  const laidOut = plan.customNodeKind
+    ? "connected as their node kind configures them"
+    : `${shape}${by("topology.layout")}`;
   const entries: Entry[] = [["nodes", [`${namesOf(nodes, "validator")}${namesOf(nodes, "executor")}${laidOut}`]]];
   if (new Set(nodes.map((node) => node.stake)).size > 1) entries.push(["stake", [stakes(nodes)]]);
   const patched = nodes.flatMap(({ name, configPatch }) =>
@@ -86,9 +88,7 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
   return entries;
 }
 
-/**
- * Returns the nodes of a role, as in `3 validators (validator-0 to validator-2), `; an empty text if there are none.
- */
+/** Lists the nodes of a role, as in `3 validators (validator-0 to validator-2), `. Returns "" if no node has it. */
 function namesOf(nodes: readonly PlannedNode[], role: PlannedNode["role"]): string {
   const names = nodes.filter((node) => node.role === role).map((node) => node.name);
   if (names.length === 0) return "";
@@ -96,7 +96,7 @@ function namesOf(nodes: readonly PlannedNode[], role: PlannedNode["role"]): stri
   return `${names.length} ${role}${names.length === 1 ? "" : "s"} (${range}), `;
 }
 
-/** Most nodes whose stakes are listed; the others are only counted. */
+/** The maximum number of nodes whose stakes are listed. The rest are only counted. */
 const STAKES_LISTED = 8;
 
 function stakes(nodes: readonly PlannedNode[]): string {
@@ -135,7 +135,7 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
   const finality = `final after about ${formatDuration(Number(((k / forecast.p) * slotMs).toPrecision(3)))}`;
   const settle =
     forecast.settleSlots === 0
-      ? "no settle, because nothing has to become final"
+      ? "no settle stage, because nothing has to become final"
       : `settle ${formatDuration(forecast.settleSlots * slotMs)} (${forecast.settleSlots} slots)`;
   if (plan.customNodeKind) return [["run", [`drive ${formatDuration(plan.durationMs)}${by("durationMs")}`]]];
   const shortest = shortestRunMs(plan, forecast);

@@ -10,7 +10,7 @@ import { registry as limited } from "../plan/registry.ts";
 const local = { name: "local", capabilities: () => CAPABILITIES, needsNodes: [] };
 const registry = { ...limited, deployers: new Map([["local", local]]) };
 
-/** `CODE message | hint` of each problem with a flap in a mesh of five nodes, k = 10 and slots of 2 s. */
+/** Returns `CODE message | hint` for each problem with a flap in a five-node mesh, with k = 10 and 2 s slots. */
 function refusals(options: Partial<Flap>): string[] {
   const written = scenario("flapping")
     .topologyWith((t) => t.networkFull().validators(5))
@@ -26,7 +26,7 @@ function refusals(options: Partial<Flap>): string[] {
   }
 }
 
-test("links can flap for longer than finality takes if nodes agree between two cuts", () => {
+test("a flap may outlast finality if the nodes have time to converge between cuts", () => {
   assert.deepEqual(refusals({}), []);
   assert.deepEqual(refusals({ for: "200s" }), []);
   assert.match(
@@ -35,16 +35,16 @@ test("links can flap for longer than finality takes if nodes agree between two c
   );
   assert.match(
     refusals({ cut: "6s" }).join(),
-    /for 30 slots \(60s, because 4s between two cuts are too short to agree\), which outlasts finality/,
+    /for 30 slots \(60s, because 4s between cuts is too short for the nodes to converge\), which outlasts finality/,
   );
 });
 
-test("a link that others can replace may flap as long as it likes", () => {
+test("a link may flap for any duration if the nodes stay connected through other links", () => {
   const links = [["validator-0", "validator-1"]] as const;
   assert.deepEqual(refusals({ links, cut: "9s" }), []);
 });
 
-test("refuses links that would never be up, and fewer than two cuts", () => {
+test("refuses a flap whose links would never be up, or that is too short for two cuts", () => {
   assert.deepEqual(refusals({ cut: "10s" }), [
     "NR-PLAN-DELAYS flap cuts links for 10s every 10s, so they would never be up | Use a cut below 10s, or partition.",
   ]);

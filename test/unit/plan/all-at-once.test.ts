@@ -12,7 +12,7 @@ interface Case {
   readonly what: string;
   readonly calls: readonly string[];
   readonly settings?: Partial<Settings>;
-  /** `place CODE` of each problem, starting with those from `build()`. */
+  /** Returns `place CODE` for each problem, starting with those from `build()`. */
   readonly problems: readonly string[];
 }
 

@@ -26,7 +26,7 @@ const narrow = () =>
     .withRunDuration("90s")
     .build();
 
-test("limits bandwidth on container backends and refuses it on others before the start", () => {
+test("limits bandwidth on container backends and refuses a limit on other backends before the run starts", () => {
   for (const deployer of ["local", "sim"]) {
     assert.throws(
       () => resolve(narrow(), { drawnSeed: "7", deployer }, withBackends),

@@ -174,7 +174,7 @@ test("changes earlier settings with map, mapTopology, withCapabilities and withW
   );
 });
 
-test("keeps a built plan when its scenario changes", () => {
+test("later builder calls don't change a plan that was already built", () => {
   const patch = { level: "debug" };
   const open = scenario("open").topologyWith((t) => t.validators(2).nodeConfigPatch(0, patch));
   const built = open.build();
@@ -185,7 +185,7 @@ test("keeps a built plan when its scenario changes", () => {
   assert.equal(open.build().document.topology.validators, 5);
 });
 
-test("doesn't accept other values as plans", () => {
+test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
 });
 

@@ -20,7 +20,7 @@ function section(text: string, title: string): string[] {
   return lines.slice(start + 1, end).map((line) => line.trim().replaceAll(/ +/g, " "));
 }
 
-test("describes the chaos scenario and its judgement on one screen", () => {
+test("the description of the chaos scenario and its expectations fits on one screen", () => {
   const resolved = resolve(chaos, { drawnSeed: "7" }, registry);
   const text = describePlan(resolved, registry);
   const lines = text.trimEnd().split("\n");
@@ -60,7 +60,7 @@ test("shows durations before and after the profile fast scales them", () => {
   ]);
 });
 
-test("marks settings from flags and the environment, and unusual ones", () => {
+test("shows non-default settings, and which flag or variable set a value", () => {
   const written = scenario("odd")
     .topologyWith((t) =>
       t
@@ -161,7 +161,7 @@ test("lists faults with their links, strength and direction", () => {
   assert.ok(section(plan, "workloads").join(" ").includes(listed.join(", ")), plan);
 });
 
-test("puts the plan into the JSON document under the paths of --set", () => {
+test("the JSON document has the plan's fields at the paths that --set uses", () => {
   const resolved = resolve(chaos, { drawnSeed: "7", profile: "fast" }, registry);
   const document = JSON.parse(JSON.stringify(planDocument(resolved, registry)));
   assert.deepEqual(document.plan, resolved.plan);
@@ -174,7 +174,7 @@ test("puts the plan into the JSON document under the paths of --set", () => {
   );
 });
 
-test("warns if a run is too short to judge fair shares, with the length that it needs", () => {
+test("warns if a run is too short to judge fair shares, and names the required duration", () => {
   const short = scenario("shares")
     .topologyWith((t) => t.networkStar().validators(5))
     .expectFairShare()

@@ -67,7 +67,7 @@ test("treats empty, false and 0 as off, except for counts and seeds of 0", () =>
   assert.deepEqual(values, { demoExecutors: 0, seed: "0" });
 });
 
-test("refuses all malformed variables together, each by its name", async () => {
+test("reports all malformed variables together, and names each one", async () => {
   const env = {
     CONSENSUS_SLOT_TIME: "2s",
     CONSENSUS_ACTIVE_SLOT_COEFF: "1.1",
@@ -82,8 +82,8 @@ test("refuses all malformed variables together, each by its name", async () => {
   assert.deepEqual(await problemsOf("", () => readEnvironment(env)), [
     'CONSENSUS_SLOT_TIME NR-PLAN-ENVIRONMENT CONSENSUS_SLOT_TIME is "2s" | It must be a number of seconds above 0, down to milliseconds, such as 2 or 0.25; unset it for the default.',
     'CONSENSUS_ACTIVE_SLOT_COEFF NR-PLAN-ENVIRONMENT CONSENSUS_ACTIVE_SLOT_COEFF is "1.1" | It must be a number above 0 and at most 1; unset it for the default.',
-    'CONSENSUS_SECURITY_PARAM NR-PLAN-ENVIRONMENT CONSENSUS_SECURITY_PARAM is "-1" | It must be a whole number from 1; unset it for the default.',
-    'LOGOS_BLOCKCHAIN_DEMO_VALIDATORS NR-PLAN-ENVIRONMENT LOGOS_BLOCKCHAIN_DEMO_VALIDATORS is "1.5" | It must be a whole number from 0; unset it for the default.',
+    'CONSENSUS_SECURITY_PARAM NR-PLAN-ENVIRONMENT CONSENSUS_SECURITY_PARAM is "-1" | It must be a whole number of at least 1; unset it for the default.',
+    'LOGOS_BLOCKCHAIN_DEMO_VALIDATORS NR-PLAN-ENVIRONMENT LOGOS_BLOCKCHAIN_DEMO_VALIDATORS is "1.5" | It must be a whole number of at least 0; unset it for the default.',
     'NOMOS_DEMO_RUN_SECS NR-PLAN-ENVIRONMENT NOMOS_DEMO_RUN_SECS is "1e3" | It must be a number of seconds above 0; unset it for the default.',
     'NOMOS_RUN_SEED NR-PLAN-ENVIRONMENT NOMOS_RUN_SEED is "1", but LOGOS_BLOCKCHAIN_RUN_SEED, which means the same, is "2" | Unset one of them.',
     'NOMOS_RUN_PROFILE NR-PLAN-ENVIRONMENT NOMOS_RUN_PROFILE is "quick" | It must be default or fast; unset it for the default.',

@@ -39,7 +39,7 @@ function planned(
   return resolve((also?.(written) ?? written).build(), { drawnSeed: "7", deployer }, registry);
 }
 
-/** `CODE message | hint` of each problem. */
+/** Returns `CODE message | hint` for each problem. */
 function refusals(faults: (chaos: ChaosBuilder) => ChaosBuilder, setting?: Setting): string[] {
   try {
     planned(faults, setting);
@@ -140,7 +140,7 @@ test("accepts leaders() as targets of every fault", () => {
   assert.match(long[0] ?? "", /^NR-PLAN-PARTITION the partition splits the network into 4\/1 nodes for 30 slots/);
 });
 
-test("hits only the sides or links that a fault names", () => {
+test("a fault affects only the groups or links that it names", () => {
   const { plan } = planned((c) => c.restart({ at }));
   const faults = [
     { kind: "partition", atMs: 10_000, groups: [["validator-3"], ["validator-0", "validator-1"]] },
@@ -156,7 +156,7 @@ test("hits only the sides or links that a fault names", () => {
   );
 });
 
-test("refuses impossible faults, with figures", () => {
+test("refuses impossible faults, and quotes the value and the limit", () => {
   const cases: readonly [RegExp, (chaos: ChaosBuilder) => ChaosBuilder, Setting?][] = [
     [/^NR-PLAN-DELAYS pause has no start time \| Add at/, (c) => c.pause({})],
     [/^NR-PLAN-DELAYS .* lasts 10s, but starts again after 5s/, (c) => c.kill({ every: "5s" })],
@@ -223,7 +223,7 @@ test("refuses impossible faults, with figures", () => {
     [/^NR-PLAN-IMPOSSIBLE kill starts after the end of the drive, which lasts 5m/, (c) => c.kill({ every: "400s" })],
     [/^NR-PLAN-OPTION pause has no option "fro" \| Did you mean for\?/, (c) => c.pause({ at, fro: "2s" } as never)],
     [
-      /^NR-PLAN-VALUE stop targets: .* is not a choice of nodes/,
+      /^NR-PLAN-VALUE stop targets: .* is not a valid set of targets/,
       (c) => c.stop({ at, targets: { pick: "some" } as never }),
     ],
     [
@@ -310,7 +310,7 @@ test("derives schedules from the seed, with independent draws for each fault", (
   );
 });
 
-test("never chooses nodes that haven't joined yet, without changing later choices", () => {
+test("skips nodes that haven't joined yet as targets, and leaves later random choices unchanged", () => {
   const schedule = (faults: object[], restart: object | null = null) => {
     const { plan } = planned((c) => c.restart({ at }));
     return faultSchedule(plan, "chaos", v.parse(ChaosOptionsSchema, { restart, faults }));
@@ -333,7 +333,7 @@ test("never chooses nodes that haven't joined yet, without changing later choice
   assert.ok(ofLatecomer.length > 0 && ofLatecomer.every(({ at }) => at >= 150_000));
 });
 
-test("gives equal schedules for equal seeds, with valid targets", () => {
+test("the same seed gives the same schedule, and all its targets are valid", () => {
   const every = "40s";
   const faults = (c: ChaosBuilder) =>
     c
@@ -379,7 +379,7 @@ test("adds up delays only if they overlap on the same links", () => {
   assert.deepEqual(elsewhere, []);
 });
 
-test("refuses blobs whose holders join late", () => {
+test("refuses a blob workload if the nodes that must store the blobs join late", () => {
   const blobs = (s: ScenarioBuilder) =>
     s.topologyWith((t) => t.networkFull().validators(4).executors(1)).daWith((da) => da.channelRate(1).blobRate(1));
   const late = (...targets: string[]) => refusals((c) => c.join({ at, targets }), { also: blobs });

@@ -18,7 +18,7 @@ function stored(change: (lock: PlanLock & { plan: Record<string, unknown> }) => 
   return lock;
 }
 
-test("reads a lock back unchanged, with the environment outside the digest", () => {
+test("a plan lock survives a round trip, and its digest excludes the environment", () => {
   const lock = lockPlan(plan, environment);
   assert.equal(lock.digest, digest);
   assert.equal(lockPlan(plan, { build: "other", scenarioDigest: null }).digest, digest);

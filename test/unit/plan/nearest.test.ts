@@ -30,12 +30,12 @@ test("ignores leading dashes when it compares flags", () => {
 
 test("ignores the extension when it compares files", () => {
   const files = ["smoke.scenario.ts", "chaos.scenario.ts"];
-  assert.equal(nearestOrAll("smok.scenario.ts", files), "The nearest is smoke.scenario.ts.");
+  assert.equal(nearestOrAll("smok.scenario.ts", files), "The closest match is smoke.scenario.ts.");
   assert.equal(nearestOrAll("mine.scenario.ts", files), "There are smoke.scenario.ts, chaos.scenario.ts.");
-  assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "The nearest in /here is chaos.scenario.ts.");
+  assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "The closest match in /here is chaos.scenario.ts.");
 });
 
-test("lists all candidates if none is near, or only the first of many", () => {
+test("lists the candidates if none is a close match, and truncates a long list", () => {
   assert.equal(nearestOrAll("x", ["validator-0"]), "There is validator-0.");
   const many = Array.from({ length: 30 }, (_, i) => `validator-${i}`);
   assert.equal(nearestOrAll("x", many), `There are ${many.slice(0, 12).join(", ")} and 18 more.`);

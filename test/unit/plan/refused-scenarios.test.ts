@@ -59,7 +59,7 @@ const cases: readonly Case[] = [
     problems: [
       ":4 NR-PLAN-NODE-INDEX nodeConfigPatch(2, ...): there is no node 2; the network has nodes 0 to 1 | Count validators first (0 to 1), then executors.",
       ":5 NR-PLAN-COUNT stake(-1, ...): -1 is not a whole number from 0 to 64999 | Write a whole number from 0 to 64999.",
-      ":6 NR-PLAN-COUNT stake(0, 0): 0 is not a whole number from 1 | Write a whole number from 1.",
+      ":6 NR-PLAN-COUNT stake(0, 0): 0 is not a whole number of at least 1 | Write a whole number of at least 1.",
     ],
   },
   {
@@ -120,7 +120,7 @@ const cases: readonly Case[] = [
     problems: [
       ':4 NR-CORE-DURATION slotDuration: "2" is not a duration | Write "90s", "1500ms", "2m", "1h", or a number of milliseconds.',
       ':5 NR-PLAN-SLOT slotDuration: 0.5 ms is not a whole number of milliseconds | Write "1ms".',
-      ":6 NR-PLAN-COUNT securityParam: 0 is not a whole number from 1 | Write a whole number from 1.",
+      ":6 NR-PLAN-COUNT securityParam: 0 is not a whole number of at least 1 | Write a whole number of at least 1.",
       ":7 NR-PLAN-CONSENSUS activeSlotCoeff(1.1): the active slot coefficient must be above 0 and at most 1 | Write a number such as 0.9, the default.",
       ':8 NR-PLAN-CONSENSUS tieBreak("larger-id"): there is no such rule | Write "smaller-id", the default, or "first-seen".',
     ],
@@ -301,7 +301,7 @@ const cases: readonly Case[] = [
     ],
   },
   {
-    what: "groups with more users than take part",
+    what: "groups with more users than the workload has",
     calls: [
       NODES,
       ".wallets(50)",
@@ -398,7 +398,7 @@ const cases: readonly Case[] = [
       ":4 NR-PLAN-COUNT channelRate(0): 0 is not a whole number from 1 to 100000 | Write a whole number from 1 to 100000.",
       ":5 NR-PLAN-VALUE headroomPercent(-1): -1 is not a number of at least 0 | Write 0 or a number above 0.",
       ":6 NR-PLAN-COUNT pipeline(65): 65 is not a whole number from 1 to 64 | Write a whole number from 1 to 64.",
-      ":7 NR-PLAN-COUNT blobSize(0.5): 0.5 is not a whole number from 1 | Write a whole number from 1.",
+      ":7 NR-PLAN-COUNT blobSize(0.5): 0.5 is not a whole number of at least 1 | Write a whole number of at least 1.",
     ],
   },
   {
@@ -438,7 +438,7 @@ const cases: readonly Case[] = [
       ".chaosWith((chaos) => chaos.restart())",
     ],
     problems: [
-      ":5 NR-PLAN-NO-TARGET no node can be restarted: at most 50 % of the stake would stay up, and more than half must | Use at least 3 nodes.",
+      ":5 NR-PLAN-NO-TARGET no node can be restarted: at most 50 % of the stake would stay up, but more than half must | Use at least 3 nodes.",
     ],
   },
   {
@@ -533,7 +533,7 @@ const cases: readonly Case[] = [
     problems: [
       ":5 NR-PLAN-DUPLICATE the workload mine needs a unique name: another workload has the same name | Give it another name, such as my-mine.",
       ":6 NR-PLAN-DUPLICATE the workload chaos needs a unique name: a built-in workload has the same name | Give it another name, such as my-chaos.",
-      ':7 NR-PLAN-NAME withExpectation: "my own" is not a name | A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.',
+      ':7 NR-PLAN-NAME withExpectation: "my own" is not a name | A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.',
       ":8 NR-PLAN-DUPLICATE the expectation agreement needs a unique name: a built-in expectation has the same name | Give it another name, such as my-agreement.",
     ],
   },
@@ -624,7 +624,7 @@ const cases: readonly Case[] = [
       ":4 NR-PLAN-VALUE expectLog was given no pattern | Write expectLog({ mustNot: /panic/i }) or expectLog({ must: /Online/ }).",
       ':5 NR-PLAN-VALUE expectLog: mustNot is "panic", not a regular expression | Write expectLog({ mustNot: /panic/i }) or expectLog({ must: /Online/ }).',
       ':6 NR-PLAN-VALUE sometimes("forked") names no state | Give one of fork, nodeBehind, mempool.',
-      ':7 NR-PLAN-COUNT sometimes("behind") nodeBehind: 0 is not a whole number from 1 | Write a whole number from 1.',
+      ':7 NR-PLAN-COUNT sometimes("behind") nodeBehind: 0 is not a whole number of at least 1 | Write a whole number of at least 1.',
     ],
   },
   {
@@ -656,7 +656,7 @@ const cases: readonly Case[] = [
     calls: [NODES, ".transactionsWith(5 as never)", ".wallets(9)", ".mapTopology((async () => {}) as never)"],
     problems: [
       ":4 NR-PLAN-VALUE transactionsWith needs a function, not 5 | Write a function such as (t) => t.",
-      ":6 NR-PLAN-VALUE mapTopology was given an async function, and a plan can't wait for it | Await outside, before the scenario is built.",
+      ":6 NR-PLAN-VALUE mapTopology was given an async function, but builder calls must be synchronous | Await the result before you build the scenario.",
     ],
   },
   {

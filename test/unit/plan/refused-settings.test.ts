@@ -35,7 +35,7 @@ const MISBEHAVIOURS =
 
 const cases: readonly Case[] = [
   {
-    what: "unknown misbehaviours and invalid doses",
+    what: "unknown misbehaviours and invalid amounts for them",
     calls: [
       ".topologyWith((t) => t.validators(4)",
       "  .nodeConfigPatch(0, { misbehave: { kind: 'sulk' } })",
@@ -58,7 +58,7 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(1, { dispersalTimeoutSecs: 20 }))",
     ],
     problems: [
-      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The nearest is logLevel. docs/embedded-node.md says what they mean.",
+      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. docs/embedded-node.md says what they mean.",
       ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. docs/embedded-node.md says what they mean.",
     ],
   },
@@ -72,8 +72,8 @@ const cases: readonly Case[] = [
       ".setup('doctor', { backend: 'cloud' })",
     ],
     problems: [
-      ":6 NR-TASK-UNKNOWN there is no task setup-circuit | The nearest is setup-circuits. This file, or nomos.tasks.ts next to it, can export custom tasks.",
-      ":7 NR-TASK-OPTION task setup-circuits has no option versio | The nearest is version. Options: version, dir, platform, url, archive, sha256, kzg, kzg-url, kzg-rev, kzg-sha256.",
+      ":6 NR-TASK-UNKNOWN there is no task setup-circuit | The closest match is setup-circuits. This file, or nomos.tasks.ts next to it, can export custom tasks.",
+      ":7 NR-TASK-OPTION task setup-circuits has no option versio | The closest match is version. Options: version, dir, platform, url, archive, sha256, kzg, kzg-url, kzg-rev, kzg-sha256.",
       ':8 NR-TASK-OPTION task doctor can\'t use backend "cloud": it must be one of local, compose, kubernetes | backend is: one of local, compose, kubernetes.',
     ],
   },
@@ -96,7 +96,7 @@ const cases: readonly Case[] = [
     ],
   },
   {
-    what: "faults that the backend can't make",
+    what: "faults that the backend can't inject",
     settings: { deployer: "rigid" },
     problems: [
       ":9 NR-PLAN-CAPABILITY the workload chaos needs node.restart, but the backend rigid can't do that | Use a backend that can: local.",
@@ -163,7 +163,7 @@ const cases: readonly Case[] = [
     ],
   },
   {
-    what: "a limit that is judged without a search",
+    what: "transaction-limit without findLimit",
     calls: [
       ".topologyWith((t) => t.validators(2))",
       ".wallets(10)",
@@ -171,7 +171,7 @@ const cases: readonly Case[] = [
       ".expect('transaction-limit', { atLeast: 3 })",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION the expectation transaction-limit has nothing to judge: the plan lacks the workload for it | Add the workload, or remove the call to expect.",
+      ":6 NR-PLAN-EXPECTATION the expectation transaction-limit has nothing to judge: the plan doesn't have the workload that it checks | Add the workload, or remove the call to expect.",
     ],
   },
   {
@@ -228,7 +228,7 @@ const cases: readonly Case[] = [
     problems: ["--duration NR-PLAN-RUN-SHORT a run of 1s has 0 slots of 2s | Use at least 4s."],
   },
   {
-    what: "a run of years",
+    what: "a run that would last for years",
     calls: [".topologyWith((t) => t.validators(2))", ".withRunDuration('9000h')"],
     problems: [
       ":4 NR-PLAN-RUN-LONG the drive has 16200000 slots and finality takes 17 more, but at most 100000 can be judged | Use a shorter run, a smaller security parameter, or longer slots.",
@@ -252,7 +252,7 @@ const cases: readonly Case[] = [
     what: "restarts that don't fit into the run",
     settings: { durationMs: 20_000 },
     problems: [
-      ":9 NR-PLAN-IMPOSSIBLE no restart fits into 20s: the first comes after 10s at the earliest, and needs up to 13s to heal | Use a withRunDuration of at least 23s, or a shorter minDelay.",
+      ":9 NR-PLAN-IMPOSSIBLE no restart fits into 20s: the first starts after 10s at the earliest, and needs up to 13s to heal | Use a withRunDuration of at least 23s, or a shorter minDelay.",
     ],
   },
   {
@@ -263,7 +263,7 @@ const cases: readonly Case[] = [
       ".without('data-availability')",
     ],
     problems: [
-      ":4 NR-PLAN-EXPECTATION the expectation transaction-inclusion has nothing to judge: the plan lacks the workload for it | Add the workload, or remove the call to expect.",
+      ":4 NR-PLAN-EXPECTATION the expectation transaction-inclusion has nothing to judge: the plan doesn't have the workload that it checks | Add the workload, or remove the call to expect.",
       ':5 NR-PLAN-EXPECTATION without("data-availability"): the plan doesn\'t have this expectation | Remove the call.',
     ],
   },

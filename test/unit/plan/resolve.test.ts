@@ -201,7 +201,7 @@ test("scales durations of custom parts for the profile fast, and keeps the numbe
   );
 });
 
-test("doesn't scale machine times and HTTP timeouts for the profile fast", () => {
+test("doesn't scale wall-clock durations such as HTTP timeouts for the profile fast", () => {
   const reads = { name: "reads", metrics: ["readMs"], start: async () => {} };
   const gaps = {
     name: "gaps",
@@ -284,7 +284,7 @@ test("prefers flags to the environment, and the environment to the scenario file
   assert.deepEqual([beaten.seed, beaten.deployer, beaten.consensus.slotMs], ["flag", "local", 5_000]);
 });
 
-test("sets fields by position and by name, and updates the fields that depend on them", () => {
+test("--set addresses list elements by index or name, and updates derived fields", () => {
   const changed = resolved(chaos, {
     sets: [
       set("topology.layout", "chain"),
@@ -305,7 +305,7 @@ test("sets fields by position and by name, and updates the fields that depend on
   assert.equal(plan.durationMs, 120_000);
 });
 
-test("replaces whole lists and objects only in custom options and patches", () => {
+test("--set replaces entire lists and objects only in custom options and patches", () => {
   const written = scenario("own")
     .topologyWith((t) => t.validators(2).nodeConfigPatch(1, { http: { timeoutMs: 1_000 } }))
     .withWorkload({ name: "noise", options: { levels: [1], shape: { a: 1 }, label: "x" }, start: async () => {} })
@@ -365,7 +365,7 @@ test("warns of natural forks, and of a window that is too short to judge", () =>
   );
 });
 
-test("warns of a plan that judges nothing", () => {
+test("warns if a plan has no expectations", () => {
   const unjudged = scenario("unjudged")
     .topologyWith((t) => t.validators(2))
     .without("agreement")

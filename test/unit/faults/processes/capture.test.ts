@@ -56,7 +56,7 @@ function between(seen: Seen, [from, to]: Way, since: number) {
 
 type Way = readonly [from: readonly string[], to: readonly string[]];
 
-/** Waits until nodes have sent messages in each of these ways. */
+/** Waits until messages have been sent in each of these directions. */
 async function messages({ capture, cluster }: World, ways: readonly Way[], since: number): Promise<void> {
   await until("messages in each way", async () => {
     const seen = await capture.seen(cluster);
@@ -126,17 +126,17 @@ test("a one-way cut blocks messages in one direction, even after a node restarts
   await slots(cluster, B, 6);
   await messages(world, [[others, [A]]], since);
   const seen = await capture.seen(cluster);
-  // Greetings and pings keep the connection open, because the other direction needs it.
+  // Handshakes and pings keep the connection open, because the other direction needs it.
   const said = between(seen, [[A], others], since).frames.filter(
     ({ type }) => type !== WIRE.greeting && type !== WIRE.ping,
   );
   assert.deepEqual(said, []);
 });
 
-/** Time for an echo that isn't lost. */
+/** How long to wait for an echo before it counts as lost. */
 const PATIENCE_MS = 20_000;
 
-/** Lets B send a probe to A. Returns true if an echo comes in time. */
+/** Makes B send a probe to A. Returns true if the echo arrives in time. */
 async function probe(cluster: Cluster, timeoutMs: number): Promise<boolean> {
   const { client } = running(cluster, B);
   if (!client.roundTrips) throw new Error("these nodes can't send probes");
@@ -157,7 +157,7 @@ async function echoesSince({ capture, cluster }: World, since: number) {
   return { probes: probes.length, echoes: back.length, ms: back.map(({ t }, i) => t - (probes[i]?.t ?? 0)) };
 }
 
-test("delay and jitter show on the wire, even after a node restarts", { skip }, async () => {
+test("delay and jitter are measurable on the wire, even after a node restarts", { skip }, async () => {
   await using world = await watched(2);
   const { cluster } = world;
   await takesLessThan(400, async () => {
@@ -167,7 +167,7 @@ test("delay and jitter show on the wire, even after a node restarts", { skip }, 
   await cluster.control.setLinks([link(A, B, { delayMs: 400, jitterMs: 300 })]);
   const measure = async () => {
     const ms: number[] = [];
-    // There may be no connection for a moment, since nodes drop a peer that stands still.
+    // There may be no connection for a moment, because nodes drop an unresponsive peer.
     for (let i = 0; i < 16 && ms.length < 8; i++) ms.push(...(await echoes(world, 1)).ms);
     assert.equal(ms.length, 8);
     assert.ok(Math.min(...ms) >= 398, `${ms}`);

@@ -32,7 +32,7 @@ async function nothingCrosses(cluster: Cluster, ms: number): Promise<void> {
 test("no connection crosses a partition, even if nodes restart during it", async () => {
   await using network = await startNetwork(3);
   const { cluster } = network;
-  // Two nodes that dial each other at once have two connections for a moment.
+  // Two nodes that dial each other simultaneously have two connections briefly.
   await until("a connection to each other node", async () => across(await peerConnections(cluster)).length === 2);
   await cluster.control.setLinks(CUT);
   await hasPeers(cluster, A, 0);
@@ -126,7 +126,7 @@ test("starts a killed node again as a new process of the same program", async ()
   assert.equal(program(pidOf(cluster, A)), ran);
 });
 
-test("a node that joins late has no process, port or state until then", async () => {
+test("a node that joins late has no process, port or state before it joins", async () => {
   await using network = await startNetwork(3, C);
   const { cluster, folder } = network;
   assert.deepEqual(await cluster.observe(C), { alive: false, paused: false, identity: null });
@@ -143,7 +143,7 @@ test("a node that joins late has no process, port or state until then", async ()
   });
 });
 
-test("a node whose disk was wiped learns the chain again from the others", async () => {
+test("a node whose disk was wiped syncs the chain again from its peers", async () => {
   await using network = await startNetwork(3);
   const { cluster, folder } = network;
   const state = join(folder, "nodes", C, "state");
@@ -159,14 +159,17 @@ test("a node whose disk was wiped learns the chain again from the others", async
   await until("the others' height", async () => (await running(cluster, C).client.info()).height >= 4);
 });
 
-test("a node with a wrong clock is in the wrong slot, even after a restart", async () => {
+test("a node with a clock offset reports a shifted slot, even after a restart", async () => {
   await using network = await startNetwork(2);
   const { cluster, plan } = network;
   const slotOf = async (name: string) => {
     const text = await running(cluster, name).client.metrics();
     return Number(/^time_current_slot (\d+)$/m.exec(text)?.[1]);
   };
-  /** How far A is ahead of B, at least and at most: B may enter new slots while A answers. */
+  /**
+   * Returns lower and upper bounds on how far A is ahead of B. They differ because B may enter a new slot while A
+   * answers.
+   */
   const ahead = async () => {
     const before = await slotOf(B);
     const slot = await slotOf(A);

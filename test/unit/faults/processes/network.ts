@@ -42,7 +42,7 @@ export async function startNetwork(validators: number, late?: string): Promise<F
   });
   const deployer = createLocalDeployer({ openTransport: (node) => createUndiciTransport(node, systemClock) });
   const written = scenario("faults")
-    // Nodes can agree again however long a slow machine keeps them apart.
+    // This lets the nodes converge again, even if a slow machine keeps them partitioned for a long time.
     .topologyWith((t) => t.networkFull().validators(validators).securityParam(1_000))
     .wallets(20)
     .withRunDuration("60s");
@@ -109,7 +109,7 @@ export async function listens(cluster: Cluster, name: string): Promise<boolean> 
   return rows.some(([, local, , state]) => local === `${hex(host)}:${port(peerPort)}` && state === "0A");
 }
 
-/** Waits up to 30 s for `look` to return true. Until then, it may return a text that says what it sees. */
+/** Polls for up to 30 s until `look` returns true. Before that, it may return a description of the current state. */
 export async function until(what: string, look: () => Promise<boolean | string> | boolean | string): Promise<void> {
   await waitFor({
     clock: systemClock,

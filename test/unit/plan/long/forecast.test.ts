@@ -29,7 +29,7 @@ test("forecasts the chaos scenario", () => {
   assert.ok(forecast.naturalConflict < 1e-15);
 });
 
-test("settles until the drive is final, if anything depends on it", () => {
+test("the settle stage waits for finality only if a workload or expectation needs it", () => {
   const quiet = scenario("quiet").topologyWith((t) => t.validators(2));
   const { forecast } = resolve(quiet.build(), { drawnSeed: "7" }, registry);
   assert.deepEqual([forecast.driveSlots, forecast.settleSlots, forecast.windowSlots], [30, 17, 46]);
@@ -66,7 +66,7 @@ test("forecasts finality after (k + 2) / p slots plus three deviations", () => {
   assert.equal(settleSlots(40, 0.9), 54);
 });
 
-test("computes what wallets and channels can carry, and how few are enough", () => {
+test("computes the capacity of wallets and channels, and how many a given rate needs", () => {
   assert.equal(sustainableTxRate(20), 20 / 3);
   for (const rate of [0.1, 1, 5, 6.67]) {
     assert.ok(sustainableTxRate(usersFor(rate)) >= rate);

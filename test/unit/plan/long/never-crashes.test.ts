@@ -9,7 +9,7 @@ import { registry } from "../registry.ts";
 
 const chaos = await shippedPlan("chaos");
 
-/** Runs `work`. It may only throw a refusal with a place, a message and a hint for each problem. */
+/** Runs `work`, which may only throw a refusal. Each of its problems must have a location, a message and a hint. */
 function resolvesOrRefuses(work: () => unknown): void {
   try {
     work();
@@ -43,7 +43,7 @@ const odd = fc.constantFrom<unknown>(
   Symbol("s"),
   5n,
 );
-/** Returns mostly valid arguments, with an odd one now and then. */
+/** Generates mostly valid arguments, with an occasional invalid one. */
 const argument = fc.oneof({ weight: 12, arbitrary: fc.constant("in order") }, { weight: 1, arbitrary: odd });
 
 test("accepts or refuses any arguments of builder calls without crashing", () => {
