@@ -164,12 +164,12 @@ test("refuses impossible faults, and quotes the value and the limit", () => {
       /^NR-PLAN-DELAYS minDelay 9s is longer than maxDelay 8s/,
       (c) => c.kill({ for: "1s", minDelay: "9s", maxDelay: "8s" }),
     ],
-    [/^NR-PLAN-DELAYS .*can't be combined/, (c) => c.kill({ minDelay: "9s" })],
+    [/^NR-PLAN-DELAYS .*invalid combination/, (c) => c.kill({ minDelay: "9s" })],
     [
       /^NR-PLAN-NO-TARGET stop names "validator-9".* \| Did you mean validator-/,
       (c) => c.stop({ at, targets: "validator-9" }),
     ],
-    [/^NR-PLAN-NO-TARGET .* limited to a role that no node/, (c) => c.stop({ at, targets: one("executor") })],
+    [/^NR-PLAN-NO-TARGET .* targets a role that no node/, (c) => c.stop({ at, targets: one("executor") })],
     [
       /^NR-PLAN-NO-TARGET rolling-restart needs several nodes, but leaders\(\) chooses only one/,
       (c) => c.rollingRestart({ at, targets: leaders() }),
