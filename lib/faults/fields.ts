@@ -1,44 +1,42 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
-import type { Json } from "../model/plan.ts";
+import { fraction, type Json } from "../model/plan.ts";
 import { positive } from "../plan/limits.ts";
-import { type Read, readDuration, readFlag, refusal } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { isNot, type Read, readDuration, readFlag } from "../plan/read.ts";
 import type { FaultTimes, Field, Fields } from "./kind.ts";
-import { type FaultTargets, nodeName, PICKS, shareOfStake, type Targets, targetsSchema } from "./targets.ts";
+import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from "./targets.ts";
 
 /* Options that several faults have, and their definitions. */
 
-/** A fault that hits nodes. */
+/** Options of a fault that affects nodes. */
 export interface NodeFault extends FaultTimes {
-  /** The nodes to hit; `one()` by default. */
+  /** The nodes to affect; `one()` by default. */
   readonly targets?: FaultTargets;
 }
 
-/** A fault that hits nodes for some time. */
+/** Options of a fault that affects nodes for a given duration. */
 export interface LastingFault extends NodeFault {
-  /** Duration; `"10s"` by default. */
+  /** How long the fault lasts; `"10s"` by default. */
   readonly for?: Duration;
 }
 
-/** A fault of links. */
+/** Options of a fault that affects the links between nodes. */
 export interface LinkFault extends FaultTimes {
-  /** Duration; `"10s"` by default. */
+  /** How long the fault lasts; `"10s"` by default. */
   readonly for?: Duration;
   /** The nodes whose links are affected; `all()` by default. */
   readonly targets?: FaultTargets;
-  /** Single links, by the names of their two nodes, instead of `targets`. */
+  /** Individual links, each given as two node names. Replaces `targets`. */
   readonly links?: readonly (readonly [string, string])[];
   /** Affects only messages sent by the first node of each pair, or by a target; false by default. */
   readonly oneWay?: boolean;
 }
 
-/** Defines a duration. */
 export function duration<Key extends string, Value>(key: Key, schema: v.GenericSchema<unknown, Value>) {
   return { key, schema, read: readDuration } satisfies Field<Key, Value>;
 }
 
-/** Defines the targets. @param pick the choice by default */
+/** Defines the option `targets`, with `pick` as its default. */
 export function targets(pick: (typeof PICKS)[number]) {
   return {
     key: "targets",
@@ -49,7 +47,7 @@ export function targets(pick: (typeof PICKS)[number]) {
 
 const time = v.optional(v.nullable(positive), null);
 
-/** The times that every fault has. */
+/** The timing options that all faults share. */
 export const TIMES = {
   at: duration("atMs", time),
   every: duration("everyMs", time),
@@ -58,6 +56,8 @@ export const TIMES = {
 } satisfies Record<keyof FaultTimes, Field>;
 
 export const lasting = duration("forMs", v.optional(positive, 10_000));
+
+export const LASTING_FIELDS = { targets: targets("one"), for: lasting } satisfies Fields<LastingFault>;
 
 export const oneWay = {
   key: "oneWay",
@@ -77,10 +77,7 @@ export const LINK_FIELDS = {
 export function readNames(call: string, value: unknown): Read<string[]> {
   if (typeof value === "string" && value !== "") return { value: [value] };
   if (isNames(value)) return { value: [...value] };
-  return refusal(
-    `${call}: ${shown(value)} is not a node's name or a list of names`,
-    'Write a name such as "validator-4".',
-  );
+  return isNot(call, value, "a node's name or a list of names", 'Write a name such as "validator-4".');
 }
 
 function readTargets(call: string, value: unknown): Read<Json> {
@@ -89,22 +86,25 @@ function readTargets(call: string, value: unknown): Read<Json> {
   const { pick, role, share } = (typeof value === "object" && value !== null ? value : {}) as Record<string, unknown>;
   const roleKnown = role === undefined || role === null || role === "validator" || role === "executor";
   if (pick === "share" && roleKnown) {
-    if (v.is(shareOfStake, share)) return { value: { pick, role: role ?? null, share } };
-    return refusal(`${call}: ${shown(share)} is not a share above 0 and at most 1`, "Write share(1 / 3) for a third.");
+    if (v.is(fraction, share)) return { value: { pick, role: role ?? null, share } };
+    return isNot(call, share, "a share above 0 and at most 1", "Write share(1 / 3) for a third.");
   }
   if ((PICKS as readonly unknown[]).includes(pick) && roleKnown) {
     return { value: { pick: pick as string, role: role ?? null } };
   }
-  return refusal(
-    `${call}: ${shown(value)} is not a choice of nodes`,
-    'Write a node\'s name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() of "nomos-run".',
+  const choices = "one(), minority(), majority(), share(1 / 3), all() or leaders()";
+  return isNot(
+    call,
+    value,
+    "a valid set of targets",
+    `Write a node's name, a list of names, or ${choices} from "nomos-run".`,
   );
 }
 
 function readLinks(call: string, value: unknown): Read<string[][]> {
   const pairs = Array.isArray(value) && value.length > 0 && value.every((pair) => isNames(pair) && pair.length === 2);
   if (pairs) return { value: (value as string[][]).map((pair) => [...pair]) };
-  return refusal(`${call}: ${shown(value)} is not a list of links`, 'Write [["validator-0", "validator-1"]].');
+  return isNot(call, value, "a list of links", 'Write [["validator-0", "validator-1"]].');
 }
 
 export function isNames(value: unknown): value is string[] {

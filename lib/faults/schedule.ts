@@ -1,38 +1,39 @@
 import { type Random, randomStream } from "../core/random.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
+import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, type FaultName } from "./kinds.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
-import { chooseTargets, keepsQuorum, stakeOf } from "./targets.ts";
+import { chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
 export interface PlannedFault {
-  /** `<workload> 1 ...`, in order of time. */
+  /** The fault's id, such as `chaos 1`. Faults are numbered in chronological order. */
   readonly fault: string;
   readonly kind: FaultName;
-  /** The nodes that it hits. Empty if the run chooses: the leader of the newest block. */
+  /** The target nodes. Empty for `leaders()`, which is resolved at run time. */
   readonly targets: readonly string[];
   /** Start, in ms from the start of the drive. */
   readonly at: number;
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
-   * For a fault in a sequence: the time between the end of the previous fault and this one, which also never starts
-   * before `at`.
+   * Set for later faults in a sequence. This one starts `pauseMs` after the previous one is over, but never before
+   * `at`.
    */
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }
 
-/** Most occurrences of one fault. The schedule ends there, however long the run is. */
+/** A repeating fault is scheduled at most this many times, however long the run is. */
 const MAX_OCCURRENCES = 10_000;
 
 type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
-  readonly row?: { readonly id: string; readonly pauseMs: number };
+  readonly sequence?: { readonly id: string; readonly pauseMs: number };
 };
 
 /**
- * Returns the faults of a run, in order of time: a pure function of the plan. Each fault of the options has its own
+ * Returns a run's faults in chronological order. The result depends only on the plan. Each configured fault has its own
  * random stream, so adding one doesn't change the others.
  * @param workload the workload's name; each workload has a different schedule
  */
@@ -57,7 +58,7 @@ export function faultSchedule(
   return numbered(workload, drawn);
 }
 
-/** Returns when each latecomer joins, in ms from the start of the drive. */
+/** Returns when each late node joins, in ms from the start of the drive. */
 export function joinTimes(
   { seed, durationMs }: Pick<Plan, "seed" | "durationMs">,
   workload: string,
@@ -82,20 +83,26 @@ function entryStream(seed: string, workload: string, entry: number): Random {
 
 function occurrence(
   options: FaultOptions,
-  row: string,
+  sequence: string,
   at: number,
   { nodes, absent }: { readonly nodes: readonly PlannedNode[]; readonly absent: ReadonlySet<string> },
   random: Random,
 ): Drawn[] {
   const total = stakeOf(nodes);
-  const there = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
+  const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
   const { takesDown, inTurn } = FAULT_KINDS[options.kind] as FaultKind;
-  const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(there - stake, total);
+  const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
   const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable);
-  // A sequence without nodes stays in the schedule, so the plan's checks can find it.
+  // A sequence without targets stays in the schedule, so that the plan's checks can report it.
   if (!inTurn || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
-  return targets.map((target) => ({ kind: inTurn, targets: [target], at, options, row: { id: row, pauseMs } }));
+  return targets.map((target) => ({
+    kind: inTurn,
+    targets: [target],
+    at,
+    options,
+    sequence: { id: sequence, pauseMs },
+  }));
 }
 
 /** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. */
@@ -122,21 +129,24 @@ function times(options: FaultOptions, driveMs: number, random: Random): number[]
 }
 
 function numbered(workload: string, drawn: readonly Drawn[]): PlannedFault[] {
-  const inTime = drawn.map((fault, i) => ({ fault, i })).sort((a, b) => a.fault.at - b.fault.at || a.i - b.i);
-  const lastOfRow = new Map<string, string>();
-  return inTime.map(({ fault: { row, ...fault } }, i) => {
+  const inOrder = drawn.toSorted((a, b) => a.at - b.at);
+  const lastIn = new Map<string, string>();
+  return inOrder.map(({ sequence, ...fault }, i) => {
     const name = `${workload} ${i + 1}`;
-    const before = row && lastOfRow.get(row.id);
-    if (row) lastOfRow.set(row.id, name);
-    return { fault: name, ...fault, ...(row && before ? { follows: { fault: before, pauseMs: row.pauseMs } } : {}) };
+    const before = sequence && lastIn.get(sequence.id);
+    if (sequence) lastIn.set(sequence.id, name);
+    return {
+      fault: name,
+      ...fault,
+      ...(sequence && before ? { follows: { fault: before, pauseMs: sequence.pauseMs } } : {}),
+    };
   });
 }
 
 /**
  * Returns restarts at random times, in order of time. The time between two restarts is uniform between the delays. The
  * target is uniform among the nodes whose cooldown is over; if there is none, the restart waits for the first one.
- * @param joins when latecomers join. Until then they can't be targets, and neither can nodes that the others need
- *   without them
+ * @param joins when the late nodes join. Until then, neither they nor the nodes needed for a quorum can be targets
  */
 export function restartSchedule(
   seed: string,

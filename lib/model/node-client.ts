@@ -45,10 +45,15 @@ export interface CallOptions {
   readonly signal?: AbortSignal;
 }
 
+/** A node's refusal of a transaction. */
+interface Rejection {
+  readonly accepted: false;
+  readonly status: number;
+  readonly reason: string;
+}
+
 /** Result of submitting a transaction. A duplicate counts as accepted. */
-export type Submission =
-  | { readonly accepted: true; readonly duplicate: boolean }
-  | { readonly accepted: false; readonly status: number; readonly reason: string };
+export type Submission = { readonly accepted: true; readonly duplicate: boolean } | Rejection;
 
 export interface NetworkInfo {
   readonly listenAddresses: readonly string[];
@@ -62,12 +67,10 @@ export interface DaMembership {
   readonly assignations: Readonly<Record<string, readonly string[]>>;
 }
 
-/** The answer of a node that was asked to make a transaction and to submit it. */
-export type Made =
-  | { readonly accepted: true; readonly tx: TxHash }
-  | { readonly accepted: false; readonly status: number; readonly reason: string };
+/** The result of asking a node to build and submit a transaction. */
+export type Made = { readonly accepted: true; readonly tx: TxHash } | Rejection;
 
-/** A wallet that a node keeps. It chooses notes, pays the fee, signs, and submits. */
+/** A wallet that a node manages. The node selects notes, pays the fee, signs and submits. */
 export interface NodeWallet {
   /** Pays an amount from the notes of one key to another. */
   pay(

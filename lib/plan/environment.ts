@@ -1,4 +1,5 @@
 import { withoutUrlPasswords } from "../core/redaction.ts";
+import { PROFILES } from "../model/plan.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import { shown as quoted } from "./shown.ts";
@@ -9,7 +10,7 @@ interface Definition<Value = unknown> {
   readonly meaning: string;
   /** Describes a valid value, in words that follow "must be". */
   readonly form: string;
-  /** True if `0` is an ordinary value. Otherwise it means off, as an empty text and `false` always do. */
+  /** True if `0` is an ordinary value. Otherwise it means off, just like an empty string or `false`. */
   readonly zeroCounts?: boolean;
   /** Returns the value, or undefined if the text is malformed. */
   parse(text: string): Value | undefined;
@@ -18,6 +19,15 @@ interface Definition<Value = unknown> {
 /** Defines a variable whose text is its value. */
 function text(name: string, form: string, meaning: string): Definition<string> {
   return { name, meaning, form, parse: (value) => value };
+}
+
+function path(name: string, meaning: string): Definition<string> {
+  return text(name, "a path", meaning);
+}
+
+function nodeCount(name: string, meaning: string): Definition<number> {
+  const parse = (value: string) => (DECIMAL.test(value) ? whole(Number(value)) : undefined);
+  return { name, meaning, form: "a whole number of at least 0", zeroCounts: true, parse };
 }
 
 function toggle(name: string, meaning: string): Definition<boolean> {
@@ -45,23 +55,11 @@ const VARIABLES = {
   k: {
     name: "CONSENSUS_SECURITY_PARAM",
     meaning: "security parameter k: blocks until finality (10)",
-    form: "a whole number from 1",
+    form: "a whole number of at least 1",
     parse: (text: string) => positive(text, whole),
   },
-  demoValidators: {
-    name: "NOMOS_DEMO_VALIDATORS",
-    meaning: "number of validators in the demo (1)",
-    form: "a whole number from 0",
-    zeroCounts: true,
-    parse: count,
-  },
-  demoExecutors: {
-    name: "NOMOS_DEMO_EXECUTORS",
-    meaning: "number of executors in the demo (1)",
-    form: "a whole number from 0",
-    zeroCounts: true,
-    parse: count,
-  },
+  demoValidators: nodeCount("NOMOS_DEMO_VALIDATORS", "number of validators in the demo (1)"),
+  demoExecutors: nodeCount("NOMOS_DEMO_EXECUTORS", "number of executors in the demo (1)"),
   demoRunMs: {
     name: "NOMOS_DEMO_RUN_SECS",
     meaning: "duration of the demo in seconds (60)",
@@ -73,10 +71,10 @@ const VARIABLES = {
     name: "NOMOS_RUN_PROFILE",
     meaning: "default, or fast: 250 ms slots and k 40 for tests (default)",
     form: "default or fast",
-    parse: (text: string) => (["default", "fast"].includes(text) ? text : undefined),
+    parse: (text: string) => PROFILES.find((profile) => profile === text),
   },
   deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
-  out: text("NOMOS_RUN_OUT", "a path", "parent of all run folders (.nomos-run)"),
+  out: path("NOMOS_RUN_OUT", "folder in which run folders are created (.nomos-run)"),
   keep: toggle("TESTNET_RUNNER_PRESERVE", "keep the nodes up after the run, like --keep (off)"),
   printEndpoints: toggle(
     "TESTNET_PRINT_ENDPOINTS",
@@ -91,7 +89,7 @@ const VARIABLES = {
   logFilter: text(
     "NOMOS_LOG_FILTER",
     "a list such as libp2p=warn,cryptarchia=debug",
-    "the only targets that real nodes log, with their levels (the node's choice)",
+    "log targets and their levels for real nodes; other targets aren't logged (the node's default)",
   ),
   tracesUrl: text(
     "NOMOS_OTLP_ENDPOINT",
@@ -101,12 +99,12 @@ const VARIABLES = {
   metricsUrl: text(
     "NOMOS_OTLP_METRICS_ENDPOINT",
     "an http or https URL",
-    "URL to which real nodes push metrics over HTTP (that of the plan, else this program)",
+    "URL to which real nodes push metrics over HTTP (the plan's URL, or this program)",
   ),
   metricsInterval: text(
     "OTEL_METRIC_EXPORT_INTERVAL",
     "a whole number of milliseconds",
-    "time between two pushes of a real node's metrics (5000)",
+    "interval at which real nodes push metrics (5000)",
   ),
   grafanaUrl: url("NOMOS_GRAFANA_URL", "URL of Grafana, shown by plan (none)"),
   circuitsVersion: text(
@@ -114,9 +112,8 @@ const VARIABLES = {
     "a version",
     "release of the circuits for the task setup-circuits (v0.3.1)",
   ),
-  circuitsFolder: text(
+  circuitsFolder: path(
     "NOMOS_CIRCUITS",
-    "a path",
     "circuits folder: created by the task setup-circuits and read by nomos nodes (~/.nomos-circuits), read by build-image (the bundle's)",
   ),
   circuitsPlatform: text(
@@ -124,11 +121,7 @@ const VARIABLES = {
     "a platform such as linux-x86_64",
     "platform of the circuits (this machine's)",
   ),
-  nodeBinary: text(
-    "LOGOS_BLOCKCHAIN_NODE_BIN",
-    "a path",
-    "logos-blockchain-node to run instead of the embedded node (none)",
-  ),
+  nodeBinary: path("LOGOS_BLOCKCHAIN_NODE_BIN", "logos-blockchain-node to run instead of the embedded node (none)"),
   nodeImage: text(
     "LOGOS_BLOCKCHAIN_NODE_IMAGE",
     "the name of an image",
@@ -137,23 +130,18 @@ const VARIABLES = {
   nodeVersion: text(
     "LOGOS_BLOCKCHAIN_NODE_VERSION",
     "a release such as 0.3.1",
-    "release whose rules apply to a logos-blockchain-node of another version (its own)",
+    "release to assume for a logos-blockchain-node of another version (the version it reports)",
   ),
-  validatorBinary: text("NOMOS_NODE_BIN", "a path", "nomos-node to run instead of the embedded node (none)"),
-  executorBinary: text(
-    "NOMOS_EXECUTOR_BIN",
-    "a path",
-    "nomos-executor for executors (beside nomos-node, or from the PATH)",
-  ),
+  validatorBinary: path("NOMOS_NODE_BIN", "nomos-node to run instead of the embedded node (none)"),
+  executorBinary: path("NOMOS_EXECUTOR_BIN", "nomos-executor for executors (beside nomos-node, or from the PATH)"),
   nodeRevision: text(
     "NOMOS_NODE_REV",
     "a revision",
     "node revision for the task setup-circuits (the Rust framework's), which bundles must have too (any)",
   ),
-  nodeCheckout: text("NOMOS_NODE_PATH", "a path", "node checkout for the task build-bundle (none)"),
-  binariesTar: text(
+  nodeCheckout: path("NOMOS_NODE_PATH", "node checkout for the task build-bundle (none)"),
+  binariesTar: path(
     "NOMOS_BINARIES_TAR",
-    "a path",
     "bundle with real nodes, for --node-kind nomos and the tasks build-bundle and build-image (none)",
   ),
   extraFeatures: text(
@@ -171,9 +159,8 @@ const VARIABLES = {
     "the name of an image",
     "image that the task build-image builds (logos-blockchain-testing:local), and that nomos nodes run in (made from this machine's programs)",
   ),
-  kzgFile: text(
+  kzgFile: path(
     "NOMOS_KZGRS_PARAMS_PATH",
-    "a path",
     "file with KZG parameters, or its folder, for nomos nodes and the task build-image (the circuits')",
   ),
   composeHost: {
@@ -201,12 +188,12 @@ const VARIABLES = {
   image: text(
     "NOMOS_RUN_IMAGE",
     "the name of an image",
-    "image of this program for pods (the one that the task load-image loads)",
+    "nomos-run image for pods (the one loaded by the task load-image)",
   ),
   registry: text(
     "NOMOS_RUN_REGISTRY",
     "a registry with an optional path",
-    "registry from which pods pull the images that this program names (none)",
+    "registry from which pods pull the default images (none)",
   ),
   pullPolicy: text(
     "NOMOS_TESTNET_IMAGE_PULL_POLICY",
@@ -216,13 +203,20 @@ const VARIABLES = {
   podTimeout: text(
     "K8S_RUNNER_DEPLOYMENT_TIMEOUT_SECS",
     "a number of seconds above 0",
-    "time that a pod may take to start (180)",
+    "timeout for a pod to start (180)",
   ),
   keepPods: toggle("K8S_RUNNER_PRESERVE", "like --keep, but only for runs on Kubernetes (off)"),
   logRequests: toggle("K8S_RUNNER_DEBUG", "list all requests to the cluster in kubernetes.log in the run folder (off)"),
   kzgMode: text("NOMOS_KZG_MODE", "inImage or hostPath", "where nomos nodes in pods find the KZG parameters (inImage)"),
-  kzgFolder: text("NOMOS_KZG_DIR_REL", "a path", "for hostPath, their folder on the cluster's machines (none)"),
-  kzgName: text("NOMOS_KZG_FILE", "a file name", "for hostPath, their file in that folder (kzgrs_test_params)"),
+  kzgFolder: path(
+    "NOMOS_KZG_DIR_REL",
+    "with hostPath, the folder of the KZG parameters on the cluster's machines (none)",
+  ),
+  kzgName: text(
+    "NOMOS_KZG_FILE",
+    "a file name",
+    "with hostPath, the file name of the KZG parameters (kzgrs_test_params)",
+  ),
 } as const satisfies Readonly<Record<string, Definition>>;
 
 type EnvironmentKey = keyof typeof VARIABLES;
@@ -234,17 +228,16 @@ type EnvironmentValues = {
 /** The values that are set, with the variables that set them. */
 export interface Environment {
   readonly values: Partial<EnvironmentValues>;
-  /** The variable that set each value, by the name that was used: its own or its twin's. */
+  /** The name of the variable, or of its alias, that set each value. */
   readonly from: Readonly<Partial<Record<EnvironmentKey, string>>>;
 }
 
-/** Nothing set. */
 export const NO_ENVIRONMENT: Environment = { values: {}, from: {} };
 
 /** An environment variable that affects planning or tasks. */
 export interface Variable extends Definition {
   readonly key: EnvironmentKey;
-  /** Its name since the node was renamed in 2026: `LOGOS_BLOCKCHAIN_X` for `NOMOS_X`. */
+  /** The variable's alias since the node was renamed in 2026: `LOGOS_BLOCKCHAIN_X` for `NOMOS_X`. */
   readonly twin: string | undefined;
 }
 
@@ -284,7 +277,7 @@ export function readEnvironment(env: Readonly<Record<string, string | undefined>
   return { values: values as Partial<EnvironmentValues>, from };
 }
 
-/** Reads a variable or its twin: null if neither is set, else the value or a problem. `from` is the name that was set. */
+/** Reads a variable or its alias. Returns null if neither is set. `from` is the name that was set. */
 export function valueInForce(
   entry: Variable,
   env: Readonly<Record<string, string | undefined>>,
@@ -323,15 +316,10 @@ function shown(text: string | undefined): string {
 
 const DECIMAL = /^\d+(\.\d+)?$/;
 
-/** Applies `use` to a number above 0. */
+/** Parses a number above 0 and passes it to `use`. */
 function positive(text: string, use: (value: number) => number | undefined): number | undefined {
   const value = DECIMAL.test(text) ? Number(text) : 0;
   return value > 0 && Number.isFinite(value) ? use(value) : undefined;
-}
-
-/** Reads a whole number that is not negative. */
-function count(text: string): number | undefined {
-  return DECIMAL.test(text) ? whole(Number(text)) : undefined;
 }
 
 function whole(value: number): number | undefined {

@@ -1,6 +1,5 @@
-import { elementName, isRounded, parseExactly } from "../core/canonical-json.ts";
-import { durationMs } from "../core/duration.ts";
-import { CodedError } from "../core/errors.ts";
+import { elementName, isRounded, leavesOf, parseExactly } from "../core/canonical-json.ts";
+import { parseDuration } from "../core/duration.ts";
 import type { Json, Plan } from "../model/plan.ts";
 import type { SetField } from "./choose.ts";
 import { meant, nearest } from "./nearest.ts";
@@ -8,7 +7,7 @@ import type { Problem } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
 
-/** Fields that can't be set, with the alternative. `*` matches any one step. */
+/** Fields that `--set` can't change, each with a hint. `*` matches any one path segment. */
 const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["v", "It is the version of the plan's format."],
   ["name", "Rename the scenario in its file."],
@@ -60,11 +59,8 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
   }
   const read = readValue(holder[key] as Json, key, set.value, isFree(names));
   if ("wanted" in read) {
-    return {
-      code: "NR-PLAN-SET-VALUE",
-      message: `${shown(set.path)} can't be ${shown(set.value)}`,
-      hint: `It must be ${read.wanted}.`,
-    };
+    const message = `${shown(set.path)} can't be ${shown(set.value)}`;
+    return { code: "NR-PLAN-SET-VALUE", message, hint: `It must be ${read.wanted}.` };
   }
   holder[key] = read.value;
   sources.override(names.join("."), set.at);
@@ -74,7 +70,7 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
 interface Place {
   readonly holder: Container;
   readonly key: string;
-  /** The steps, with elements of lists by name, as in findings. */
+  /** The path segments, with list elements named as in findings. */
   readonly names: readonly string[];
 }
 
@@ -92,7 +88,7 @@ function find(document: Container, steps: readonly string[]): Place | undefined 
   return undefined;
 }
 
-/** Returns the key for a step of a path, which may also be the name of a list's element. */
+/** Returns the key for a path segment, which may also be the name of a list element. */
 function keyOf(holder: Json, step: string): string | undefined {
   if (typeof holder !== "object" || holder === null) return undefined;
   if (step !== "length" && Object.hasOwn(holder, step)) return step;
@@ -107,7 +103,7 @@ function covers(pattern: string, names: readonly string[]): boolean {
   return steps.length <= names.length && steps.every((step, i) => step === "*" || step === names[i]);
 }
 
-/** Returns true if whole objects and lists may be replaced: in options, patches and the settings of pods. */
+/** Returns true if `--set` may replace an entire object or list here. It may in options, patches and pod settings. */
 function isFree(names: readonly string[]): boolean {
   if (names[0] === "kubernetes") return names.length > 1;
   return names.slice(0, -1).some((name, i) => (name === "options" && i === 2) || (name === "configPatch" && i === 3));
@@ -132,12 +128,8 @@ function readNumber(key: string, text: string): ReadValue {
   if (isRounded(text.trim())) return { wanted: `a number that can be stored exactly: ${roundedTo(text.trim())}` };
   if (text.trim() !== "" && Number.isFinite(Number(text))) return { value: Number(text) };
   if (!key.endsWith("Ms")) return { wanted: "a number" };
-  try {
-    return { value: durationMs(text) };
-  } catch (thrown) {
-    if (!(thrown instanceof CodedError)) throw thrown;
-    return { wanted: 'a duration such as "90s", or a number of milliseconds' };
-  }
+  const value = parseDuration(text);
+  return value === undefined ? { wanted: 'a duration such as "90s", or a number of milliseconds' } : { value };
 }
 
 /** Reads a value for a field that is null. The text determines the type. */
@@ -190,23 +182,13 @@ function unknownPath(document: Container, given: string, written: string): Omit<
   };
 }
 
-/** Nodes whose fields are suggested; the others have the same fields. */
+/** Suggestions cover only the first few nodes, because all nodes have the same fields. */
 const NODES_LISTED = 4;
 
 /** Returns the paths of all fields that can be set, with elements of lists by name. */
 function settable(document: Container): string[] {
-  const fields: string[] = [];
-  const visit = (value: Json, names: readonly string[]): void => {
-    if (FIXED.some(([pattern]) => covers(pattern, names))) return;
-    if (typeof value !== "object" || value === null) {
-      fields.push(names.join("."));
-      return;
-    }
-    const parts = Array.isArray(value) ? value.slice(0, names[1] === "nodes" ? NODES_LISTED : undefined) : value;
-    for (const [key, part] of Object.entries(parts as object)) {
-      visit(part as Json, [...names, Array.isArray(value) ? (elementName(part as Json) ?? key) : key]);
-    }
-  };
-  visit(document, []);
-  return fields;
+  const { topology } = document as unknown as Plan;
+  const sample = { ...document, topology: { ...topology, nodes: topology.nodes.slice(0, NODES_LISTED) } };
+  const paths = [...leavesOf(sample)].map(([path]) => path);
+  return paths.filter((path) => !FIXED.some(([pattern]) => covers(pattern, path.split("."))));
 }

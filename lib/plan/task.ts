@@ -3,8 +3,8 @@ import { type Duration, durationMs } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
 import { callSite } from "./call-site.ts";
-import { NAME, NAME_RULE } from "./limits.ts";
 import { didYouMean } from "./nearest.ts";
+import { readName } from "./read.ts";
 import { shown } from "./shown.ts";
 
 const texts = v.array(v.pipe(v.string(), v.nonEmpty()));
@@ -33,13 +33,10 @@ function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: st
   if (!issues) return value;
   const path = v.getDotPath(issues[0]);
   const wrong = path === null ? `${part} is ${shown(value)}` : `${part}.${path} is ${shown(issues[0].input)}`;
-  throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, {
-    hint: `${part} must be ${form}.`,
-    ...(at !== undefined && { at }),
-  });
+  throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, { hint: `${part} must be ${form}.`, at });
 }
 
-/** Returns an option's objection to a value, in words that follow "it". An error in its check is an objection, too. */
+/** Returns why a value is invalid, phrased to follow "it". An exception in the option's check also makes it invalid. */
 export function objection(option: TaskOption, value: string): string | undefined {
   try {
     return option.check?.(value);
@@ -65,7 +62,7 @@ export interface TaskDefinition<Option extends string = string, Output extends s
   readonly values?: Given<Readonly<Record<string, string>>, Option>;
   /** Files and folders that it creates: paths by name, relative to the working directory. Without any, it always runs. */
   readonly outputs?: Given<Readonly<Record<Output, string>>, Option>;
-  /** Its steps for `--dry-run`, one line each. */
+  /** The steps that `--dry-run` shows, one line each. */
   readonly steps?: Given<readonly string[], Option>;
   /** Time limit; `"30m"` by default. */
   readonly timeout?: Duration;
@@ -74,7 +71,10 @@ export interface TaskDefinition<Option extends string = string, Output extends s
    * @example run: async ({ $, out }) => void (await $`openssl rand -out ${out.key} 32`)
    */
   run(context: TaskContext<Option, Output>): Promise<void>;
-  /** Replaces the source of `run` in that check. Change it when the same inputs should give a new result. */
+  /**
+   * A version tag that is used instead of the source of `run` to detect changes. Change it when the same inputs should
+   * give a new result.
+   */
   readonly recipe?: string;
 }
 
@@ -92,19 +92,17 @@ export function task<const Option extends string = never, const Output extends s
   definition: TaskDefinition<Option, Output>,
 ): Task {
   const at = callSite(task);
-  const refuse = (code: "NR-PLAN-NAME" | "NR-PLAN-VALUE" | "NR-PLAN-OPTION", message: string, hint: string) =>
-    new CodedError(code, message, { hint, ...(at !== undefined && { at }) });
-  if (typeof name !== "string" || !NAME.test(name)) {
-    throw refuse("NR-PLAN-NAME", `task(${shown(name)}): ${shown(name)} is not a name`, `A name has ${NAME_RULE}.`);
-  }
+  const call = `task(${shown(name)})`;
+  const read = readName(call, name);
+  if ("refusal" in read) throw new CodedError(read.refusal.code, read.refusal.message, { hint: read.refusal.hint, at });
   if (typeof definition?.run !== "function" || typeof definition.description !== "string") {
     const hint = "A task needs a description and run(ctx).";
-    throw refuse("NR-PLAN-VALUE", `task(${shown(name)}): ${shown(definition)} doesn't define a task`, hint);
+    throw new CodedError("NR-PLAN-VALUE", `${call}: ${shown(definition)} doesn't define a task`, { hint, at });
   }
   const unknown = Object.keys(definition).find((key) => !KEYS.includes(key));
   if (unknown !== undefined) {
     const hint = `${didYouMean(unknown, KEYS)}Options: ${KEYS.join(", ")}.`;
-    throw refuse("NR-PLAN-OPTION", `task(${shown(name)}) has no option ${JSON.stringify(unknown)}`, hint);
+    throw new CodedError("NR-PLAN-OPTION", `${call} has no option ${JSON.stringify(unknown)}`, { hint, at });
   }
   // Only the author's functions know the names of options and outputs.
   const written = definition as unknown as TaskDefinition;
@@ -139,13 +137,13 @@ export function isTask(value: unknown): value is Task {
 }
 
 /** The placeholder in a plan for the value of a secret option. */
-const STANDS_FOR_SECRET = /^\[secret( \d+)?\]$/;
+const SECRET_PLACEHOLDER = /^\[secret( \d+)?\]$/;
 
 /** Names that suggest a secret: `token`, `apiToken`, `DB_PASSWORD`. */
 const SECRET_NAME =
   /(^|[-_])(token|secret|password|passwd|passphrase|credentials|(api|access|private|secret)[-_]?key)$/i;
 
-/** Returns true if an option is secret: by its author's setting, else by its name or variable. */
+/** Returns true if an option is marked as secret or, without a mark, if its name or variable suggests a secret. */
 export function isSecret(name: string, { secret, variable = "" }: TaskOption): boolean {
   if (secret !== undefined) return secret;
   return [name, variable].some((word) => SECRET_NAME.test(word.replace(/([a-z\d])([A-Z])/g, "$1_$2")));
@@ -155,7 +153,7 @@ export function isSecret(name: string, { secret, variable = "" }: TaskOption): b
 export function withoutSecrets(task: Task, options: Readonly<Record<string, string>>): Record<string, string> {
   const plain = Object.entries(options).map(([name, value]) => {
     const option = Object.hasOwn(task.options, name) ? task.options[name] : undefined;
-    const open = !option || value === "" || STANDS_FOR_SECRET.test(value) || !isSecret(name, option);
+    const open = !option || value === "" || SECRET_PLACEHOLDER.test(value) || !isSecret(name, option);
     return [name, open ? value : handOver(task, name, value)] as const;
   });
   return Object.fromEntries(plain);
@@ -176,5 +174,5 @@ function handOver({ handed }: Task, name: string, value: string): string {
  * the secret this time.
  */
 export function meaningOf({ handed }: Task, name: string, value: string): string | null {
-  return STANDS_FOR_SECRET.test(value) ? (handed.get(`${name} ${value}`) ?? null) : value;
+  return SECRET_PLACEHOLDER.test(value) ? (handed.get(`${name} ${value}`) ?? null) : value;
 }

@@ -3,24 +3,28 @@ import { longestSafePartition, partitionConflict } from "../../evidence/judgemen
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
 import { connectedGroups, linkConditions } from "../links.ts";
 import type { PlannedFault } from "../schedule.ts";
-import { candidates, stakeOf } from "../targets.ts";
+import { candidates } from "../targets.ts";
 import { heldMs } from "./faults.ts";
 
 type Sides = readonly (readonly PlannedNode[])[];
 
-/** Time for a node to stop, start and respond, in ms. Longer than on an idle machine, and not scaled by a profile. */
+/**
+ * How long a node may take to stop, start and respond, in ms. It allows for a busy machine, and profiles don't scale
+ * it.
+ */
 export const RETURN_MS = 3_000;
-/** Most sides of a cut whose sizes are listed; for more sides, only their number is given. */
+/** Messages list the size of each side only if a split has at most this many sides. */
 const COUNTED_SIDES = 6;
 
 /**
- * Returns the sides into which a fault splits the layout; null for a fault that splits nothing. Stopping a node also
- * splits the network if others are connected only through it, such as the hub of a star.
+ * Returns the groups into which a fault splits the network, or null if it doesn't split it. Stopping a node also splits
+ * the network if other nodes are connected only through it, as with the hub of a star.
  */
 export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): Sides | null {
   const { options, targets } = fault;
@@ -35,14 +39,11 @@ export function sidesLeft(fault: PlannedFault, nodes: readonly PlannedNode[]): S
   return [alone, nodes.filter((node) => !alone.includes(node))].filter((side) => side.length > 0);
 }
 
-/** Returns the sides into which the other nodes fall without these; null if they stay connected. */
+/** Returns the groups that remain once these nodes are gone, or null if the other nodes stay connected. */
 function sidesWithout(gone: readonly string[], nodes: readonly PlannedNode[]): Sides | null {
-  // A peer of all nodes keeps them connected. Checking each link of a large mesh would take too long.
+  // Shortcut for large meshes: a remaining node that is linked to all others keeps them connected.
   if (nodes.some(({ name, neighbours }) => !gone.includes(name) && neighbours.length === nodes.length - 1)) return null;
-  const sides = connectedGroups(
-    nodes.filter(({ name }) => !gone.includes(name)),
-    [],
-  );
+  const sides = connectedGroups(nodes.filter(({ name }) => !gone.includes(name)));
   return sides.length > 1 ? sides : null;
 }
 
@@ -57,7 +58,7 @@ function apartBy(fault: PlannedFault, plan: Plan): Apart {
   return kind.apart?.(options, plan) ?? { ms: held + (kind.backlogMs?.(options) ?? 0) };
 }
 
-/** Refuses a pause or a cut that ends the connections of nodes that never dial again. */
+/** Refuses a pause or cut that is long enough to drop connections, if the nodes never reconnect on their own. */
 export function checkSilence(
   path: string,
   [fault]: readonly PlannedFault[],
@@ -70,17 +71,12 @@ export function checkSilence(
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
   if (ms <= longestSilenceMs) return [];
   const most = formatDuration(longestSilenceMs);
-  return [
-    {
-      code: "NR-PLAN-NODE-KIND",
-      path: `${path}.${option}`,
-      message: `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`,
-      hint: `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`,
-    },
-  ];
+  const message = `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`;
+  const hint = `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`;
+  return [{ code: "NR-PLAN-NODE-KIND", path: `${path}.${option}`, message, hint }];
 }
 
-/** Returns the first occurrence of a fault that outlasts finality or cuts nothing. */
+/** Reports the first occurrence of a fault that outlasts finality or doesn't split the network at all. */
 export function checkCuts(
   path: string,
   occurrences: readonly PlannedFault[],
@@ -88,7 +84,7 @@ export function checkCuts(
   nodeKind: Pick<NodeKind, "occupancy">,
 ): Objection[] {
   const { nodes } = plan.topology;
-  const { slotMs } = plan.consensus;
+  const { slotMs, k } = plan.consensus;
   const seen = new Set<string>();
   for (const fault of occurrences.flatMap((one) => possibleFaults(one, nodes))) {
     const key = fault.targets.join();
@@ -101,30 +97,30 @@ export function checkCuts(
       return [{ code: "NR-PLAN-IMPOSSIBLE", path, message, hint: "Choose other sides, or another layout." }];
     }
     const slots = Math.ceil(apartBy(fault, plan).ms / slotMs);
-    const split = splitOf(plan, sides, nodeKind);
+    const split = { sides: sides.map((side) => occupancyOf(side, plan, nodeKind)), k };
     const safe = longestSafePartition(split);
     if (slots > safe)
-      return [outlives(path, fault, plan, sides, { slots, safe, chance: partitionConflict(split, slots) })];
+      return [outlastsFinality(path, fault, plan, sides, { slots, safe, chance: partitionConflict(split, slots) })];
   }
   return [];
 }
 
 /**
- * Returns sample targets for a fault whose target only the run chooses: one node for each combination of stake and
- * number of peers, the one in the middle of the layout.
+ * Returns representative versions of a fault whose target is chosen at run time. Nodes are grouped by stake and peer
+ * count, and the middle node of each group stands in for it.
  */
 function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): readonly PlannedFault[] {
   if (fault.targets.length > 0 || !fault.options) return [fault];
   const named = candidates(fault.options.targets, nodes);
   const among = nodes.filter(({ name }) => named.some((one) => one.name === name));
-  const sorts = Map.groupBy(among, ({ stake, neighbours }) => `${stake}/${neighbours.length}`);
-  return [...sorts.values()].flatMap((sort) => {
-    const middle = sort[Math.floor(sort.length / 2)];
+  const groups = Map.groupBy(among, ({ stake, neighbours }) => `${stake}/${neighbours.length}`);
+  return [...groups.values()].flatMap((group) => {
+    const middle = group[Math.floor(group.length / 2)];
     return middle ? [{ ...fault, targets: [middle.name] }] : [];
   });
 }
 
-function outlives(
+function outlastsFinality(
   path: string,
   fault: PlannedFault,
   plan: Plan,
@@ -151,18 +147,7 @@ function outlives(
       `finalise different blocks (k ${k}) and never agree again`,
     hint:
       held <= 0 || !Number.isFinite(held)
-        ? `No length is safe: use ${others}a larger securityParam, or expectDivergence().`
+        ? `No duration is safe: use ${others}a larger securityParam, or expectDivergence().`
         : `Use at most ${safe} slots (${formatDuration(held)}), ${others}a larger securityParam, or expectDivergence().`,
   };
-}
-
-function splitOf({ consensus, topology }: Plan, sides: Sides, nodeKind: Pick<NodeKind, "occupancy">) {
-  const total = stakeOf(topology.nodes);
-  const p = (side: readonly PlannedNode[]) =>
-    nodeKind.occupancy(
-      consensus,
-      side.map(({ stake }) => stake),
-      total,
-    );
-  return { sides: sides.map(p), k: consensus.k };
 }

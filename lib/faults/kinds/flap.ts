@@ -1,17 +1,17 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import { HEALING_SLOTS } from "../../evidence/judgement/partition.ts";
-import type { Objection } from "../../model/workload.ts";
 import { positive } from "../../plan/limits.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { Act, FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";
 import { type LinkBook, linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
+import { doneIf } from "../run/processes.ts";
 
 export interface Flap extends LinkFault {
   /** Length of each cut. */
   readonly cut: Duration;
-  /** Time from the beginning of one cut to that of the next. */
+  /** Time from the start of one cut to the start of the next. */
   readonly period: Duration;
 }
 
@@ -24,46 +24,44 @@ type Options = OptionsOf<typeof fields>;
 
 const links: LinkEffect<Options> = { allowsDetours: true, effect: () => ({ loss: 1 }), pairs: linkPairs };
 
-/** Longest time in ms until nodes try to connect again. Not scaled by a profile. */
+/** The maximum backoff before nodes reconnect, in ms. Profiles don't scale it. */
 const RECONNECT_MS = 2_000;
 
-/** Cuts links again and again. */
+/** Cuts and restores links repeatedly. */
 export const flap: FaultKind<Options> = {
   fields,
   needs: ["link.partition"],
   takesDown: false,
   links,
 
-  /** Between two cuts, the sides need time to connect and to exchange their blocks. Without it, they stay apart. */
+  /** Between cuts, the sides need time to reconnect and exchange blocks. If the gap is too short, they stay split. */
   apart({ cutMs, periodMs, forMs }, { consensus: { slotMs } }) {
     const between = periodMs - cutMs;
     if (between >= RECONNECT_MS + HEALING_SLOTS * slotMs) return { ms: cutMs, option: "cutMs" };
-    const why = `, because ${formatDuration(between)} between two cuts are too short to agree`;
+    const why = `, because ${formatDuration(between)} between cuts is too short for the nodes to converge`;
     return { ms: forMs, why, option: "periodMs" };
   },
 
   checkWritten({ cutMs, periodMs, forMs }) {
-    const problem = (path: string, message: string, hint: string): Objection[] => [
-      { code: "NR-PLAN-DELAYS", path, message, hint },
-    ];
     const [cut, period] = [formatDuration(cutMs), formatDuration(periodMs)];
     if (cutMs >= periodMs) {
       const message = `flap cuts links for ${cut} every ${period}, so they would never be up`;
-      return problem("cutMs", message, `Use a cut below ${period}, or partition.`);
+      return [{ code: "NR-PLAN-DELAYS", path: "cutMs", message, hint: `Use a cut below ${period}, or partition.` }];
     }
     if (forMs >= periodMs + cutMs) return [];
     const message = `flap lasts ${formatDuration(forMs)}, which is too short for two cuts of ${cut} every ${period}`;
-    return problem("forMs", message, `Use a duration (for) of at least ${formatDuration(periodMs + cutMs)}.`);
+    const hint = `Use a duration (for) of at least ${formatDuration(periodMs + cutMs)}.`;
+    return [{ code: "NR-PLAN-DELAYS", path: "forMs", message, hint }];
   },
 
   size: ({ cutMs, periodMs }) => `${formatDuration(cutMs)} of every ${formatDuration(periodMs)}`,
   act: flapAct,
 };
 
-/** Evidence: the links were cut, connected their ends, and were cut again. */
+/** The fault counts as effective once the links were seen cut, restored and cut again. */
 function flapAct(options: Options, targets: readonly string[], book: LinkBook): Act {
   const cut = linksAct(links, options, targets, book, createLossObserver(book, options.oneWay));
-  /** False also while the links change. */
+  /** Also false while the links are being changed. */
   let isCut = false;
   const seen: boolean[] = [];
   return {
@@ -92,11 +90,10 @@ function flapAct(options: Options, targets: readonly string[], book: LinkBook): 
     async look(ctx) {
       const before = isCut;
       const look = await cut.look(ctx);
-      // While the links change, the look shows neither state for certain.
+      // Ignore the result if the links changed during the check, because it could show either state.
       if (isCut === before && look.done === isCut && seen.at(-1) !== isCut) seen.push(isCut);
       const cuts = seen.filter(Boolean).length;
-      const what = `${cuts} cuts seen; ${look.done ? look.value : look.seen}`;
-      return cuts > 1 ? { done: true, value: what } : { done: false, seen: what };
+      return doneIf(cuts > 1, `${cuts} cuts seen; ${look.done ? look.value : look.seen}`);
     },
   };
 }

@@ -10,7 +10,9 @@ import type { ChaosOptions } from "../options.ts";
 import { FaultRun } from "./fault-run.ts";
 import { LinkBook } from "./links.ts";
 
-/** Injects faults on a schedule that follows from the seed. */
+type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
+
+/** Injects faults according to the schedule that the seed produces. */
 export class ChaosWorkload implements Workload {
   readonly name: string;
   readonly #options: ChaosOptions;
@@ -36,29 +38,22 @@ export class ChaosWorkload implements Workload {
 
   /** Completes the faults that were still open when the drive ended. */
   async settle(ctx: RunContext): Promise<void> {
-    await Promise.all([...this.#runs.values()].filter(({ isOpen }) => isOpen).map((fault) => fault.seeThrough(ctx)));
+    await Promise.all([...this.#runs.values()].filter(({ isOpen }) => isOpen).map((fault) => fault.complete(ctx)));
   }
 
   async #follow(ctx: RunContext, schedule: readonly ForeseenFault[], from: number, tasks: TaskSet): Promise<void> {
     const { clock, signal } = ctx;
-    const rows = Map.groupBy(
-      schedule.filter(({ follows }) => follows),
-      ({ follows }) => follows?.fault ?? "",
-    );
+    const successors = new Map(schedule.map((planned) => [planned.follows?.fault, planned]));
     for (const planned of schedule) {
       if (planned.follows) continue;
       await clock.sleep(Math.max(0, from + planned.at - clock.now()), signal);
-      tasks.add(this.#runRow(ctx, planned, rows));
+      tasks.add(this.#runSequence(ctx, planned, ({ fault }) => successors.get(fault)));
     }
   }
 
   /** Runs a fault and then those that follow it, one after another. */
-  async #runRow(
-    ctx: RunContext,
-    first: ForeseenFault,
-    rows: ReadonlyMap<string, readonly ForeseenFault[]>,
-  ): Promise<void> {
-    for (let next: ForeseenFault | undefined = first; next; next = rows.get(next.fault)?.[0]) {
+  async #runSequence(ctx: RunContext, first: ForeseenFault, after: Successor): Promise<void> {
+    for (let next: ForeseenFault | undefined = first; next; next = after(next)) {
       if (next.follows) await ctx.clock.sleep(next.follows.pauseMs, ctx.signal);
       await this.#runOne(ctx, next);
     }
@@ -73,12 +68,7 @@ export class ChaosWorkload implements Workload {
       return;
     }
     const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
-    const run = new FaultRun(
-      planned,
-      planned.targets,
-      kindOf(planned).act(planned.options, planned.targets, this.#links),
-      others,
-    );
+    const run = new FaultRun(planned, kindOf(planned).act(planned.options, planned.targets, this.#links), others);
     this.#runs.set(planned.fault, run);
     await run.run(ctx);
   }
@@ -89,7 +79,7 @@ export class ChaosWorkload implements Workload {
     const { nodes } = plan.topology;
     const down = cluster.nodes().filter((node) => node.state === "stopped");
     const names = (some: typeof down) => new Set(some.map((node) => node.planned.name));
-    // A node that has yet to join is missing stake too, but no fault stopped it.
+    // Nodes that haven't joined yet reduce the live stake, but don't count as stopped by a fault.
     const stopped = names(down.filter(({ why }) => why !== undefined));
     const toJoin = names(down.filter(({ why }) => why === undefined));
     const missing = missingFor(planned, { stopped, toJoin }, nodes);
@@ -98,14 +88,13 @@ export class ChaosWorkload implements Workload {
       if (!first) return "none of its links has two running ends";
       return `${first.planned.name} is not running: ${first.why ?? "it was never started"}`;
     }
-    const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen);
-    const faults = open.map((run) => ({ ...run.planned, targets: run.targets }));
-    const unfit = whyUnfit(planned, { open: faults, stopped, toJoin }, nodes, this.#options.maxUnavailable);
+    const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);
+    const unfit = whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable);
     if (unfit !== null) return unfit;
     const left = driveEnds - clock.now();
     const { slotMs } = plan.consensus;
     const span = spanMs(planned, slotMs);
-    // A fault that just fits according to the plan starts a little late in practice.
+    // Faults start slightly late in practice, so allow one extra slot if the plan says that this one fits.
     const late = planned.at + span <= plan.durationMs ? slotMs : 0;
     return left + late >= span ? null : tooLate(left, span);
   }
@@ -120,7 +109,7 @@ async function newestLeader({ cluster, events, feed, nodeKind, plan, signal }: R
       if (block) return nodeKind.leaderOf?.(plan, block) ?? null;
     } catch (thrown) {
       signal.throwIfAborted();
-      events.emit("warning", { text: `can't find out the current leader: ${errorText(thrown)}` });
+      events.emit("warning", { text: `can't determine the current leader: ${errorText(thrown)}` });
     }
   }
   return null;

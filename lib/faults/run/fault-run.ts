@@ -7,48 +7,35 @@ import { heldMs } from "../checks/faults.ts";
 import type { Act } from "../kind.ts";
 import type { PlannedFault } from "../schedule.ts";
 
-/** Longest search for the effect of a fault without a duration, ms; five slots are added. */
+/** How long to wait for the effect of an instant fault, in ms. Five slots are added to this. */
 const EFFECT_TIMEOUT_MS = 10_000;
 
-/** Recorded if the drive ended before the effect showed. Anything seen later isn't the fault's effect. */
+/** Recorded if the drive ended before any effect was seen. Later observations can't be attributed to the fault. */
 const NOT_IN_TIME = "the drive ended before any effect was seen";
 
 type Phase = "planned" | "begun" | "ended" | "over";
 
 /**
- * One fault, from its start to the network's recovery. The result of the control call proves nothing. Evidence of the
- * effect comes from processes, links and the nodes' answers, and evidence of the recovery from the nodes' chains.
+ * Runs one fault from injection to recovery. A successful control call proves nothing, so the effect is verified by
+ * observing processes, links and node responses, and recovery by observing the nodes' chains.
  */
 export class FaultRun {
   readonly planned: PlannedFault;
-  readonly targets: readonly string[];
-  /** Resolves when the fault is over, whatever its outcome. */
-  readonly over: Promise<void>;
   readonly #act: Act;
-  readonly #finish: () => void;
   readonly #heldByOthers: () => ReadonlySet<string>;
   #phase: Phase = "planned";
   #effective = false;
-  /** True once the record says that no effect was seen. */
+  /** True once `fault.ineffective` has been recorded. */
   #missed = false;
   #startedAt = 0;
-  /** The wait for the nodes to recover; null until the fault has ended. */
+  /** Creates the wait for recovery. Null until the fault has ended. */
   #recovery: Recovery | null = null;
 
-  /** @param heldByOthers returns the nodes that other faults hold now, which would explain a chain that stands still */
-  constructor(
-    planned: PlannedFault,
-    targets: readonly string[],
-    act: Act,
-    heldByOthers: () => ReadonlySet<string> = () => new Set(),
-  ) {
+  /** @param heldByOthers returns the nodes that other faults currently affect, which may explain a stalled chain */
+  constructor(planned: PlannedFault, act: Act, heldByOthers: () => ReadonlySet<string>) {
     this.planned = planned;
-    this.targets = targets;
     this.#act = act;
     this.#heldByOthers = heldByOthers;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    this.over = promise;
-    this.#finish = resolve;
   }
 
   /** True from the start of the fault until it is over. */
@@ -56,21 +43,18 @@ export class FaultRun {
     return this.#phase === "begun" || this.#phase === "ended";
   }
 
-  /** Returns the nodes that it holds now: none before it begins or after it ends. */
+  /** Returns the nodes that the fault currently affects. The list is empty before it begins and after it ends. */
   held(ctx: RunContext): readonly string[] {
     return this.#phase === "begun" ? this.#act.affected(ctx) : [];
   }
 
-  /** Makes the fault and waits for the recovery. @throws CodedError the error of a control call, after recording it */
+  /** Injects the fault and waits for recovery. If a control call fails, records the error and rethrows it. */
   async run(ctx: RunContext): Promise<void> {
     const { clock, events, signal } = ctx;
     this.#phase = "begun";
     this.#startedAt = clock.now();
-    events.emit("fault.started", {
-      fault: this.planned.fault,
-      kind: this.planned.kind,
-      target: this.targets.join(", "),
-    });
+    const { fault, kind, targets } = this.planned;
+    events.emit("fault.started", { fault, kind, target: targets.join(", ") });
     try {
       await this.#act.begin(ctx);
       await this.#hold(ctx);
@@ -81,22 +65,25 @@ export class FaultRun {
       await this.#giveUp(ctx, errorText(thrown));
       throw thrown;
     }
-    await this.#seeAfterwards(ctx);
+    await this.#verify(ctx);
   }
 
-  /** Completes a fault that was open when the drive ended; the run has undone it. Rejects only if the signal aborts. */
-  async seeThrough(ctx: RunContext): Promise<void> {
+  /**
+   * Completes a fault that was still active when the drive ended and that the run has since undone. Rejects only if the
+   * signal aborts.
+   */
+  async complete(ctx: RunContext): Promise<void> {
     if (this.#phase === "begun") this.#ended(ctx);
-    await this.#seeAfterwards(ctx);
+    await this.#verify(ctx);
   }
 
-  /** Waits for the fault's duration while looking for its effect. */
+  /** Keeps the fault active for its duration, and polls for its effect in the meantime. */
   async #hold(ctx: RunContext): Promise<void> {
     const { clock, plan, signal } = ctx;
     const held = heldMs(this.planned.options);
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
-    changes?.catch(() => undefined); // Its error is thrown below.
+    changes?.catch(() => undefined); // `await changes` rethrows the error below.
     if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs);
     await clock.sleep(Math.max(0, until - clock.now()), signal);
     await changes;
@@ -108,7 +95,7 @@ export class FaultRun {
     events.emit("fault.ended", { fault: this.planned.fault });
   }
 
-  async #seeAfterwards(ctx: RunContext): Promise<void> {
+  async #verify(ctx: RunContext): Promise<void> {
     const { plan, signal } = ctx;
     if (this.#phase !== "ended" || !this.#recovery) return;
     try {
@@ -117,7 +104,7 @@ export class FaultRun {
       }
       if (this.#effective) await this.#awaitHealing(ctx, this.#recovery);
       else if (!this.#missed) ctx.events.emit("fault.ineffective", { fault: this.planned.fault, seen: NOT_IN_TIME });
-      this.#close();
+      this.#phase = "over";
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError)) throw thrown;
@@ -128,11 +115,11 @@ export class FaultRun {
   /** Records whether the effect was seen. A missing effect is evidence, not an error. */
   async #awaitEffect(ctx: RunContext, timeoutMs: number): Promise<void> {
     const { clock, events, plan, signal } = ctx;
-    const { fault, kind } = this.planned;
+    const { fault, kind, targets } = this.planned;
     try {
       const seen = await waitFor({
         clock,
-        what: `an effect of the ${kind} of ${this.targets.join(", ")}`,
+        what: `an effect of the ${kind} of ${targets.join(", ")}`,
         timeoutMs,
         intervalMs: Math.min(100, plan.consensus.slotMs / 4),
         signal,
@@ -148,7 +135,10 @@ export class FaultRun {
     }
   }
 
-  /** Waits until every affected node has recovered. Starts over if another fault held one of them meanwhile. */
+  /**
+   * Waits until every affected node has recovered. Restarts the timeout if another fault affected one of them
+   * meanwhile.
+   */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, signal } = ctx;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.
@@ -182,14 +172,8 @@ export class FaultRun {
       if (look.done) events.emit("fault.effective", { fault, seen: look.value });
       this.#effective = look.done;
     }
-    if (this.#effective) events.emit("fault.unhealed", { fault, seen: why });
-    else events.emit("fault.ineffective", { fault, seen: why });
-    this.#close();
-  }
-
-  #close(): void {
+    events.emit(this.#effective ? "fault.unhealed" : "fault.ineffective", { fault, seen: why });
     this.#phase = "over";
-    this.#finish();
   }
 }
 

@@ -1,15 +1,14 @@
-import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
 import { bothWays, byPair, type Pairs, peersOf, probeAll, type Trip } from "./probes.ts";
-import { everyLook } from "./processes.ts";
+import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
- * Looks for loss: in the kernels' packet counts if there are any, else in probes that don't come back. If the fault
- * drops every message, no probe may come back. Otherwise, the share of lost probes must be closer to what is expected
- * with the fault than to what other faults cause without it. A link that is cut both ways has no connection for a probe, so the number of peers shows it.
+ * Verifies packet loss from the kernel's counters if they are available, and otherwise by sending probes. With total
+ * loss, no probe may return. With partial loss, the observed rate must be closer to the rate expected with this fault
+ * than without it. A link that is cut in both directions can't carry probes, so peer counts are checked instead.
  */
 export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserver {
   let others: Pairs = new Map();
@@ -20,9 +19,10 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
       others = byPair(book.inForce());
     },
 
-    async look(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
+    async look(ctx, conditions) {
       if (ctx.cluster.filtered) return lookAtFilters(ctx, conditions);
-      if (!oneWay && conditions.every(({ loss }) => loss === 1)) return lookForCut(ctx, conditions);
+      const total = conditions.every(({ loss }) => loss === 1);
+      if (!oneWay && total) return lookForCut(ctx, conditions);
       const round = await probeAll(ctx, conditions, book);
       if ("failed" in round) return { done: false, seen: round.failed };
       const lost = round.trips.filter(({ ms }) => ms === null).length;
@@ -34,23 +34,22 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
         tally.withoutIt += chanceOfLoss(trip, others);
       }
       const seen = `${tally.lost} of ${tally.sent} probes were lost`;
-      const total = conditions.every(({ loss }) => loss === 1);
       const done = total
         ? round.trips.length > 0 && lost === round.trips.length
         : tally.lost > 0 && tally.lost >= (tally.expected + tally.withoutIt) / 2;
-      return done ? { done: true, value: seen } : { done: false, seen };
+      return doneIf(done, seen);
     },
   };
 }
 
-/** Returns the probability that a probe gets lost, there or back. */
+/** Returns the probability that a probe is lost in either direction. */
 function chanceOfLoss(trip: Trip, pairs: Pairs): number {
   return 1 - bothWays(trip, pairs).reduce((survives, { loss }) => survives * (1 - loss), 1);
 }
 
 /**
- * Looks for cut or lossy links in the packet counts of the kernels. For every running node that receives over such
- * links, its own kernel or a sender's must have dropped a packet. Nodes whose peers are all down are left out.
+ * Verifies cut or lossy links from the kernels' packet counters. For every running node that receives over such links,
+ * its kernel or a sender's must have dropped a packet. Nodes whose peers are all down are ignored.
  */
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
@@ -72,8 +71,6 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   return { done: false, seen: `${seen}, but none yet on the way to ${without.join(", ")}` };
 }
 
-const CALL_TIMEOUT_MS = 2_000;
-
 /**
  * Checks that no node has more peers than running neighbours on its own side of the cut. At least one cut link must
  * have two running ends, because a stopped peer would be missing anyway.
@@ -82,19 +79,20 @@ async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[])
   const cut = peersOf(conditions);
   const running = new Map(ctx.cluster.running().map((node) => [node.planned.name, node]));
   const cutOff = [...running.values()]
-    .map((node) => ({ node, there: node.planned.neighbours.filter((peer) => running.has(peer)) }))
-    .map(({ node, there }) => ({ node, there, lost: there.filter((peer) => cut.get(node.planned.name)?.has(peer)) }))
+    .map((node) => ({ node, present: node.planned.neighbours.filter((peer) => running.has(peer)) }))
+    .map(({ node, present }) => ({
+      node,
+      present,
+      lost: present.filter((peer) => cut.get(node.planned.name)?.has(peer)),
+    }))
     .filter(({ lost }) => lost.length > 0);
   if (cutOff.length === 0) return { done: false, seen: "no cut link has two running ends" };
-  return everyLook(cutOff, async ({ node, there, lost }) => {
-    try {
+  return everyLook(cutOff, ({ node, present, lost }) =>
+    orNotYet(ctx.signal, async () => {
       const { peers } = await node.client.networkInfo({ timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal });
       const { name, neighbours } = node.planned;
       const seen = `${name} has ${peers} of ${neighbours.length} peers`;
-      return peers <= there.length - lost.length ? { done: true, value: seen } : { done: false, seen };
-    } catch (thrown) {
-      ctx.signal.throwIfAborted();
-      return { done: false, seen: errorText(thrown) };
-    }
-  });
+      return doneIf(peers <= present.length - lost.length, seen);
+    }),
+  );
 }

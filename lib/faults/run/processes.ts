@@ -2,16 +2,40 @@ import { errorText } from "../../core/errors.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 
-/** Longest wait for a node's answer. */
+/** The timeout for a request to a node. */
 export const CALL_TIMEOUT_MS = 2_000;
 
-/** Starts those of the nodes that are stopped. */
-export async function startAll({ cluster, signal }: RunContext, targets: readonly string[]): Promise<void> {
-  const stopped = targets.filter((target) => cluster.node(target).state === "stopped");
-  await Promise.all(stopped.map((target) => cluster.control.start(target, signal)));
+/** Sends the same control call to all targets concurrently. */
+export async function onAll(
+  { cluster, signal }: RunContext,
+  call: "start" | "stop" | "kill" | "pause" | "resume",
+  targets: readonly string[],
+): Promise<void> {
+  await Promise.all(targets.map((target) => cluster.control[call](target, signal)));
 }
 
-/** Combines the looks at all items into one, which is done when all of them are. */
+/** Starts the targets that are stopped. */
+export async function startAll(ctx: RunContext, targets: readonly string[]): Promise<void> {
+  const stopped = targets.filter((target) => ctx.cluster.node(target).state === "stopped");
+  await onAll(ctx, "start", stopped);
+}
+
+/** Returns the result of a check whose description is the same whether or not it passed. */
+export function doneIf(done: boolean, seen: string): Look<string> {
+  return done ? { done, value: seen } : { done, seen };
+}
+
+/** Runs a check that queries a node. A failed request counts as "not yet", unless the signal has aborted. */
+export async function orNotYet(signal: AbortSignal, check: () => Promise<Look<string>>): Promise<Look<string>> {
+  try {
+    return await check();
+  } catch (thrown) {
+    signal.throwIfAborted();
+    return { done: false, seen: errorText(thrown) };
+  }
+}
+
+/** Checks all items concurrently. The combined result is done only if every check is. */
 export async function everyLook<T>(
   items: readonly T[],
   look: (item: T) => Promise<Look<string>>,
@@ -22,7 +46,7 @@ export async function everyLook<T>(
   return { done: true, value: looks.flatMap((one) => (one.done ? [one.value] : [])).join("; ") };
 }
 
-/** Looks for a process that answers, other than the one before the fault. */
+/** Checks that the node has a new process and that it responds. */
 export async function lookForNewProcess(
   { cluster, health, signal }: RunContext,
   target: string,
@@ -42,7 +66,7 @@ export async function lookForNewProcess(
   }
 }
 
-/** Returns a figure from a node's metrics; null if there is none with that name. */
+/** Returns the value of a metric from Prometheus text, or null if the metric is missing. */
 export function gauge(metrics: string, name: string): number | null {
   const value = new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1];
   return value === undefined ? null : Number(value);

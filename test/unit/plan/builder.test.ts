@@ -174,7 +174,7 @@ test("changes earlier settings with map, mapTopology, withCapabilities and withW
   );
 });
 
-test("keeps a built plan when its scenario changes", () => {
+test("later builder calls don't change a plan that was already built", () => {
   const patch = { level: "debug" };
   const open = scenario("open").topologyWith((t) => t.validators(2).nodeConfigPatch(0, patch));
   const built = open.build();
@@ -185,7 +185,7 @@ test("keeps a built plan when its scenario changes", () => {
   assert.equal(open.build().document.topology.validators, 5);
 });
 
-test("doesn't accept other values as plans", () => {
+test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
 });
 
@@ -204,4 +204,14 @@ test("documents every method in docs/scenarios.md", async () => {
     .flatMap(({ prototype }) => Object.getOwnPropertyNames(prototype))
     .filter((name) => !internal.includes(name) && !new RegExp(`\\b${name}\\b`).test(page));
   assert.deepEqual(missing, []);
+});
+
+test("the option `for` of expectPromql defaults to 0", () => {
+  const { document } = scenario("promql")
+    .topologyWith((t) => t.validators(1))
+    .expectPromql("up", ">", 0)
+    .expectPromql("up", ">", 0, { for: "0s" })
+    .build();
+  const rule = { query: "up", op: ">", limit: 0, forMs: 0 };
+  assert.deepEqual(document.expectations[0]?.options, { rules: [rule, rule] });
 });
