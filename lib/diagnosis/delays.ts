@@ -1,16 +1,15 @@
-import type { Span } from "../evidence/folds/away.ts";
-import { atTime, counted } from "../expectations/findings.ts";
+import { overlap, type Span } from "../evidence/folds/away.ts";
+import { atTime, counted, duration } from "../evidence/text.ts";
 import {
   type BlobHistory,
   type BlockHistory,
   blockOf,
   faultsDuring,
   type History,
-  overlap,
   type Scheduled,
   type TxHistory,
 } from "./history.ts";
-import { blockName, duration, during, few } from "./words.ts";
+import { blockName, during, few } from "./words.ts";
 
 /** Something that held up a transaction or a blob, and for how long. */
 interface Delay {
@@ -18,7 +17,7 @@ interface Delay {
   readonly text: string;
 }
 
-/** Shorter delays, in slots, are the normal course of things. */
+/** Delays shorter than this many slots are normal, and are not reported. */
 const NOTABLE_SLOTS = 0.5;
 
 /** Returns what a transaction waited for, the longest wait first. */
@@ -35,7 +34,7 @@ export function txDelays(tx: TxHistory, history: History): readonly string[] {
     { ms: asking.to - asking.from, text: answer + during(faultsDuring(asking, history.faults, askedOf)) },
   ];
   if (!first) return longestFirst(tx, delays, history);
-  // A node that takes it as new shows that the earlier ones never passed it on.
+  // If a later node accepts it as new, the earlier nodes never forwarded it.
   const until = blockOf(tx, history)?.seenAt ?? history.end;
   const last = acceptances.findLast(({ duplicate, t }) => !duplicate && t < until) ?? first;
   if (last !== first) {
@@ -66,7 +65,7 @@ function longestFirst(
     .map(({ text }) => text);
 }
 
-/** Accounts for the slots between the time when the network had something, and its block. */
+/** Explains the wait between the time when a node accepted a transaction or blob, and its inclusion in a block. */
 function chainDelays(
   one: Scheduled,
   since: number,
@@ -76,7 +75,7 @@ function chainDelays(
   const { blocks, gaps, faults, slotMs, chainStart, end } = history;
   const own = blockOf(one, history);
   const startOf = (slot: number) => chainStart + slot * slotMs;
-  // The leader of the slot that had already begun couldn't have known it.
+  // Start at the next slot: the current slot's leader couldn't have included it.
   const wait: Span = { from: startOf(Math.ceil((since - chainStart) / slotMs)), to: own ? startOf(own.slot) : end };
   const delays = gaps
     .filter((gap) => overlap(gap, wait))
@@ -103,10 +102,10 @@ function chainDelays(
   return delays;
 }
 
-/** A refusal within this many slots of a block shows the state of the node that made it. */
+/** A leader's refusal is considered related to its block if they are at most this many slots apart. */
 const NEAR_SLOTS = 2;
 
-/** Says why a block's leader refused valid transactions at about that time; nothing if it refused none. */
+/** Quotes a refusal by the block's leader from around that time, or returns an empty string. */
 function refusing({ leader, seenAt }: BlockHistory, { transactions, slotMs }: History): string {
   const refusals = transactions.flatMap((tx) => (tx.invalid === null ? tx.refusals : []));
   const near = refusals.find(({ node, t }) => node === leader && Math.abs(t - seenAt) <= NEAR_SLOTS * slotMs);

@@ -1,4 +1,4 @@
-import { atTime } from "../expectations/findings.ts";
+import { atTime, duration } from "../evidence/text.ts";
 import { blobDelays, txDelays } from "./delays.ts";
 import {
   type BlobHistory,
@@ -8,16 +8,16 @@ import {
   type NodeHistory,
   type TxHistory,
 } from "./history.ts";
-import { duration, during, faultName, few, scheduledName } from "./words.ts";
+import { during, faultName, few, scheduledName } from "./words.ts";
 
-/** Most waits that one sentence names. */
-const MOST_WAITS = 2;
+/** Maximum number of delays to mention in one sentence. */
+const MAX_DELAYS = 2;
 
 function because(delays: readonly string[]): string {
-  return delays.length === 0 ? "" : `; ${delays.slice(0, MOST_WAITS).join("; ")}`;
+  return delays.length === 0 ? "" : `; ${delays.slice(0, MAX_DELAYS).join("; ")}`;
 }
 
-/** Says how far a transaction came, and what stopped it or held it up. */
+/** Describes how far a transaction got, and what stopped or delayed it. */
 export function txFate(tx: TxHistory, history: History): string {
   const name = scheduledName("transaction", tx) + (tx.invalid === null ? "" : `, invalid on purpose (${tx.invalid}),`);
   if (tx.sentAt === null) return `${name} was never sent: ${tx.missed ?? "the run ended first"}`;
@@ -34,7 +34,7 @@ export function txFate(tx: TxHistory, history: History): string {
   return `${name} was accepted by ${takers} ${atTime(first.t)}, but never reached the chain${because(txDelays(tx, history))}`;
 }
 
-/** Says how far a blob came, and what stopped it or held it up. */
+/** Describes how far a blob got, and what stopped or delayed it. */
 export function blobFate(blob: BlobHistory, history: History): string {
   const { sentAt, dispersedAt, read } = blob;
   const name = scheduledName("blob", blob);
@@ -51,7 +51,7 @@ export function blobFate(blob: BlobHistory, history: History): string {
   return `${name} is in the chain, but could not be read back: ${why}`;
 }
 
-/** Says how far a node fell behind. */
+/** Describes how far a node fell behind. */
 export function nodeFate({ name, lag }: NodeHistory, { faults, end }: History): string {
   if (!lag) return `${name} was never seen behind the other nodes`;
   const how = lag.to === end ? `still lacked height ${lag.height}` : `reached height ${lag.height}`;

@@ -1,10 +1,11 @@
-import type { Cause, Span } from "../evidence/folds/away.ts";
-import { foldStakeAlive } from "../evidence/folds/stake-alive.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { type Cause, overlap, type Span } from "../evidence/folds/away.ts";
+import { STARVED_PERCENT } from "../evidence/folds/machine-trouble.ts";
+import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { slotStart, slotsOf, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { chance } from "../plan/shown.ts";
-import { faultsDuring, type Gap, type History, overlap } from "./history.ts";
+import { faultsDuring, type Gap, type History } from "./history.ts";
 import { blockName, during, few } from "./words.ts";
 
 /** The evidence of a run, without its judgements. */
@@ -12,19 +13,20 @@ export type Recorded = Omit<Evidence, "judgementOf">;
 type Known = Pick<History, "nodes" | "blocks" | "faults">;
 type Slots = Omit<Gap, "cause" | "text">;
 
-/** Chance explains a gap that at least this share of such runs has. */
+/** A gap is put down to chance if at least this fraction of similar runs would have one. */
 const PLAUSIBLE = 0.001;
-/** Missing stake explains a gap that it makes this many times as likely. */
+/** A gap is put down to missing stake if that made it at least this many times as likely. */
 const DECISIVE = 2;
-/** Nodes that wait for a processor for this share of the time, in percent, can miss their slots. */
-const STARVED_PERCENT = 50;
 
 /** Finds the judged slots without a block, and what explains them. */
 export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, window: Window): readonly Gap[] {
   const { nodes } = plan.topology;
-  const stakes = nodes.map(({ stake }) => stake);
-  const total = stakes.reduce((sum, stake) => sum + stake, 0);
-  const whole = occupancy(stakes, total);
+  const total = stakeOf(nodes);
+  const occupancyWithout = (absent: ReadonlyMap<string, string>) => {
+    const stakes = nodes.filter(({ name }) => !absent.has(name)).map(({ stake }) => stake);
+    return occupancy(stakes, total);
+  };
+  const whole = occupancyWithout(new Map());
   if (whole === 0) return [];
   const alive = foldStakeAlive(events, nodes, window);
   const troubles = events.flatMap(troubleOf);
@@ -32,7 +34,7 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
 
   /** Returns the nodes that couldn't lead when a slot began, each with the reason. */
   const missingIn = (slot: number): ReadonlyMap<string, string> => {
-    const start = window.chainStart + slot * window.slotMs;
+    const start = slotStart(window, slot);
     const around = { from: start - window.slotMs, to: start + window.slotMs };
     const away = known.nodes.flatMap(({ name, absences }): [string, string][] => {
       const absence = absences.find((one) => overlap(one, { from: start, to: start }));
@@ -53,22 +55,16 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       const cause = faults.length > 0 ? "fault" : lost.isShared ? "fork" : "withheld";
       return [cause, `${blockName(lost)} ${fate}${during(faults)}`];
     }
-    const slots = Array.from({ length: gap.toSlot - gap.fromSlot + 1 }, (_, i) => gap.fromSlot + i);
-    const asItWas = slots.reduce((p, slot) => p * (1 - occupancy(alive.stakes(slot), total)), 1);
+    const slots = slotsOf(gap);
+    const pEmpty = slots.reduce((p, slot) => p * (1 - occupancy(alive.stakes(slot), total)), 1);
     // A gap can begin after each block of the run.
-    const inSomeRun = -Math.expm1(-asItWas * whole * (window.toSlot - window.fromSlot + 1));
+    const inSomeRun = -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1));
     if (inSomeRun < PLAUSIBLE) {
       if (faults.length > 0) return ["fault", `that is too long for chance, and happened${during(faults)}`];
       return ["unknown", `that is too long for chance, and no fault was in force${idleText(gap, known)}`];
     }
     const missing = slots.map(missingIn).filter(({ size }) => size > 0);
-    const emptyWithout = (away: ReadonlyMap<string, string>) =>
-      1 -
-      occupancy(
-        nodes.flatMap(({ name, stake }) => (away.has(name) ? [] : [stake])),
-        total,
-      );
-    if (missing.reduce((times, away) => (times * emptyWithout(away)) / (1 - whole), 1) < DECISIVE) {
+    if (missing.reduce((times, absent) => (times * (1 - occupancyWithout(absent))) / (1 - whole), 1) < DECISIVE) {
       return ["chance", `chance explains it, since the lottery leaves such a gap in ${chance(inSomeRun)} of such runs`];
     }
     const who = few(missing.flatMap((away) => [...away].map((words) => words.join(" "))));

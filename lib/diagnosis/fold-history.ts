@@ -1,7 +1,8 @@
 import { foldBlobs } from "../evidence/folds/blobs.ts";
-import { type ChainEvidence, foldChain, type SeenEvent } from "../evidence/folds/chain.ts";
-import { foldFaults } from "../evidence/folds/faults.ts";
+import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
+import { foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
+import type { Start } from "../evidence/folds/start.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { findWindow, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
@@ -9,7 +10,7 @@ import { foldGaps, type Recorded } from "./fold-gaps.ts";
 import { foldNodes } from "./fold-nodes.ts";
 import type { BlockHistory, FaultHistory, History } from "./history.ts";
 
-/** Puts a run's events together. The run may still go on, or may have ended at any stage. */
+/** Builds a run's history from its events. The run may still be in progress, or may have ended at any stage. */
 export function foldHistory(recorded: Recorded): History {
   // Most events of a large run are about transactions, and only one fold needs those.
   const events = recorded.events.filter(({ type }) => !type.startsWith("tx."));
@@ -22,7 +23,10 @@ export function foldHistory(recorded: Recorded): History {
     faults: faultsOf(events, closedAt),
   };
   const places = new Map(known.blocks.map(({ id }, place) => [id, place]));
-  const placeOf = (block: SeenEvent | null) => (block && places.get(block.block)) ?? null;
+  const scheduled = ({ workload, n, intended, startedAt, missed, askedOf, block }: Start, id: string | null) => {
+    const place = (block && places.get(block.block)) ?? null;
+    return { name: `${workload} ${n}`, id, intended, sentAt: startedAt, missed, askedOf, block: place };
+  };
   return {
     chainStart,
     slotMs,
@@ -30,26 +34,14 @@ export function foldHistory(recorded: Recorded): History {
     ...known,
     gaps: foldGaps({ ...recorded, events }, known, window),
     transactions: foldTransactions(recorded.events, closedSeq).map((life) => ({
-      name: `${life.workload} ${life.n}`,
-      id: life.tx,
-      intended: life.intended,
-      sentAt: life.startedAt,
-      missed: life.missed,
-      askedOf: life.askedOf,
-      block: placeOf(life.block),
+      ...scheduled(life, life.tx),
       invalid: life.invalid,
       acceptances: life.acceptances,
       refusals: life.refusals,
       abandonedIn: life.orphanedIn.flatMap((id) => places.get(id) ?? []),
     })),
     blobs: foldBlobs(events, closedSeq).blobs.map(({ read, ...life }) => ({
-      name: `${life.workload} ${life.n}`,
-      id: life.dispersed?.blob ?? null,
-      intended: life.intended,
-      sentAt: life.startedAt,
-      missed: life.missed,
-      askedOf: life.askedOf,
-      block: placeOf(life.block),
+      ...scheduled(life, life.dispersed?.blob ?? null),
       dispersedAt: life.dispersed?.t ?? null,
       failed: life.failed,
       read: read && {
@@ -120,10 +112,7 @@ const FAULT_STEPS = {
 } as const;
 
 function faultsOf(events: readonly RunEvent[], end: number): readonly FaultHistory[] {
-  const byFault = Map.groupBy(
-    events.filter((event) => "fault" in event),
-    ({ fault }) => fault,
-  );
+  const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
   return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
     const own = byFault.get(name) ?? [];
     const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;

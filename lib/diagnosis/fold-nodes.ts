@@ -1,15 +1,16 @@
 import { awayTimes } from "../evidence/folds/away.ts";
 import type { ChainEvidence } from "../evidence/folds/chain.ts";
-import { reachedTimes } from "../evidence/folds/staleness.ts";
+import { commonTimes, reachedTimes } from "../evidence/folds/staleness.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { duration } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import type { NodeHistory } from "./history.ts";
-import { duration } from "./words.ts";
 
 type Blocks = ChainEvidence["blocks"];
+type View = EventOf<"chain.view">;
 
-/** Follows each node up to the end of the window. */
+/** Builds the history of each node, up to the end of the window. */
 export function foldNodes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
@@ -19,7 +20,7 @@ export function foldNodes(
   const byNode = Map.groupBy(events, (event) => ("node" in event ? event.node : null));
   const away = awayTimes(events, nodes, window.closedSeq);
   const reached = reachedTimes(events, nodes, window.closedSeq);
-  const common = commonTimes([...reached.values()]);
+  const common = commonTimes(reached);
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
     const views = own.filter((event) => event.type === "chain.view").filter(({ seq }) => seq <= window.closedSeq);
@@ -38,7 +39,7 @@ export function foldNodes(
         .filter(({ height, libHeight }, i) => height !== views[i - 1]?.height || libHeight !== views[i - 1]?.libHeight)
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
       reorganisations: views.flatMap((view, i) => {
-        const depth = blocksGivenUp(views[i - 1], view, blocks);
+        const depth = blocksRolledBack(views[i - 1], view, blocks);
         return depth === 0 ? [] : [[view.t, depth] as const];
       }),
       lag: longestLag(reached.get(name) ?? [], common, window),
@@ -71,12 +72,8 @@ function stepOf(event: RunEvent): readonly string[] {
   }
 }
 
-/** Counts the blocks that a node left for another branch. A node that only lost blocks, as after a wipe, left none. */
-function blocksGivenUp(
-  before: EventOf<"chain.view"> | undefined,
-  after: EventOf<"chain.view">,
-  blocks: Blocks,
-): number {
+/** Returns the depth of a reorganisation. Losing blocks without switching branches, as after a wipe, doesn't count. */
+function blocksRolledBack(before: View | undefined, after: View, blocks: Blocks): number {
   if (!before || after.height < before.height) return 0;
   let [old, now] = [blocks.get(before.tip), blocks.get(after.tip)];
   let depth = 0;
@@ -88,17 +85,6 @@ function blocksGivenUp(
     now = blocks.get(now.parent);
   }
   return depth;
-}
-
-/** Returns when a second node had each height, so that a withheld block doesn't make the others look slow. */
-function commonTimes(reached: readonly (readonly number[])[]): readonly number[] {
-  const common: number[] = [];
-  for (;;) {
-    const times = reached.flatMap((all) => all[common.length] ?? []).sort((a, b) => a - b);
-    const time = times[reached.length < 3 ? 0 : 1];
-    if (time === undefined) return common;
-    common.push(time);
-  }
 }
 
 function longestLag(reached: readonly number[], common: readonly number[], window: Window): NodeHistory["lag"] {

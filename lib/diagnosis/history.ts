@@ -1,6 +1,6 @@
-/* The history of a run is plain JSON, so that the report's page tells it with the same code. Times are in ms on the run's clock. */
+/* A history is plain JSON, so that the HTML report can use the same code. Times are in ms on the run's clock. */
 
-import type { Absence, Span } from "../evidence/folds/away.ts";
+import { type Absence, overlap, type Span } from "../evidence/folds/away.ts";
 import type { FaultState } from "../evidence/folds/faults.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
@@ -11,7 +11,7 @@ export interface History {
   /** The end of the judged window, or of the events if there is none. */
   readonly end: number;
   readonly nodes: readonly NodeHistory[];
-  /** Blocks of all branches. Others name them by their position here. */
+  /** The blocks of all branches. Transactions and blobs refer to them by their index in this list. */
   readonly blocks: readonly BlockHistory[];
   readonly transactions: readonly TxHistory[];
   readonly blobs: readonly BlobHistory[];
@@ -19,7 +19,7 @@ export interface History {
   readonly gaps: readonly Gap[];
 }
 
-/** One step in a life. */
+/** An entry in the timeline of a node, block, transaction, blob or fault. */
 export interface Step {
   readonly t: number;
   readonly text: string;
@@ -33,9 +33,9 @@ export interface NodeHistory {
   readonly absences: readonly Absence[];
   /** Each change of its chain's height, or of the height of its last final block. */
   readonly heights: readonly (readonly [t: number, height: number, final: number | null])[];
-  /** Each switch to another branch, with the number of blocks that it gave up. */
+  /** Each switch to another branch, with the number of blocks that the node rolled back. */
   readonly reorganisations: readonly (readonly [t: number, depth: number])[];
-  /** The longest time for which it lacked a height that others had. */
+  /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
 }
 
@@ -64,23 +64,23 @@ export interface Scheduled {
   /** The reason why it was never sent. */
   readonly missed: string | null;
   readonly askedOf: readonly string[];
-  /** The block of the chain that has it. */
+  /** Index of the canonical block that contains it. */
   readonly block: number | null;
 }
 
 export interface TxHistory extends Scheduled {
-  /** The mistake in a transaction that is invalid on purpose. */
+  /** The defect of a deliberately invalid transaction. */
   readonly invalid: string | null;
   readonly acceptances: readonly { readonly t: number; readonly node: string; readonly duplicate: boolean }[];
   readonly refusals: readonly { readonly t: number; readonly node: string; readonly reason: string }[];
-  /** Blocks outside the chain that have it. */
+  /** Indexes of the orphaned blocks that contain it. */
   readonly abandonedIn: readonly number[];
 }
 
 export interface BlobHistory extends Scheduled {
   readonly dispersedAt: number | null;
   readonly failed: string | null;
-  /** The attempt to read it back, with the holders that gave no good share. */
+  /** The attempt to read the blob back. `lacking` lists the holders that returned no valid share. */
   readonly read: {
     readonly t: number;
     readonly ok: boolean;
@@ -97,12 +97,12 @@ export interface FaultHistory {
   readonly state: FaultState;
   /** The last observation, or the reason for skipping it. */
   readonly seen: string;
-  /** From its start until the network had recovered; null if it never started. */
+  /** The period from the fault's start until the network recovered; null if it never started. */
   readonly inForce: Span | null;
   readonly steps: readonly Step[];
 }
 
-/** Slots in a row without a block of the chain. */
+/** Consecutive slots without a canonical block. */
 export interface Gap extends Span {
   readonly fromSlot: number;
   readonly toSlot: number;
@@ -111,11 +111,7 @@ export interface Gap extends Span {
   readonly text: string;
 }
 
-export function overlap(a: Span, b: Span): boolean {
-  return a.from < b.to && a.to > b.from;
-}
-
-/** Returns the block of the chain that has a transaction or a blob. */
+/** Returns the canonical block that contains a transaction or blob. */
 export function blockOf({ block }: Scheduled, { blocks }: Pick<History, "blocks">): BlockHistory | undefined {
   return block === null ? undefined : blocks[block];
 }
@@ -126,7 +122,7 @@ export function latencyOf(one: Scheduled, history: Pick<History, "blocks">): num
   return block ? block.seenAt - one.intended : null;
 }
 
-/** Returns the faults that were in force at some time of a span. @param nodes only faults that hit one of these */
+/** Returns the faults that were active during a span. @param nodes if given, only faults that target one of these */
 export function faultsDuring(
   span: Span,
   faults: readonly FaultHistory[],

@@ -1,4 +1,4 @@
-import { atTime, counted } from "../expectations/findings.ts";
+import { atTime, counted } from "../evidence/text.ts";
 import { blobFate, nodeFate, txFate } from "./fates.ts";
 import {
   type BlobHistory,
@@ -15,21 +15,21 @@ import {
 } from "./history.ts";
 import { blockName, faultName, few, shortId } from "./words.ts";
 
-/** The life of one thing in a run. */
+/** The outcome and timeline of one item that `why` can look up. */
 export interface Life {
   readonly kind: "transaction" | "blob" | "block" | "node" | "fault" | "gap";
-  /** Its whole id, or its name if it has none. */
+  /** The item's full id, or its name if it has no id. */
   readonly id: string;
   readonly fate: string;
-  /** In the order of time. */
+  /** The timeline, in chronological order. */
   readonly steps: readonly Step[];
 }
 
-/** Most lives that a look-up returns. */
-const MOST_LIVES = 10;
+/** Maximum number of results of a lookup. */
+const MAX_RESULTS = 10;
 
 /**
- * Finds things by the first four or more digits of their id, or by a name such as `validator-1`, `chaos 2`,
+ * Finds items by the first four or more digits of their id, or by a name such as `validator-1`, `chaos 2`,
  * `transactions 78`, `slot 31` or `height 20`.
  */
 export function lookUp(written: string, history: History): readonly Life[] {
@@ -40,8 +40,8 @@ export function lookUp(written: string, history: History): readonly Life[] {
   const is = ({ id = null, name }: { id?: string | null; name: string }) => name === wanted || has(id);
   const isBlock = ({ id, slot, height }: BlockHistory) =>
     has(id) || slot === wantedSlot || wanted === `height ${height}`;
-  const lives = <Thing>(things: readonly Thing[], tell: (thing: Thing, history: History) => Life) =>
-    things.slice(0, MOST_LIVES).map((thing) => tell(thing, history));
+  const lives = <Item>(items: readonly Item[], describe: (item: Item, history: History) => Life) =>
+    items.slice(0, MAX_RESULTS).map((item) => describe(item, history));
   return [
     ...lives(history.nodes.filter(is), nodeLife),
     ...lives(history.faults.filter(is), faultLife),
@@ -53,7 +53,7 @@ export function lookUp(written: string, history: History): readonly Life[] {
     ...lives(history.transactions.filter(is), txLife),
     ...lives(history.blobs.filter(is), blobLife),
   ]
-    .slice(0, MOST_LIVES)
+    .slice(0, MAX_RESULTS)
     .map((life) => ({ ...life, steps: life.steps.toSorted((a, b) => a.t - b.t) }));
 }
 
@@ -124,7 +124,7 @@ function blockLife(block: BlockHistory, { blocks, chainStart, slotMs }: History)
 
 function nodeLife(node: NodeHistory, history: History): Life {
   const faults = faultsDuring({ from: 0, to: history.end }, history.faults, [node.name]);
-  // Nodes give up a single block after each tie.
+  // Rolling back a single block is normal: it happens after every tie.
   const deep = node.reorganisations.filter(([, depth]) => depth > 1);
   const steps = [
     ...faults.flatMap((fault) => step(fault.inForce?.from, `was hit by ${faultName(fault)}`)),

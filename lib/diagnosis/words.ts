@@ -1,24 +1,19 @@
-import { formatDuration } from "../core/duration.ts";
-import { names } from "../expectations/findings.ts";
+import { names } from "../evidence/text.ts";
 import type { BlockHistory, FaultHistory, Scheduled } from "./history.ts";
 
-/** Digits of an id that tell it from the others of a run. `why` takes them too. */
+/** Length of an abbreviated id: enough to be unique within a run. `why` accepts abbreviated ids too. */
 const SHORT_ID = 10;
-/** Most names that a sentence lists. */
-const MOST_NAMES = 4;
+/** Maximum number of names to list in a sentence. */
+const MAX_NAMES = 4;
 
 export function shortId(id: string): string {
   return id.slice(0, SHORT_ID);
 }
 
-export function duration(ms: number): string {
-  return formatDuration(Math.round(ms));
-}
-
 /** Lists the first few names, and counts the others. */
 export function few(list: readonly string[]): string {
   const all = [...new Set(list)];
-  return names(all.length <= MOST_NAMES + 1 ? all : [...all.slice(0, MOST_NAMES), `${all.length - MOST_NAMES} more`]);
+  return names(all.length <= MAX_NAMES + 1 ? all : [...all.slice(0, MAX_NAMES), `${all.length - MAX_NAMES} more`]);
 }
 
 export function scheduledName(noun: string, { id, name }: Scheduled): string {
@@ -33,7 +28,7 @@ export function faultName({ name, kind, target }: FaultHistory): string {
   return `${name} (${kind} of ${target})`;
 }
 
-/** Returns ` during ...` with the names of faults; nothing if there are none. */
+/** Returns ` during ...` with the names of the faults, or an empty string without faults. */
 export function during(faults: readonly FaultHistory[]): string {
   return faults.length === 0 ? "" : ` during ${few(faults.map(faultName))}`;
 }

@@ -6,8 +6,8 @@ import type { Figure } from "../model/verdict.ts";
 export const LATENCY_FIGURES = ["P50", "P90", "P99", "P999", "Max"].map((figure) => `inclusion${figure}Ms`);
 
 /**
- * Returns percentiles of the times until inclusion as figures of a judgement. They are in ms, rounded to three significant digits (HDR histogram) but never above the longest latency. All are null when
- * there are no latencies.
+ * Returns percentiles of the inclusion latency as figures of a judgement; all are null without latencies. They are in
+ * ms, rounded to three significant digits (HDR histogram), but never above the longest latency.
  * @param others more percentiles to include, from 90 to 99
  */
 export function latencyFigures(

@@ -1,21 +1,22 @@
 import { formatDuration } from "../core/duration.ts";
-import { largest } from "../core/statistics/extremes.ts";
 import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { findDivergence, foldFinality } from "../evidence/folds/finality.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
+import { slotsOf, type Window } from "../evidence/folds/window.ts";
 import {
   NATURAL_CONFLICT_LIMIT,
   naturalConflict,
   sufficientSecurityParam,
 } from "../evidence/judgement/natural-conflict.ts";
-import type { RunEvent } from "../model/events.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { noOptions } from "../plan/limits.ts";
 import { chance, figure } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, counted, inWindow, listed, names, undecided } from "./findings.ts";
+import { inWindow, listed, undecided } from "./findings.ts";
 
 /** Expects that no two nodes disagree at or below their LIB, and that no node reverts a final block. */
 export const agreement: BuiltInExpectation<typeof noOptions> = {
@@ -37,25 +38,18 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     const { k, tieBreak } = plan.consensus;
     const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
     const other = tieBreak === "first-seen" ? ', or tieBreak("smaller-id") if the node kind supports it' : "";
-    return [
-      {
-        code: "NR-PLAN-FORKS",
-        path: "consensus.k",
-        message:
-          `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
-          `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`,
-        hint: Number.isFinite(enough)
-          ? `Use securityParam(${enough})${other}.`
-          : `No security parameter is high enough${other}.`,
-      },
-    ];
+    const message =
+      `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
+      `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`;
+    const advice = Number.isFinite(enough) ? `Use securityParam(${enough})` : "No security parameter is high enough";
+    return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.` }];
   },
 
   judge: inWindow((evidence, window) => {
     const { blocks } = foldChain(evidence.events, window.closedSeq);
     const { chains } = foldFinality(evidence.events, window.closedSeq);
     const nodes = new Set(chains.filter((chain) => chain.blocks.size > 0).map(({ node }) => node));
-    const heights = chains.map((chain) => largest(chain.blocks.keys(), 0));
+    const heights = finalHeights(chains);
     const natural = naturalConflictOf(evidence, window);
     const figures = {
       naturalConflict: Number(natural.toPrecision(2)),
@@ -79,69 +73,41 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
         findings: listed(findings),
       };
     }
-    if (nodes.size < Math.min(2, evidence.plan.topology.nodes.length)) {
-      return {
-        ...undecided(
-          `final blocks were seen on ${nodes.size} of ${counted(evidence.plan.topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${evidence.plan.consensus.k} blocks`,
-        ),
-        figures,
-      };
+    const { topology, consensus } = evidence.plan;
+    if (nodes.size < Math.min(2, topology.nodes.length)) {
+      const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
+      return { ...undecided(why), figures };
     }
     const silent = foldSilent(evidence.events, window);
     if (silent.length > 0) {
-      return {
-        ...undecided(
-          `${names(silent.map(({ node }) => node))} no longer answered at the end, so the final blocks there are unknown; those seen on ${counted(nodes.size, "node")} agree up to height ${figures.highestFinal}`,
-        ),
-        figures,
-        findings: silent.map(
-          ({ node, since, why }) => `${node} has not answered since ${formatDuration(since)}: ${why}`,
-        ),
-      };
+      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so the final blocks there are unknown; those seen on ${counted(nodes.size, "node")} agree up to height ${figures.highestFinal}`;
+      const findings = silent.map((one) => `${one.node} has not answered since ${formatDuration(one.t)}: ${one.why}`);
+      return { ...undecided(why), figures, findings };
     }
-    return {
-      outcome: "passed",
-      summary: `${counted(nodes.size, "node")} agree on every final block, up to height ${figures.highestFinal}`,
-      figures,
-      limits: { conflicts: 0 },
-      findings: [],
-    };
+    const summary = `${counted(nodes.size, "node")} agree on every final block, up to height ${figures.highestFinal}`;
+    return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
   }),
 };
 
 /** Returns the probability of a conflict in the judged window with all nodes up and no faults. */
 function naturalConflictOf(evidence: Evidence, window: Window): number {
   const { consensus, topology } = evidence.plan;
-  const stakes = topology.nodes.map(({ stake }) => stake);
-  const occupancy = evidence.occupancy(
-    stakes,
-    stakes.reduce((sum, stake) => sum + stake, 0),
-  );
-  const slots = Math.max(0, window.toSlot - window.fromSlot + 1);
-  return naturalConflict({ nodes: stakes.length, occupancy, tieBreak: consensus.tieBreak, slots }, consensus.k);
+  const network = { nodes: topology.nodes.length, occupancy: fullOccupancy(evidence), tieBreak: consensus.tieBreak };
+  return naturalConflict({ ...network, slots: slotsOf(window).length }, consensus.k);
 }
 
-/** A node that did not answer at the end, although its process was neither ended nor paused. */
-export interface Silent {
-  readonly node: string;
-  /** Time when an observer noticed it, in ms on the run's clock. */
-  readonly since: number;
-  /** Error of the last request. */
-  readonly why: string;
-}
-
-/**
- * A healthy node on a busy machine may miss one or two requests in a row. The blocks that it finalised before were
- * still seen.
- */
+/** Shorter silences are ignored: on a busy machine, a healthy node may miss one or two requests in a row. */
 const ALLOWANCE_MS = 2 * NOTICE_MS;
 
 /**
- * Finds the nodes that were silent when the window closed, when all faults were over, and had been for longer than the
- * allowance. The state of such nodes is unknown, whatever they reported before.
+ * Finds the nodes that had stopped responding when the window closed, although they were neither stopped nor paused.
+ * Their final blocks are unknown, whatever they reported earlier.
  */
-function foldSilent(events: readonly RunEvent[], { closedSeq, closedAt }: Window): readonly Silent[] {
-  const silent = new Map<string, Silent>();
+function foldSilent(
+  events: readonly RunEvent[],
+  { closedSeq, closedAt }: Window,
+): readonly EventOf<"node.reachable">[] {
+  const silent = new Map<string, EventOf<"node.reachable">>();
   const paused = new Set<string>();
   for (const event of events) {
     if (event.seq > closedSeq) break;
@@ -149,8 +115,8 @@ function foldSilent(events: readonly RunEvent[], { closedSeq, closedAt }: Window
     if (event.type === "node.paused") paused[event.paused ? "add" : "delete"](event.node);
     if (event.type === "node.reachable") {
       if (event.reachable) silent.delete(event.node);
-      else silent.set(event.node, { node: event.node, since: event.t, why: event.why });
+      else silent.set(event.node, event);
     }
   }
-  return [...silent.values()].filter(({ node, since }) => closedAt - since > ALLOWANCE_MS && !paused.has(node));
+  return [...silent.values()].filter(({ node, t }) => closedAt - t > ALLOWANCE_MS && !paused.has(node));
 }

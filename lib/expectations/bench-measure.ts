@@ -4,7 +4,7 @@ import type { EventData } from "../model/events.ts";
 import type { CallOptions, NodeClient } from "../model/node-client.ts";
 import type { RunContext } from "../model/run-context.ts";
 
-/** The requests that every kind of node with a chain answers. */
+/** The endpoints that can be benchmarked. Every node kind with a blockchain has them. */
 export const ENDPOINTS = {
   info: (client, options) => client.info(options),
   headers: (client, options) => client.headers({}, options),
@@ -17,7 +17,7 @@ export const ENDPOINTS = {
 export type Endpoint = keyof typeof ENDPOINTS;
 export type Phase = EventData<"bench.measured">["phase"];
 
-/** The requests of a phase are spread over this many rounds, so that they meet different moments of a slot. */
+/** Each phase spreads its requests over this many rounds, so that they hit different points in a slot. */
 export const ROUNDS = 10;
 
 /** Measures one round of requests, one at a time. A failure ends the round for its endpoint. */
@@ -27,12 +27,11 @@ export async function measureRound(
   asked: { readonly nodes: readonly string[]; readonly endpoints: readonly Endpoint[]; readonly samples: number },
 ): Promise<void> {
   const { clock, cluster, events, feed, signal } = ctx;
-  for (const {
-    client,
-    planned: { name: node },
-  } of cluster.running().filter(({ planned }) => asked.nodes.includes(planned.name))) {
+  for (const { client, planned } of cluster.running()) {
+    const node = planned.name;
+    if (!asked.nodes.includes(node)) continue;
     const block = feed.views().find((view) => view.node === node)?.tip ?? feed.head().id;
-    // The run's clock, because time is virtual in a simulation.
+    // Use the run's clock, because time is virtual in a simulation.
     const bench = new Bench({
       now: () => clock.now(),
       time: 0,
@@ -47,13 +46,8 @@ export async function measureRound(
     for (const { name: endpoint, result } of tasks) {
       const samplesMs =
         result.state === "completed" ? (result.latency.samples ?? []).map((ms) => Number(ms.toFixed(3))) : [];
-      events.emit("bench.measured", {
-        node,
-        endpoint,
-        phase,
-        samplesMs,
-        failure: result.state === "errored" ? errorText(result.error) : null,
-      });
+      const failure = result.state === "errored" ? errorText(result.error) : null;
+      events.emit("bench.measured", { node, endpoint, phase, samplesMs, failure });
     }
   }
 }

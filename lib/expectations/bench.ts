@@ -2,13 +2,14 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldBench } from "../evidence/folds/bench.ts";
 import { aggregate } from "../evidence/folds/samples.ts";
+import { names } from "../evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/limits.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./bench-measure.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, names } from "./findings.ts";
+import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 import { samplesFor } from "./percentiles.ts";
 
@@ -50,13 +51,10 @@ export const bench: BuiltInExpectation<typeof schema> = {
   dependsOnPace: true,
   isMachineTime: () => true,
   figures: (options) => figuresOf(options).map(({ name }) => name),
-  margins: (judgement) =>
-    marginsOf(
-      judgement,
-      Object.keys(judgement.figures)
-        .filter((name) => name.endsWith("P95Ms"))
-        .map((name) => [name, "at most", "p95Ms"]),
-    ),
+  margins(judgement) {
+    const limited = Object.keys(judgement.figures).filter((name) => name.endsWith("P95Ms"));
+    return marginsOf(limited.map((name) => [name, "at most", "p95Ms"]))(judgement);
+  },
 
   describe: (options, plan) => [
     `${options.samples} requests to ${names(options.endpoints)} of ${names(nodesOf(options, plan))}, under load and idle${limitText(options)}`,
@@ -78,10 +76,10 @@ export const bench: BuiltInExpectation<typeof schema> = {
     const { clock, driveEnds, plan, signal } = ctx;
     const random = ctx.random("rounds");
     const start = clock.now();
-    // The last share of the drive stays free, so that the last round ends under load too.
-    const shareMs = (driveEnds - start) / (ROUNDS + 1);
+    // Leave the last interval of the drive free, so that the last round also finishes under load.
+    const intervalMs = (driveEnds - start) / (ROUNDS + 1);
     for (let round = 0; round < ROUNDS && clock.now() < driveEnds; round++) {
-      await clock.sleep(Math.max(0, start + (round + random.float()) * shareMs - clock.now()), signal);
+      await clock.sleep(Math.max(0, start + (round + random.float()) * intervalMs - clock.now()), signal);
       await measureRound(ctx, "load", { ...options, nodes: nodesOf(options, plan) });
     }
   },
@@ -101,33 +99,23 @@ export const bench: BuiltInExpectation<typeof schema> = {
         const what = `${one.endpoint} of ${node} ${one.phase === "load" ? "under load" : "when idle"}`;
         const p95 = aggregate("p95", samplesMs) ?? 0;
         const failed = failure ? `; a request failed: ${failure}` : "";
-        if (samplesMs.length < samplesFor(99))
-          return {
-            outcome: "inconclusive",
-            p95,
-            text: `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`,
-          };
-        return {
-          outcome: p95 > (options.p95Ms ?? p95) ? "failed" : "passed",
-          p95,
-          text: `${what} has a p95 of ${formatDuration(p95)}${failed}`,
-        };
+        if (samplesMs.length < samplesFor(99)) {
+          const text = `${what} has ${samplesMs.length} samples, but needs ${samplesFor(99)}${failed}`;
+          return { outcome: "inconclusive", p95, text };
+        }
+        const text = `${what} has a p95 of ${formatDuration(p95)}${failed}`;
+        return { outcome: p95 > (options.p95Ms ?? p95) ? "failed" : "passed", p95, text };
       }),
     );
-    const outcome =
-      (["failed", "inconclusive"] as const).find((bad) => checked.some((one) => one.outcome === bad)) ?? "passed";
+    const outcome = worstOutcome(checked);
     const findings = checked
       .filter((one) => one.outcome === outcome)
       .sort((a, b) => b.p95 - a.p95)
       .map(({ text }) => text);
-    // Each figure is that of the slowest node.
-    const figures = figuresOf(options).map((one) => [
-      one.name,
-      aggregate(
-        "max",
-        of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []),
-      ),
-    ]);
+    const figures = figuresOf(options).map((one) => {
+      const perNode = of(one).flatMap(({ samplesMs }) => aggregate(one.over, samplesMs) ?? []);
+      return [one.name, aggregate("max", perNode)];
+    });
     return {
       outcome,
       summary: `at worst, ${findings[0]}${limitText(options)}`,

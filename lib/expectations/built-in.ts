@@ -59,7 +59,9 @@ export const BUILT_IN_EXPECTATIONS: ReadonlyMap<string, ExpectationKind> = new M
 
 /** Name of a built-in expectation, as `expect` and `without` take it. */
 export type ExpectationName = keyof typeof EXPECTATIONS;
-/** A built-in expectation. Its kind must be in the table, so the compiler finds a forgotten row. */
+/**
+ * A built-in expectation. Its kind must be a key of `EXPECTATIONS`, so forgetting to add it there is a compile error.
+ */
 export interface BuiltInExpectation<Schema extends OptionsSchema> extends ExpectationKind<Schema> {
   readonly kind: ExpectationName;
 }

@@ -1,10 +1,11 @@
-import { foldValue, type ReckonedLedger, type ValueEvidence } from "../evidence/folds/ledger.ts";
+import { foldValue, type ReplayedLedger, type ValueEvidence } from "../evidence/folds/ledger.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
+import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, listed, undecided } from "./findings.ts";
+import { conclude, listed, undecided } from "./findings.ts";
 import { readBalances } from "./read-balances.ts";
 
 /**
@@ -58,12 +59,9 @@ function judge({ events }: Evidence): Judgement {
   const end = totals.find((total) => total !== start) ?? start;
   const facts = `${funded.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${funded.length * balances.length} wrong, ${counted(violations.length, "transfer")} against the rules, ${counted(full.length, "mempool")} not empty`;
   const failed = violations.length + wrong.length + full.length > 0 || end !== start;
+  const doubt = unanswered > 0 ? `${counted(unanswered, "balance")} missing from the nodes' answers` : null;
   return {
-    outcome: failed ? "failed" : unanswered > 0 ? "inconclusive" : "passed",
-    summary:
-      failed || unanswered === 0
-        ? facts
-        : `${counted(unanswered, "balance")} missing from the nodes' answers; ${facts}`,
+    ...conclude(failed, doubt, facts),
     figures: {
       wallets: funded.length,
       nodes: balances.length,
@@ -85,12 +83,12 @@ function judge({ events }: Evidence): Judgement {
 function wrongBalances(
   { node, tip, balances }: ValueEvidence["balances"][number],
   funded: NonNullable<ValueEvidence["funded"]>,
-  ledger: ReckonedLedger | null,
+  ledger: ReplayedLedger | null,
 ): readonly string[] {
   return funded.flatMap(({ wallet, pk }) => {
-    const told = balances[wallet] ?? null;
-    const reckoned = ledger?.balances.get(pk) ?? 0n;
-    if (told === null || BigInt(told) === reckoned) return [];
-    return [`${node} reports ${told} tokens for ${wallet} at block ${tip}, but the transfers leave ${reckoned}`];
+    const reported = balances[wallet] ?? null;
+    const expected = ledger?.balances.get(pk) ?? 0n;
+    if (reported === null || BigInt(reported) === expected) return [];
+    return [`${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers leave ${expected}`];
   });
 }

@@ -3,10 +3,11 @@ import { formatDuration } from "../core/duration.ts";
 import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
 import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
+import { atTime, counted, duration, names } from "../evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import { positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, counted, inWindow, listed, names } from "./findings.ts";
+import { inWindow, listed, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 /** All nodes return to one chain after every fault. */
@@ -16,7 +17,7 @@ const schema = v.strictObject({
 });
 
 /** Minimum time limit in slots. A healthy network needs one slot to exchange blocks and one to show them. */
-const LEAST_SLOTS = 2;
+const MIN_SLOTS = 2;
 
 /**
  * Expects that all nodes share one chain again within a time limit after each fault, and that no node lags behind the
@@ -31,11 +32,10 @@ export const convergence: BuiltInExpectation<typeof schema> = {
 
   figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
 
-  margins: (judgement) =>
-    marginsOf(judgement, [
-      ["slowestMs", "at most", "withinMs", "lag"],
-      ["longestLagMs", "at most", "lagMs"],
-    ]),
+  margins: marginsOf([
+    ["slowestMs", "at most", "withinMs", "lag"],
+    ["longestLagMs", "at most", "lagMs"],
+  ]),
 
   describe({ withinMs }, plan, forecast) {
     const { slotMs } = plan.consensus;
@@ -55,15 +55,10 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       const hint = "Break ties by the smaller id, or leave out expectConvergence.";
       return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
     }
-    if (withinMs >= LEAST_SLOTS * slotMs) return [];
-    return [
-      {
-        code: "NR-PLAN-VALUE",
-        path: "options.withinMs",
-        message: `convergence within ${formatDuration(withinMs)} is less than ${LEAST_SLOTS} slots of ${formatDuration(slotMs)}, in which nodes hear of each other's blocks`,
-        hint: `Use at least ${formatDuration((LEAST_SLOTS * slotMs) / plan.timeScale)}.`,
-      },
-    ];
+    if (withinMs >= MIN_SLOTS * slotMs) return [];
+    const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, in which nodes hear of each other's blocks`;
+    const hint = `Use at least ${formatDuration((MIN_SLOTS * slotMs) / plan.timeScale)}.`;
+    return [{ code: "NR-PLAN-VALUE", path: "options.withinMs", message, hint }];
   },
 
   judge: inWindow((evidence, window, { withinMs }) => {
@@ -89,37 +84,30 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       stale: stale.length,
       longestLagMs: Math.round(longestLagMs),
     };
-    const limits = { withinMs, lagMs };
     const findings = listed([
       ...stale.map((one) => staleText(one, inSlots)),
       ...[...late, ...open].map(convergenceText),
     ]);
+    const result = resultWith({ figures, limits: { withinMs, lagMs }, findings });
     const behind = `${inSlots(longestLagMs)} behind the others, at most ${inSlots(lagMs)} allowed`;
-    if (stale.length > 0) {
-      const summary = `${names(stale.map(({ node }) => node))} fell behind without a fault: up to ${behind}`;
-      return { outcome: "failed", summary, figures, limits, findings };
-    }
     const limit = `at most ${formatDuration(withinMs)} allowed`;
+    const faults = counted(own.length, "fault");
+    if (stale.length > 0) {
+      return result("failed", `${names(stale.map(({ node }) => node))} fell behind without a fault: up to ${behind}`);
+    }
     if (late.length > 0) {
-      const who = names(
-        late.flatMap(({ fault, apart }) => (apart.length > 0 ? apart.map(({ node }) => node) : [fault.target])),
-      );
-      const summary = `after ${late.length} of ${counted(own.length, "fault")} nodes did not share a chain in time: ${who}; ${limit}`;
-      return { outcome: "failed", summary, figures, limits, findings };
+      const who = late.flatMap(({ fault, apart }) => (apart.length > 0 ? apart.map(({ node }) => node) : fault.target));
+      const summary = `after ${late.length} of ${faults} nodes did not share a chain in time: ${names(who)}; ${limit}`;
+      return result("failed", summary);
     }
-    if (all.length === 0 && !makesFaults(evidence.plan)) {
-      const summary = `no node was more than ${behind}`;
-      return { outcome: "passed", summary, figures, limits, findings };
+    if (all.length === 0 && !makesFaults(evidence.plan)) return result("passed", `no node was more than ${behind}`);
+    if (own.length === 0) return result("inconclusive", "no fault took effect and ended");
+    if (open.length > 0) {
+      const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
+      return result("inconclusive", summary);
     }
-    if (own.length === 0 || open.length > 0) {
-      const summary =
-        own.length === 0
-          ? "no fault took effect and ended"
-          : `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
-      return { outcome: "inconclusive", summary, figures, limits, findings };
-    }
-    const summary = `all nodes shared a chain again after each of ${counted(own.length, "fault")}, the slowest time after ${formatDuration(Math.round(slowest))}; ${limit}`;
-    return { outcome: "passed", summary, figures, limits, findings };
+    const summary = `all nodes shared a chain again after each of ${faults}, the slowest time after ${duration(slowest)}; ${limit}`;
+    return result("passed", summary);
   }),
 };
 
@@ -133,8 +121,8 @@ function slotsText(ms: number, slotMs: number): string {
 }
 
 function staleText({ node, height, seenAt, reachedAt, lagMs }: Stale, inSlots: (ms: number) => string): string {
-  const then = reachedAt === null ? "had not by the end of the window" : `did ${atTime(reachedAt)}`;
-  return `${node} was ${inSlots(lagMs)} behind: others showed height ${height} ${atTime(seenAt)}, ${reachedAt === null ? "but" : "and"} it ${then}`;
+  const then = reachedAt === null ? "but it had not by the end of the window" : `and it did ${atTime(reachedAt)}`;
+  return `${node} was ${inSlots(lagMs)} behind: others showed height ${height} ${atTime(seenAt)}, ${then}`;
 }
 
 function took({ sharedAt, endedAt }: Convergence): number {
@@ -144,7 +132,7 @@ function took({ sharedAt, endedAt }: Convergence): number {
 function convergenceText(one: Convergence): string {
   const { fault, endedAt, sharedAt, apart } = one;
   const what = `${fault.fault} (${fault.kind} of ${fault.target}), over ${atTime(endedAt)}`;
-  if (sharedAt !== null) return `${what}: all nodes shared a chain ${formatDuration(Math.round(took(one)))} later`;
+  if (sharedAt !== null) return `${what}: all nodes shared a chain ${duration(took(one))} later`;
   return `${what}: ${apart.length === 0 ? "nodes were not seen to share a chain" : apart.map(apartText).join(", ")}`;
 }
 

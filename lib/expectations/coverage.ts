@@ -2,30 +2,31 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import { awayTimes, NOTICE_MS, type Span } from "../evidence/folds/away.ts";
-import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
-import { cutTimes } from "../evidence/folds/stake-alive.ts";
+import { type FaultLife, foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
+import { connectedPeers, linkFaults } from "../evidence/folds/stake-alive.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { counted, seconds } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { notNegative, percent } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, counted, inWindow, listed } from "./findings.ts";
+import { inWindow, listed } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 /** Faults happened, and the network was up. */
 const schema = v.strictObject({
-  /** Highest share of the planned faults that may be skipped. */
+  /** Maximum percentage of planned faults that may be skipped. */
   maxSkippedPercent: v.optional(percent, 50),
   /** Longest time without a network. `maxOutageMs: null` means no limit. The default allows a restart of all nodes. */
   maxOutageMs: v.optional(v.nullable(notNegative), 3_000),
 });
 
-/** Most reasons for skipped faults in a summary. */
-const TOLD_REASONS = 2;
+/** Maximum number of reasons for skipped faults to list in the summary. */
+const MAX_REASONS = 2;
 
 /**
- * Checks that the run tested what it was planned to test: most planned faults happened, and there was always a network. If
- * not, the run is inconclusive, since nothing is wrong with the network.
+ * Checks that the run tested what it was meant to: most planned faults were injected, and the network was never
+ * completely down. Otherwise the run is inconclusive rather than failed, since that isn't the nodes' fault.
  */
 export const coverage: BuiltInExpectation<typeof schema> = {
   kind: "coverage",
@@ -33,17 +34,16 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   comes: "with-control",
   isReplaceable: true,
   needsChain: false,
-  // It never fails.
+  // This expectation never fails; at worst it is inconclusive.
   dependsOnPace: false,
   isMachineTime: () => true,
 
   figures: () => ["planned", "skipped", "skippedPercent", "outages", "longestOutageMs"],
 
-  margins: (judgement) =>
-    marginsOf(judgement, [
-      ["skippedPercent", "at most", "maxSkippedPercent"],
-      ["longestOutageMs", "at most", "maxOutageMs"],
-    ]),
+  margins: marginsOf([
+    ["skippedPercent", "at most", "maxSkippedPercent"],
+    ["longestOutageMs", "at most", "maxOutageMs"],
+  ]),
 
   describe({ maxSkippedPercent, maxOutageMs }) {
     const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;
@@ -62,9 +62,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
     const percent = Math.ceil(skippedPercent);
     const facts = [
       ...(faults.length === 0 ? [] : [skippedText(faults, skipped)]),
-      ...(tooMany
-        ? [`at most ${maxSkippedPercent} % may be, unless ${asked("maxSkippedPercent", `${percent}`, percent)}`]
-        : []),
+      ...(tooMany ? [`at most ${maxSkippedPercent} % may be, unless ${optIn("maxSkippedPercent", percent)}`] : []),
       outagesText(outages),
       ...(tooLong ? [allowance(maxOutageMs, longestOutageMs)] : []),
     ];
@@ -89,32 +87,32 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   }),
 };
 
-/** The reason when the workload ended before the fault was due. */
+/** The reason to report for a fault that was still pending when the workload ended. */
 const NEVER = "its time never came";
 
-/** The setting that lets such a run pass. */
-function asked(option: string, value: string, written: string | number): string {
+/** Explains which setting would let such a run pass. */
+function optIn(option: string, value: string | number): string {
   const short = option.replace(/Ms$/, "");
-  return `the scenario asks for it: .expect("coverage", { ${short}: ${JSON.stringify(written)} }) or --set expectations.coverage.options.${option}=${value}`;
+  return `the scenario asks for it: .expect("coverage", { ${short}: ${JSON.stringify(value)} }) or --set expectations.coverage.options.${option}=${value}`;
 }
 
 function allowance(maxOutageMs: number, longestMs: number): string {
-  // With a margin, since the next run's outage may be a little longer.
+  // Add a margin, since the next run's outage may be a little longer.
   const enough = `${Math.ceil(longestMs / 1_000 + Math.max(1, longestMs / 20_000))}s`;
-  return `at most ${formatDuration(maxOutageMs)} may be, unless ${asked("maxOutageMs", enough, enough)}`;
+  return `at most ${formatDuration(maxOutageMs)} may be, unless ${optIn("maxOutageMs", enough)}`;
 }
 
-/** `3 of 9 planned faults were skipped (validator-3 is down ...; and 2 more)`. */
+/** Returns text such as `3 of 9 planned faults were skipped (validator-3 is down ...; and 2 more)`. */
 function skippedText(all: readonly FaultLife[], skipped: readonly FaultLife[]): string {
   const planned = counted(all.length, "planned fault");
   if (skipped.length === 0) return `${planned} happened`;
   const reasons = [...Map.groupBy(skipped, ({ seen }) => seen || NEVER)].toSorted(
     ([, a], [, b]) => b.length - a.length,
   );
-  const told = reasons.slice(0, TOLD_REASONS);
-  const more = skipped.length - told.reduce((sum, [, faults]) => sum + faults.length, 0);
+  const listedReasons = reasons.slice(0, MAX_REASONS);
+  const more = skipped.length - listedReasons.reduce((sum, [, faults]) => sum + faults.length, 0);
   const why = [
-    ...told.map(([reason, { length }]) => (length === 1 ? reason : `${length} times: ${reason}`)),
+    ...listedReasons.map(([reason, { length }]) => (length === 1 ? reason : `${length} times: ${reason}`)),
     ...(more > 0 ? [`and ${more} more`] : []),
   ].join("; ");
   return `${skipped.length} of ${planned} ${skipped.length === 1 ? "was" : "were"} skipped (${why})`;
@@ -129,10 +127,10 @@ function outagesText(outages: readonly Outage[]): string {
 
 function whatText({ what, from, to }: Outage): string {
   const who = what === "nobody" ? "no node was up" : "every node was cut off from all others";
-  return `${who} for ${formatDuration(Math.round((to - from) / 100) * 100)}, from ${atTime(from).slice("at ".length)} on`;
+  return `${who} for ${seconds(to - from)}, from ${seconds(from)} on`;
 }
 
-/** An outage with its cause. */
+/** Describes an outage and the event that started it. */
 function outageText(outage: Outage, events: readonly RunEvent[]): string {
   const cause = events.findLast((event) => event.t <= outage.from && causeText(event, outage) !== null);
   const why = cause && causeText(cause, outage);
@@ -150,89 +148,65 @@ function causeText(event: RunEvent, { what }: Outage): string | null {
 
 /** A period of the judged window in which there was no network to judge. */
 interface Outage extends Span {
-  /** `nobody`: no node was up and answered. `apart`: there were several, all cut off from each other. */
+  /** `nobody`: no node was responsive. `apart`: several nodes were up, but none could reach another. */
   readonly what: "nobody" | "apart";
 }
 
 /**
- * Finds the periods without a network, whatever caused them: no node was up, or all nodes were cut off from each other. The
- * latter doesn't count while a planned fault causes it, as in a star without its hub. A silence counts from when it was
- * noticed.
+ * Finds the periods in which no node was up, or no node could reach another. The latter doesn't count during a planned
+ * fault, such as restarting the hub of a star. An unresponsive node counts as down from the time that it was noticed.
  */
 function foldOutages(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): readonly Outage[] {
-  const away = new Map(nodes.map(({ name }) => [name, 0]));
-  let cut: ReadonlySet<string> = new Set();
-  let planned = 0;
-  const isUp = (name: string) => away.get(name) === 0;
-  const now = (): Outage["what"] | null => {
-    const up = nodes.filter(({ name }) => isUp(name));
-    if (up.length === 0) return "nobody";
-    if (up.length === 1 || planned > 0) return null;
-    const hears = ({ name, neighbours }: PlannedNode) =>
-      neighbours.some((peer) => isUp(peer) && !cut.has(`${name}>${peer}`) && !cut.has(`${peer}>${name}`));
-    return up.some(hears) ? null : "apart";
-  };
-
-  const changes: { readonly t: number; readonly make: () => void }[] = [];
-  const during = ({ from, to }: Span, begin: () => void, end: () => void) => {
-    if (from < to) changes.push({ t: from, make: begin }, { t: to, make: end });
-  };
-  for (const [name, absences] of awayTimes(events, nodes, window.closedSeq)) {
-    const count = (by: number) => () => void away.set(name, (away.get(name) ?? 0) + by);
+  const disruptions: Disruption[] = [...linkFaults(events, window.closedSeq), ...faultTimes(events)];
+  for (const [down, absences] of awayTimes(events, nodes, window.closedSeq)) {
     for (const { cause, from, to } of absences) {
-      if (cause !== "clock") during({ from: cause === "silent" ? from + NOTICE_MS : from, to }, count(1), count(-1));
+      if (cause !== "clock") disruptions.push({ from: cause === "silent" ? from + NOTICE_MS : from, to, down });
     }
   }
-  for (const span of cutTimes(events, window.closedSeq)) {
-    const links = new Set(span.cut);
-    during(
-      span,
-      () => {
-        cut = links;
-      },
-      () => {
-        if (cut === links) cut = new Set();
-      },
-    );
-  }
-  for (const span of faultTimes(events))
-    during(
-      span,
-      () => planned++,
-      () => planned--,
-    );
+  const edges = disruptions
+    .filter(({ from, to }) => from < to)
+    .flatMap((disruption) => [disruption.from, disruption.to].map((t) => ({ t, disruption })))
+    .sort((a, b) => a.t - b.t);
 
+  const active = new Set<Disruption>();
   const outages: Outage[] = [];
-  let open = null as { readonly what: Outage["what"]; readonly from: number } | null;
-  for (const [t, at] of Map.groupBy(
-    changes.toSorted((a, b) => a.t - b.t),
-    ({ t }) => Math.max(t, window.openedAt),
-  )) {
+  let open = null as Omit<Outage, "to"> | null;
+  for (const [t, changes] of Map.groupBy(edges, ({ t }) => Math.max(t, window.openedAt))) {
     if (t >= window.closedAt) break;
-    for (const { make } of at) make();
-    const what = now();
+    // The first edge of a disruption begins it, and the second ends it.
+    for (const { disruption } of changes) if (!active.delete(disruption)) active.add(disruption);
+    const what = outageDuring([...active], nodes);
     if (open?.what === what) continue;
     if (open) outages.push({ ...open, to: t });
     open = what && { what, from: t };
   }
   if (open) outages.push({ ...open, to: window.closedAt });
-  return outages.filter(({ from, to }) => to - from > LOOK_MS);
+  return outages.filter(({ from, to }) => to - from > POLL_MS);
 }
 
-/** Shorter outages may just be the time until an observer asked a node that was up. */
-const LOOK_MS = 500;
+/** A period in which a node was down, links were cut, or a planned fault was active. */
+type Disruption = Span & { readonly down?: string; readonly cut?: readonly string[]; readonly isPlanned?: true };
 
-/** The periods from the start of each planned fault until the network had recovered. */
-function faultTimes(events: readonly RunEvent[]): readonly Span[] {
-  const begun = new Map<string, number>();
-  const spans: Span[] = [];
-  for (const event of events) {
-    if (event.type === "fault.started") begun.set(event.fault, event.t);
-    if (event.type !== "fault.healed" && event.type !== "fault.unhealed" && event.type !== "fault.ineffective")
-      continue;
-    const from = begun.get(event.fault);
-    if (from !== undefined) spans.push({ from, to: event.t });
-    begun.delete(event.fault);
+function outageDuring(active: readonly Disruption[], nodes: readonly PlannedNode[]): Outage["what"] | null {
+  const down = new Set(active.map((one) => one.down));
+  const up = nodes.filter(({ name }) => !down.has(name));
+  if (up.length === 0) return "nobody";
+  if (up.length === 1 || active.some(({ isPlanned }) => isPlanned)) return null;
+  const cut = new Set(active.flatMap((one) => one.cut ?? []));
+  return up.some((node) => connectedPeers(node, cut).some((peer) => !down.has(peer))) ? null : "apart";
+}
+
+/** Shorter outages are ignored: a node may have been up, but not polled yet. */
+const POLL_MS = 500;
+
+/** Returns the period from the start of each planned fault until the network recovered from it. */
+function faultTimes(events: readonly RunEvent[]): readonly Disruption[] {
+  const overAt = new Map<string, number>();
+  for (const { type, fault, t } of events.filter(isFaultEvent)) {
+    const isOver = type === "fault.healed" || type === "fault.unhealed" || type === "fault.ineffective";
+    if (isOver && !overAt.has(fault)) overAt.set(fault, t);
   }
-  return [...spans, ...[...begun.values()].map((from) => ({ from, to: Number.POSITIVE_INFINITY }))];
+  return events
+    .filter((event) => event.type === "fault.started")
+    .map(({ fault, t }) => ({ from: t, to: overAt.get(fault) ?? Number.POSITIVE_INFINITY, isPlanned: true }));
 }

@@ -1,8 +1,9 @@
 import { largest } from "../core/statistics/extremes.ts";
-import { findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { names } from "../evidence/text.ts";
 import { noOptions } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, names } from "./findings.ts";
+import { inWindow, resultWith } from "./findings.ts";
 
 /**
  * Expects that two nodes disagree at their LIB, as a partition that outlasts finality should cause. Replaces agreement.
@@ -21,27 +22,16 @@ export const divergence: BuiltInExpectation<typeof noOptions> = {
   judge: inWindow((evidence, window) => {
     const { chains } = foldFinality(evidence.events, window.closedSeq);
     const found = findDivergence(chains);
-    const highest = largest(
-      chains.map(({ blocks }) => largest(blocks.keys(), 0)),
-      0,
-    );
-    if (!found) {
-      return {
-        outcome: "inconclusive",
-        summary: `no two nodes were seen to differ at or below their LIB, up to height ${highest}`,
-        figures: { highestFinal: highest, firstConflict: null },
-        limits: { conflicts: 1 },
-        findings: [],
-      };
-    }
-    return {
-      outcome: "passed",
-      summary: `nodes differ at or below their LIB, first at height ${found.height}`,
-      figures: { highestFinal: highest, firstConflict: found.height },
+    const highestFinal = largest(finalHeights(chains), 0);
+    const result = resultWith({
+      figures: { highestFinal, firstConflict: found?.height ?? null },
       limits: { conflicts: 1 },
-      findings: found.blocks.map(
-        (block) => `block ${block.id} is final at height ${found.height} for ${names(block.nodes)}`,
-      ),
-    };
+      findings:
+        found?.blocks.map(({ id, nodes }) => `block ${id} is final at height ${found.height} for ${names(nodes)}`) ??
+        [],
+    });
+    return found
+      ? result("passed", `nodes differ at or below their LIB, first at height ${found.height}`)
+      : result("inconclusive", `no two nodes were seen to differ at or below their LIB, up to height ${highestFinal}`);
   }),
 };

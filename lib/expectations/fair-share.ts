@@ -1,16 +1,18 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { CountDistribution } from "../core/statistics/count-distribution.ts";
-import { foldChain } from "../evidence/folds/chain.ts";
-import { foldStakeAlive } from "../evidence/folds/stake-alive.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { foldChain, type SeenEvent } from "../evidence/folds/chain.ts";
+import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { slotsOf, type Window } from "../evidence/folds/window.ts";
+import { counted, names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, inWindow, listed, names, undecided } from "./findings.ts";
+import { inWindow, listed, undecided } from "./findings.ts";
 
 /** Every leader makes its fair share of the blocks, by stake. */
 const schema = v.strictObject({
@@ -20,10 +22,9 @@ const schema = v.strictObject({
 type Options = v.InferOutput<typeof schema>;
 
 /** One leader's number of blocks, and the range that chance explains. */
-interface Led {
+interface Led extends ShareLimits {
   readonly name: string;
   readonly blocks: number;
-  readonly limits: ShareLimits;
 }
 
 /** Expects that each node leads a share of the blocks that matches its stake. */
@@ -54,14 +55,9 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
     const slots = fairShareSlots(plan, forecast, falseAlarm);
     if (forecast.windowSlots >= slots) return [];
     const least = asWritten(runMs(slots, plan, forecast));
-    return [
-      {
-        code: "NR-PLAN-WINDOW",
-        path: "durationMs",
-        message: `fair shares will be inconclusive: detecting a node that never leads takes about ${slots} slots, but only ${forecast.windowSlots} are judged`,
-        hint: `Use a run of ${formatDuration(least)} or more, fewer nodes, or remove expectFairShare.`,
-      },
-    ];
+    const message = `fair shares will be inconclusive: detecting a node that never leads takes about ${slots} slots, but only ${forecast.windowSlots} are judged`;
+    const hint = `Use a run of ${formatDuration(least)} or more, fewer nodes, or remove expectFairShare.`;
+    return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
   },
 
   judge: inWindow(judge),
@@ -75,8 +71,8 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   if (anonymous > 0) return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't show who led`);
 
   const led = ledBy(evidence, window, blocks, falseAlarm);
-  const unfair = led.filter(({ blocks: own, limits }) => own < limits.minimum || own > limits.maximum);
-  const undecidable = led.filter(({ limits }) => limits.minimum === 0);
+  const unfair = led.filter((one) => one.blocks < one.minimum || one.blocks > one.maximum);
+  const undecidable = led.filter(({ minimum }) => minimum === 0);
   const figures = {
     blocks: blocks.length,
     fewest: Math.min(...led.map(({ blocks: own }) => own)),
@@ -84,8 +80,8 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   };
   const limits = {
     falseAlarm,
-    lowestMinimum: Math.min(...led.map((one) => one.limits.minimum)),
-    highestMaximum: Math.max(...led.map((one) => one.limits.maximum)),
+    lowestMinimum: Math.min(...led.map((one) => one.minimum)),
+    highestMaximum: Math.max(...led.map((one) => one.maximum)),
   };
   const all = `${counted(blocks.length, "block")} by ${counted(led.length, "leader")}`;
   if (unfair.length > 0) {
@@ -101,35 +97,26 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   return { outcome: "passed", summary, figures, limits, findings: [] };
 }
 
-function ledBy(
-  evidence: Evidence,
-  window: Window,
-  blocks: readonly { readonly leader?: string | undefined }[],
-  falseAlarm: number,
-): readonly Led[] {
+function ledBy(evidence: Evidence, window: Window, blocks: readonly SeenEvent[], falseAlarm: number): readonly Led[] {
   const { nodes } = evidence.plan.topology;
-  const total = nodes.reduce((sum, { stake }) => sum + stake, 0);
-  const slots = Math.max(0, window.toSlot - window.fromSlot + 1);
+  const total = stakeOf(nodes);
+  const slots = slotsOf(window);
   const alive = foldStakeAlive(evidence.events, nodes, window);
-  let together = 0;
-  for (let slot = window.fromSlot; slot <= window.toSlot; slot++) {
-    if (alive.stakes(slot).length === nodes.length) together++;
-  }
+  const together = slots.filter((slot) => alive.stakes(slot).length === nodes.length).length;
   const wins = nodes.map(({ stake }) => evidence.occupancy([stake], total));
   const fair = shares(wins);
   const alpha = fairShareAlpha(evidence.plan, falseAlarm);
   const known = new Map<number, ShareLimits>();
   return nodes.map(({ name }, i) => {
-    const win = wins[i] ?? 0;
-    const chance = { share: fair[i] ?? 0, win };
-    const limits = known.get(win) ?? shareLimits({ together, apart: slots - together }, chance, alpha);
-    known.set(win, limits);
-    return { name, blocks: blocks.filter(({ leader }) => leader === name).length, limits };
+    const limits = getOrMake(known, wins[i] ?? 0, (win) => {
+      const certain = new Array<number>(together).fill(fair[i] ?? 0);
+      return shareLimits(certain, new Array<number>(slots.length - together).fill(win), alpha);
+    });
+    return { name, blocks: blocks.filter(({ leader }) => leader === name).length, ...limits };
   });
 }
 
-function ledText({ name, blocks, limits }: Led): string {
-  const { minimum, maximum, expected } = limits;
+function ledText({ name, blocks, minimum, maximum, expected }: Led): string {
   return `${name} led ${counted(blocks, "block")}, ${minimum} to ${maximum} would be fair (${expected.toFixed(1)} expected)`;
 }
 
@@ -144,7 +131,7 @@ function fairShareAlpha({ topology }: Plan, falseAlarm: number): number {
  */
 function fairShareSlots(plan: Plan, { p }: Forecast, falseAlarm: number): number {
   const stakes = plan.topology.nodes.map(({ stake }) => stake);
-  const share = (p * Math.min(...stakes)) / stakes.reduce((sum, stake) => sum + stake, 0);
+  const share = (p * Math.min(...stakes)) / stakeOf(plan.topology.nodes);
   return Math.ceil(Math.log(fairShareAlpha(plan, falseAlarm)) / Math.log1p(-share));
 }
 
@@ -163,11 +150,7 @@ interface ShareLimits {
  */
 export function shares(win: readonly number[]): readonly number[] {
   const known = new Map<number, number>();
-  return win.map((own, i) => {
-    const share = known.get(own) ?? own * meanPart(win.filter((_, j) => j !== i));
-    known.set(own, share);
-    return share;
-  });
+  return win.map((own, i) => getOrMake(known, own, () => own * meanPart(win.toSpliced(i, 1))));
 }
 
 /** Returns E[1 / (1 + N)], where N is the number of winners among these. */
@@ -185,22 +168,13 @@ function meanPart(win: readonly number[]): number {
 }
 
 /**
- * Returns limits that a fair leader misses with at most `alpha` on each side.
- * @param together number of slots in which all leaders take part
- * @param apart number of other slots, in which the leader may make every block that it wins, or none
- * @param share probability of its block in a slot of the first kind
- * @param win probability that it wins a slot
+ * Returns the range that a fair leader's block count leaves with a probability of at most `alpha` on each side.
+ * @param certain its chance to make the canonical block, for each slot in which all leaders took part
+ * @param possible its chance to win, for each other slot; such a block may or may not become canonical
  */
-function shareLimits(
-  { together, apart }: { readonly together: number; readonly apart: number },
-  { share, win }: { readonly share: number; readonly win: number },
-  alpha: number,
-): ShareLimits {
-  const least = new CountDistribution(new Array<number>(together).fill(share));
-  const most = new CountDistribution([
-    ...new Array<number>(together).fill(share),
-    ...new Array<number>(apart).fill(win),
-  ]);
+function shareLimits(certain: readonly number[], possible: readonly number[], alpha: number): ShareLimits {
+  const least = new CountDistribution(certain);
+  const most = new CountDistribution([...certain, ...possible]);
   let maximum = Math.floor(most.mean);
   while (most.atLeast(maximum + 1) > alpha) maximum += 1;
   return { expected: least.mean, minimum: least.lowerQuantile(alpha), maximum };

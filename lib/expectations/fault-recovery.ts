@@ -1,7 +1,8 @@
 import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
+import { counted, names } from "../evidence/text.ts";
 import { noOptions } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, inWindow, listed, names } from "./findings.ts";
+import { inWindow, listed, resultWith } from "./findings.ts";
 
 /**
  * Expects that every started fault takes effect and that the network recovers from it. The run fails if the network
@@ -43,28 +44,14 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
           `${fault} (${kind} of ${target}) ${state}${seen === "" ? "" : `: ${seen}`}`,
       ),
     );
-    const limits = { unhealed: 0, ineffective: 0 };
-    if (unhealed.length > 0) {
-      return {
-        outcome: "failed",
-        summary: `${targets(unhealed)} did not recover; ${facts}`,
-        figures,
-        limits,
-        findings,
-      };
-    }
+    const result = resultWith({ figures, limits: { unhealed: 0, ineffective: 0 }, findings });
+    if (unhealed.length > 0) return result("failed", `${targets(unhealed)} did not recover; ${facts}`);
     if (ineffective.length > 0) {
-      const summary = `the faults on ${targets(ineffective)} had no visible effect; ${facts}`;
-      return { outcome: "inconclusive", summary, figures, limits, findings };
+      return result("inconclusive", `the faults on ${targets(ineffective)} had no visible effect; ${facts}`);
     }
-    if (started === 0) {
-      return { outcome: "inconclusive", summary: `no fault was started; ${facts}`, figures, limits, findings };
-    }
-    if (never.length > 0) {
-      const kinds = never.map(({ kind, why }) => `${kind} (${why === "" ? "its time never came" : why})`).join("; ");
-      const summary = `no fault of this kind was started: ${kinds}; ${facts}`;
-      return { outcome: "inconclusive", summary, figures, limits, findings };
-    }
-    return { outcome: "passed", summary: facts, figures, limits, findings };
+    if (started === 0) return result("inconclusive", `no fault was started; ${facts}`);
+    if (never.length === 0) return result("passed", facts);
+    const kinds = never.map(({ kind, why }) => `${kind} (${why || "its time never came"})`).join("; ");
+    return result("inconclusive", `no fault of this kind was started: ${kinds}; ${facts}`);
   }),
 };

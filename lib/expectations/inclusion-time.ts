@@ -1,11 +1,13 @@
 import { formatDuration } from "../core/duration.ts";
+import { latencyOf } from "../evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { duration, names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
-import { names } from "./findings.ts";
 import type { Bound } from "./margins.ts";
 import { judgePercentile, type Sample, worstText } from "./percentiles.ts";
+import { txName } from "./transaction-fate.ts";
 
 /** Percentiles of the time until inclusion that a plan can limit: option, figure, name and percent. */
 const PERCENTILES = [
@@ -42,45 +44,43 @@ interface Slowness {
   readonly text: string;
 }
 
-/** Compares the percentiles that have a limit with it. */
+/** Checks each latency percentile that has a limit. */
 export function slowness(
   included: readonly TxLife[],
   latencies: Readonly<Record<string, Figure>>,
   limits: Limits,
 ): readonly Slowness[] {
   const samples = included.map(latencyOf);
-  return PERCENTILES.flatMap(([option, key, name, percent]) => {
+  return PERCENTILES.flatMap(([option, key, name, percent]): Slowness | [] => {
     const ms = limits[option] ?? null;
     if (ms === null) return [];
     const taken = latencies[key];
     const allowed = `(at most ${formatDuration(ms)} allowed)`;
     if (typeof taken !== "number") {
-      return [
-        {
-          limit: option,
-          ms,
-          outcome: "inconclusive" as const,
-          text: `nothing shows the ${name} until inclusion ${allowed}`,
-        },
-      ];
+      return {
+        limit: option,
+        ms,
+        outcome: "inconclusive",
+        text: `nothing shows the ${name} until inclusion ${allowed}`,
+      };
     }
     const limit = { of: "transaction-inclusion", op: "<=", limit: ms, minSamples: limits.minSamples } as const;
     const { outcome, few } = judgePercentile(samples, percent, taken, limit);
     const text = `${name} until inclusion ${formatDuration(taken)} ${few && `${few} `}${allowed}`;
-    return [{ limit: option, ms, outcome, text }];
+    return { limit: option, ms, outcome, text };
   });
 }
 
 /** Names the transactions that took longest. */
 export function slowestText(included: readonly TxLife[]): string {
-  return `the slowest: ${worstText(inclusionSamples(included), "<=", (ms) => formatDuration(Math.round(ms)))}`;
+  return `the slowest: ${worstText(inclusionSamples(included), "<=", duration)}`;
 }
 
 /** Returns the latency of each transaction, and the nodes that accepted it. */
 export function inclusionSamples(included: readonly TxLife[]): readonly Sample[] {
   return included.map((life) => {
     const takers = names(life.acceptances.map(({ node }) => node));
-    const of = `transaction ${life.tx} (${life.workload} ${life.n})${takers === "" ? "" : `, accepted by ${takers}`}`;
+    const of = `${txName(life)}${takers === "" ? "" : `, accepted by ${takers}`}`;
     return { value: latencyOf(life), of, node: life.acceptances[0]?.node };
   });
 }
@@ -90,9 +90,4 @@ export function includedIn({ events }: Evidence, window: Window): readonly TxLif
   return foldTransactions(events, window.closedSeq).filter(
     ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
   );
-}
-
-/** Returns the time from the scheduled start until an observer first saw the transaction's block. */
-export function latencyOf({ block, intended }: TxLife): number {
-  return (block?.t ?? intended) - intended;
 }

@@ -1,14 +1,15 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { foldStakeAlive } from "../evidence/folds/stake-alive.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { slotsOf } from "../evidence/folds/window.ts";
 import { judgeLiveness } from "../evidence/judgement/liveness.ts";
 import { LIVENESS_PROMISE } from "../evidence/judgement/liveness-limits.ts";
+import { counted } from "../evidence/text.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, inWindow, listed, percentText, undecided } from "./findings.ts";
+import { inWindow, listed, percentText, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 /** The chain grows as fast as its stake allows. */
@@ -34,11 +35,10 @@ export const liveness: BuiltInExpectation<typeof schema> = {
 
   figures: () => ["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
 
-  margins: (judgement) =>
-    marginsOf(judgement, [
-      ["longestGap", "at most", "longestGap", "gaps"],
-      ["blocks", "at least", "minimumBlocks", "gaps"],
-    ]),
+  margins: marginsOf([
+    ["longestGap", "at most", "longestGap", "gaps"],
+    ["blocks", "at least", "minimumBlocks", "gaps"],
+  ]),
 
   describe({ falseAlarm, power }, _plan, forecast) {
     return [
@@ -48,19 +48,14 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     ];
   },
 
-  /** A window that is too short for the required power is no mistake. The run is then inconclusive. */
+  /** A window that is too short for the required power is allowed, but makes the run inconclusive. */
   warn({ power }, plan, forecast, _nodeKind, asWritten) {
     if (forecast.windowSlots >= forecast.shortestWindowSlots) return [];
-    return [
-      {
-        code: "NR-PLAN-WINDOW",
-        path: "durationMs",
-        message:
-          `the run may be inconclusive: its window of ${forecast.windowSlots} slots detects a chain at half speed with a probability of ${chance(forecast.powerAtHalfSpeed)}; ` +
-          `${chance(power)} needs at least ${forecast.shortestWindowSlots} slots`,
-        hint: `Use a run of ${formatDuration(asWritten(shortestRunMs(plan, forecast)))} or more.`,
-      },
-    ];
+    const message =
+      `the run may be inconclusive: its window of ${forecast.windowSlots} slots detects a chain at half speed with a probability of ${chance(forecast.powerAtHalfSpeed)}; ` +
+      `${chance(power)} needs at least ${forecast.shortestWindowSlots} slots`;
+    const hint = `Use a run of ${formatDuration(asWritten(shortestRunMs(plan, forecast)))} or more.`;
+    return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint }];
   },
 
   judge: inWindow((evidence, window, promise) => {
@@ -73,15 +68,9 @@ export const liveness: BuiltInExpectation<typeof schema> = {
         `blocks of the chain from height ${window.fromHeight + 1} to ${lowest.height - 1} were not seen`,
       );
     }
-    const total = nodes.reduce((sum, { stake }) => sum + stake, 0);
-    const judgement = judgeLiveness(
-      {
-        window,
-        blocks: canonical,
-        occupancy: (slot) => evidence.occupancy(alive.stakes(slot), total),
-      },
-      promise,
-    );
+    const total = stakeOf(nodes);
+    const occupancy = (slot: number) => evidence.occupancy(alive.stakes(slot), total);
+    const judgement = judgeLiveness({ window, blocks: canonical, occupancy }, promise);
     const down = nodes
       .map(({ name }) => ({ name, slots: alive.slotsWithout(name) }))
       .filter(({ slots }) => slots > 0)
@@ -97,7 +86,3 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     return { ...judgement, summary: judgement.summary + without, findings };
   }),
 };
-
-function slotsOf({ fromSlot, toSlot }: Window): readonly number[] {
-  return Array.from({ length: Math.max(0, toSlot - fromSlot + 1) }, (_, i) => fromSlot + i);
-}

@@ -1,11 +1,12 @@
 import * as v from "valibot";
+import { counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { cutNote } from "../model/log-limit.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, listed, names, undecided } from "./findings.ts";
+import { listed, resultWith, undecided } from "./findings.ts";
 
 const logRule = v.strictObject({
   /** Source and flags of a regular expression. */
@@ -69,18 +70,12 @@ export const logs: BuiltInExpectation<typeof schema> = {
 async function search({ cluster, events, plan }: RunContext, { rules }: Options): Promise<void> {
   if (!cluster.log) return;
   for (const { name } of plan.topology.nodes) {
-    const own = rules.flatMap((rule, index) =>
-      rule.nodes === null || rule.nodes.includes(name)
-        ? [
-            {
-              index,
-              pattern: new RegExp(rule.pattern, rule.flags),
-              matches: 0,
-              first: [] as { line: number; text: string }[],
-            },
-          ]
-        : [],
-    );
+    const own = [...rules.entries()]
+      .filter(([, { nodes }]) => nodes === null || nodes.includes(name))
+      .map(([index, { pattern, flags }]) => {
+        const first: { line: number; text: string }[] = [];
+        return { index, pattern: new RegExp(pattern, flags), matches: 0, first };
+      });
     let lines = 0;
     let cut = false;
     for (const text of own.length === 0 ? [] : cluster.log(name)) {
@@ -110,35 +105,23 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
     rules.map((rule) => [`${rule.must ? "must" : "mustNot"} ${patternText(rule)}`, rule.must ? 1 : 0]),
   );
   const figures = { rules: rules.length, lines: found.reduce((sum, one) => sum + one.lines, 0), matches };
+  const result = resultWith({ figures, limits, findings: [] });
   if (broken.length > 0) {
-    const summary = broken
-      .map(
-        ({ rule, broken: nodes }) =>
-          `the log of ${names(nodes)} ${rule.must ? "never has" : "has"} ${patternText(rule)}`,
-      )
-      .join("; ");
+    const facts = broken.map(
+      ({ rule, broken: nodes }) => `the log of ${names(nodes)} ${rule.must ? "never has" : "has"} ${patternText(rule)}`,
+    );
     const findings = broken.flatMap(({ rule, own, broken: nodes }) =>
       nodes.flatMap((node) => linesOf(rule, node, own.get(node))),
     );
-    return { outcome: "failed", summary, figures, limits, findings: listed(findings) };
+    return { ...result("failed", facts.join("; ")), findings: listed(findings) };
   }
+  if (unread.length > 0) return result("inconclusive", `the log of ${names(unread)} is empty or could not be read`);
   const cut = searched.flatMap(({ nodes, own }) => nodes.filter((node) => own.get(node)?.cut));
-  if (unread.length === 0 && cut.length > 0) {
-    const summary = `the oldest lines of the log of ${names(cut)} are gone, so matches may be missing`;
-    return { outcome: "inconclusive", summary, figures, limits, findings: [] };
-  }
-  if (unread.length > 0) {
-    const who = names(unread);
-    return {
-      outcome: "inconclusive",
-      summary: `the log of ${who} is empty or could not be read`,
-      figures,
-      limits,
-      findings: [],
-    };
+  if (cut.length > 0) {
+    return result("inconclusive", `the oldest lines of the log of ${names(cut)} are gone, so matches may be missing`);
   }
   const summary = `${counted(figures.lines, "log line")} searched by ${counted(rules.length, "rule")}: all satisfied`;
-  return { outcome: "passed", summary, figures, limits, findings: [] };
+  return result("passed", summary);
 }
 
 function breaks(rule: LogRule, found: EventOf<"log.searched"> | undefined): boolean {

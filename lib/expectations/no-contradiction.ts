@@ -1,10 +1,11 @@
 import type { HeaderId } from "../chain/types.ts";
 import type { SeenEvent } from "../evidence/folds/chain.ts";
 import { foldWipes, type Wipe } from "../evidence/folds/faults.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import { noOptions } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, counted, listed, names, undecided } from "./findings.ts";
+import { listed, undecided } from "./findings.ts";
 
 /**
  * Expects that no node contradicts itself: it must not sign two blocks for one slot, or report a height that its own
@@ -20,30 +21,33 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
   describe: () => ["no leader signs two blocks for one slot, and no node contradicts its own blocks"],
 
   judge({ events }) {
-    const { equivocations, statements, signed, looks } = foldContradictions(events);
+    const signed = signedBlocks(events);
+    const equivocations = equivocationsAmong(signed, events);
+    const statements = events.filter((event) => event.type === "node.contradiction");
+    const looks = events.filter((event) => event.type === "chain.view").length;
     const figures = {
       equivocations: equivocations.length,
       contradictions: statements.length,
-      blocks: signed,
+      blocks: signed.length,
       looks,
     };
     const limits = { equivocations: 0, contradictions: 0 };
     if (equivocations.length + statements.length > 0) {
       const facts = [
-        ...told(equivocations, ({ leader }) => leader, "signed two blocks for one slot", "slot"),
-        ...told(statements, ({ node }) => node, "made false statements about the chain", "time"),
+        ...offenders(equivocations, ({ leader }) => leader, "signed two blocks for one slot", "slot"),
+        ...offenders(statements, ({ node }) => node, "made false statements about the chain", "time"),
       ];
       const findings = listed([...equivocations.map(equivocationText), ...statements.map(statementText)]);
       return { outcome: "failed", summary: facts.join("; "), figures, limits, findings };
     }
     if (looks === 0) return { ...undecided("no node showed its chain"), figures };
-    const summary = `${counted(signed, "signed block")} and ${counted(looks, "look")} at a node's chain without a contradiction`;
+    const summary = `${counted(signed.length, "signed block")} and ${counted(looks, "look")} at a node's chain without a contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
   },
 };
 
 /** Returns `validator-1 signed two blocks for one slot, 3 slots`, or nothing. */
-function told<T>(found: readonly T[], who: (one: T) => string, did: string, noun: string): readonly string[] {
+function offenders<T>(found: readonly T[], who: (one: T) => string, did: string, noun: string): readonly string[] {
   if (found.length === 0) return [];
   return [`${names(found.map(who))} ${did}, ${counted(found.length, noun)}`];
 }
@@ -68,49 +72,29 @@ const SEEN_WITHIN_MS = 5_000;
 interface Equivocation {
   readonly leader: string;
   readonly slot: number;
-  /** In the order in which they were first seen. */
+  /** The conflicting blocks, in the order in which they were first seen. */
   readonly blocks: readonly SeenEvent[];
 }
 
-/** Statements and signatures of nodes that can't all be true. */
-export interface Contradictions {
-  readonly equivocations: readonly Equivocation[];
-  /** Statements of nodes about their chains that their blocks contradict. */
-  readonly statements: readonly EventOf<"node.contradiction">[];
-  /** Number of blocks whose headers show who made them. */
-  readonly signed: number;
-  /** Number of times that a node's statement was compared with its blocks. */
-  readonly looks: number;
+/** Returns the first sighting of each block whose header names its leader. */
+function signedBlocks(events: readonly RunEvent[]): readonly SeenEvent[] {
+  const blocks = new Map<HeaderId, SeenEvent>();
+  for (const event of events) {
+    if (event.type === "block.seen" && event.leader !== undefined && !blocks.has(event.block))
+      blocks.set(event.block, event);
+  }
+  return [...blocks.values()];
 }
 
-/** Finds contradictions in the whole stream, not only in the judged window. */
-function foldContradictions(events: readonly RunEvent[]): Contradictions {
-  const blocks = new Map<HeaderId, SeenEvent>();
-  const bySlot = new Map<string, SeenEvent[]>();
-  const statements: EventOf<"node.contradiction">[] = [];
+function equivocationsAmong(signed: readonly SeenEvent[], events: readonly RunEvent[]): readonly Equivocation[] {
   const wipes = foldWipes(events);
-  const offsets: EventOf<"node.clock">[] = [];
-  let signed = 0;
-  let looks = 0;
-  for (const event of events) {
-    if (event.type === "chain.view") looks++;
-    if (event.type === "node.clock" && event.offsetMs !== 0) offsets.push(event);
-    if (event.type === "node.contradiction") statements.push(event);
-    if (event.type !== "block.seen" || event.leader === undefined || blocks.has(event.block)) continue;
-    blocks.set(event.block, event);
-    signed++;
-    const key = `${event.slot}/${event.leader}`;
-    const known = bySlot.get(key);
-    if (known) known.push(event);
-    else bySlot.set(key, [event]);
-  }
-  const equivocations = [...bySlot.values()].flatMap((found) => {
-    const [first] = found;
-    const last = found.at(-1);
+  const offsets = events.filter((event) => event.type === "node.clock").filter(({ offsetMs }) => offsetMs !== 0);
+  return [...Map.groupBy(signed, ({ slot, leader }) => `${slot}/${leader}`).values()].flatMap((blocks) => {
+    const [first] = blocks;
+    const last = blocks.at(-1);
     if (first?.leader === undefined || !last || first === last || inGoodFaith(first, last, wipes, offsets)) return [];
-    return [{ leader: first.leader, slot: first.slot, blocks: found }];
+    return [{ leader: first.leader, slot: first.slot, blocks }];
   });
-  return { equivocations, statements, signed, looks };
 }
 
 /**
@@ -124,7 +108,7 @@ function inGoodFaith(
   offsets: readonly EventOf<"node.clock">[],
 ): boolean {
   const own = offsets.filter(({ node, t }) => node === first.leader && t <= last.t);
-  // Others accept a block from the future only when its slot has come.
+  // Other nodes don't accept a block from the future until its slot begins.
   const ahead = own.reduce((most, { offsetMs }) => Math.max(most, offsetMs), 0);
   const forgot = wipes.some(
     ({ node, from, to }) => node === first.leader && from <= last.t && first.t <= to + ahead + SEEN_WITHIN_MS,

@@ -1,8 +1,9 @@
+import { atTime, counted, names } from "../evidence/text.ts";
 import { noOptions } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, counted, listed, names, undecided } from "./findings.ts";
+import { listed, undecided } from "./findings.ts";
 
-/** Expects that no node ends unless the run ends it. The whole run counts, not only the judged window. */
+/** Expects that no node exits unless the runner stops it. This covers the whole run, not only the judged window. */
 export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
   kind: "no-unexpected-exit",
   options: noOptions,
@@ -18,7 +19,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
     if (starts === 0) return undecided("nothing to judge: no node was started");
     const ends = events.filter((event) => event.type === "node.ended");
     const unexpected = ends.filter(({ expected }) => !expected);
-    const nodes = [...new Set(unexpected.map(({ node }) => node))];
+    const nodes = unexpected.map(({ node }) => node);
     return {
       outcome: unexpected.length === 0 ? "passed" : "failed",
       summary:

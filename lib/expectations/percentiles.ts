@@ -1,8 +1,8 @@
 import * as v from "valibot";
+import { counted } from "../evidence/text.ts";
 import type { Outcome } from "../model/verdict.ts";
 import { wholeFromOne } from "../plan/limits.ts";
 import type { ExpectationName } from "./built-in.ts";
-import { counted } from "./findings.ts";
 import { keepsTo, type ThresholdLimit } from "./threshold.ts";
 
 /**
@@ -14,9 +14,9 @@ export const minSamples = v.optional(v.nullable(wholeFromOne), null);
 /** A value that contributes to a percentile. */
 export interface Sample {
   readonly value: number;
-  /** Its source and time, for a finding. */
+  /** Describes where and when the sample was taken. */
   readonly of: string;
-  /** The node that took the transaction or blob first. */
+  /** The node that first accepted the transaction or blob. */
   readonly node?: string | undefined;
 }
 
@@ -24,13 +24,13 @@ export interface Sample {
 const WORST = 3;
 
 /** The result of comparing a percentile with its limit. */
-export interface Shown {
+export interface PercentileResult {
   readonly outcome: Outcome;
   /** A remark on the number of samples; empty when there are enough. */
   readonly few: string;
 }
 
-/** The limit of an expectation on a percentile, and the fewest samples for judging it. */
+/** A limit on a percentile, and the minimum number of samples needed to judge it. */
 export interface PercentileLimit {
   readonly of: ExpectationName;
   readonly op: ThresholdLimit["op"];
@@ -39,8 +39,9 @@ export interface PercentileLimit {
 }
 
 /**
- * Compares a percentile with its limit. With too few samples it decides only if further samples couldn't change the result.
- * @param percent null for any other value, which is judged however many samples there are
+ * Compares a percentile with its limit. With too few samples, the result is inconclusive unless more samples couldn't
+ * change it.
+ * @param percent null if the value isn't a percentile, in which case any number of samples is enough
  * @param value the percentile of the samples
  */
 export function judgePercentile(
@@ -48,9 +49,9 @@ export function judgePercentile(
   percent: number | null,
   value: number,
   { of, op, limit, minSamples }: PercentileLimit,
-): Shown {
+): PercentileResult {
   const needed = percent === null ? 0 : (minSamples ?? samplesFor(percent));
-  const judged = (kept: boolean): Shown => ({ outcome: kept ? "passed" : "failed", few: "" });
+  const judged = (kept: boolean): PercentileResult => ({ outcome: kept ? "passed" : "failed", few: "" });
   if (percent === null || samples.length >= needed) return judged(keepsTo(value, op, limit));
   const { least, most } = percentileBounds(samples, percent, needed);
   const kept = keepsTo(most, op, limit);
@@ -73,14 +74,12 @@ export function worstText(
   return worst.map(({ value, of }) => `${text(value)} ${of}`).join(", ");
 }
 
-/**
- * Minimum number of samples for a median. With four samples, the chance that none comes from a slow half is 1 in 16.
- */
-const LEAST_SAMPLES = 5;
+/** A median needs five samples: with four, there is a 1 in 16 chance that all come from the faster half. */
+const MIN_SAMPLES = 5;
 
 /** Returns the number of samples that a percentile needs, so that it isn't simply the largest of them. */
 export function samplesFor(percent: number): number {
-  return Math.max(LEAST_SAMPLES, Math.round(100 / (100 - percent)));
+  return Math.max(MIN_SAMPLES, Math.round(100 / (100 - percent)));
 }
 
 /**

@@ -1,16 +1,16 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { errorText } from "../core/errors.ts";
-import { largest, smallest } from "../core/statistics/extremes.ts";
+import { atTime, duration } from "../evidence/text.ts";
 import type { EventData, EventOf } from "../model/events.ts";
 import type { Prometheus } from "../model/prometheus.ts";
 import type { Outcome } from "../model/verdict.ts";
 import type { Objection } from "../model/workload.ts";
 import { notNegative } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, inWindow, listed } from "./findings.ts";
+import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";
-import { COMPARISONS, keepsTo } from "./threshold.ts";
+import { COMPARISONS, keepsTo, worstValue } from "./threshold.ts";
 
 const rule = v.strictObject({
   query: v.pipe(v.string(), v.minLength(1)),
@@ -24,10 +24,10 @@ type Rule = v.InferOutput<typeof rule>;
 const schema = v.strictObject({ rules: v.optional(v.array(rule), []) });
 
 const INTERVAL_MS = 1_000;
-/** Most series of one answer. Each is recorded every second. */
-const MOST_SERIES = 1_000;
+/** Maximum number of series in a query result. Each one is recorded every second. */
+const MAX_SERIES = 1_000;
 
-/** Expects that no series of a query stays beyond its limit for too long, as an alert of Prometheus does. */
+/** Expects that no series of a query violates its limit for too long, like a Prometheus alerting rule. */
 export const promql: BuiltInExpectation<typeof schema> = {
   kind: "promql",
   options: schema,
@@ -37,7 +37,7 @@ export const promql: BuiltInExpectation<typeof schema> = {
   dependsOnPace: true,
   isMachineTime: () => true,
   figures: ({ rules }) => rules.map(({ query }) => query),
-  margins: (judgement) => comparisonMargins(judgement),
+  margins: comparisonMargins,
   describe: ({ rules }) => rules.map(ruleText),
 
   object({ rules }, { deployer, observability }) {
@@ -66,15 +66,8 @@ export const promql: BuiltInExpectation<typeof schema> = {
 
   judge: inWindow(({ events }, { closedSeq }, { rules }) => {
     const answers = events.filter((event) => event.type === "promql.answered").filter(({ seq }) => seq <= closedSeq);
-    const checked = rules.map((one) => ({
-      ...one,
-      ...check(
-        one,
-        answers.filter(({ query }) => query === one.query),
-      ),
-    }));
-    const outcome =
-      (["failed", "inconclusive"] as const).find((bad) => checked.some((one) => one.outcome === bad)) ?? "passed";
+    const checked = rules.map((one) => ({ ...one, ...check(one, answers) }));
+    const outcome = worstOutcome(checked);
     const decisive = checked.filter((one) => one.outcome === outcome);
     return {
       outcome,
@@ -89,8 +82,8 @@ export const promql: BuiltInExpectation<typeof schema> = {
 async function answerTo(query: string, prometheus: Prometheus): Promise<EventData<"promql.answered">> {
   try {
     const samples = (await prometheus.query(query)).filter(({ value }) => !Number.isNaN(value));
-    if (samples.length > MOST_SERIES)
-      return { query, values: {}, error: `it has ${samples.length} values, but at most ${MOST_SERIES} are recorded` };
+    if (samples.length > MAX_SERIES)
+      return { query, values: {}, error: `it has ${samples.length} values, but at most ${MAX_SERIES} are recorded` };
     const values = samples.map(({ labels: { __name__: name = "", ...labels }, value }) => [
       `${name}{${Object.entries(labels)
         .map(([label, text]) => `${label}=${JSON.stringify(text)}`)
@@ -105,39 +98,32 @@ async function answerTo(query: string, prometheus: Prometheus): Promise<EventDat
 }
 
 function check(
-  { op, limit, forMs }: Rule,
-  answers: readonly EventOf<"promql.answered">[],
+  { query, op, limit, forMs }: Rule,
+  allAnswers: readonly EventOf<"promql.answered">[],
 ): { readonly outcome: Outcome; readonly worst: number | null; readonly texts: readonly string[] } {
+  const answers = allAnswers.filter((answer) => answer.query === query);
   const broken = new Map<string, string>();
   let beyondSince = new Map<string, number>();
   for (const { t, values } of answers.filter(({ error }) => error === null)) {
     const beyond = Object.entries(values).filter(([, value]) => !keepsTo(value, op, limit));
     beyondSince = new Map(beyond.map(([series]) => [series, beyondSince.get(series) ?? t]));
     for (const [series, since] of beyondSince) {
-      const after = t > since ? `, after ${formatDuration(Math.round(t - since))} beyond the limit` : "";
+      const after = t > since ? `, after ${duration(t - since)} beyond the limit` : "";
       if (t - since >= forMs && !broken.has(series))
         broken.set(series, `${series} was ${values[series]} ${atTime(t)}${after}`);
     }
   }
   const useful = answers.filter(({ values }) => Object.keys(values).length > 0);
   const all = useful.flatMap(({ values }) => Object.values(values));
-  const worst = all.length === 0 ? null : op.startsWith(">") ? smallest(all) : largest(all);
+  const worst = worstValue(all, op);
+  const inconclusive = (why: string) => ({ outcome: "inconclusive" as const, worst, texts: [why] });
   if (broken.size > 0) return { outcome: "failed", worst, texts: [...broken.values()] };
   if (2 * useful.length <= answers.length) {
     const why = answers.findLast(({ error }) => error !== null)?.error ?? "no series matched";
-    return {
-      outcome: "inconclusive",
-      worst,
-      texts: [`only ${useful.length} of ${answers.length} answers had a value: ${why}`],
-    };
+    return inconclusive(`only ${useful.length} of ${answers.length} answers had a value: ${why}`);
   }
   const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
-  if (seenMs < forMs)
-    return {
-      outcome: "inconclusive",
-      worst,
-      texts: [`it was observed for only ${formatDuration(Math.round(seenMs))}`],
-    };
+  if (seenMs < forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);
   return { outcome: "passed", worst, texts: [`it was ${worst} at worst`] };
 }
 

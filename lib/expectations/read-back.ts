@@ -9,17 +9,13 @@ import type { RunContext } from "../model/run-context.ts";
 
 type Holder = EventData<"blob.read">["holders"][number];
 
-/** Time limit for a holder to return a share, in ms. */
 const SHARE_TIMEOUT_MS = 5_000;
 /** Sampling uses at most 1 / `SAMPLED_PART` of the time, because large blobs keep nodes busy. */
 const SAMPLED_PART = 5;
 /** Minimum number of blocks on top of a sampled blob. With fewer, a reorganisation may remove it. */
 const SETTLED_BLOCKS = 2;
-/**
- * Maximum number of blobs to read at a time, and of bytes in their shares. With more, nodes are too busy to answer in
- * time.
- */
-const MOST_AT_ONCE = { blobs: 8, bytes: 4 * 2 ** 20 };
+/** Limits on concurrent reads. Beyond them, nodes are too busy to respond in time. */
+const MAX_IN_FLIGHT = { blobs: 8, bytes: 4 * 2 ** 20 };
 
 /**
  * Reads back every blob of the canonical chain. Asks each member of each subnetwork for its share, verifies the shares
@@ -29,19 +25,18 @@ export async function readBack(ctx: RunContext): Promise<void> {
   const unread = [...new Set(includedBlobs(ctx.feed))];
   if (unread.length === 0) return;
   const members = await subnetworks(ctx);
-  // The first blob shows how large they are.
-  for (let atOnce = 1; unread.length > 0; ) {
-    const read = await Promise.all(unread.splice(-atOnce).map((blob) => readBlob(ctx, blob, members)));
+  // Read one blob first, to learn the blob size and choose the batch size.
+  for (let batch = 1; unread.length > 0; ) {
+    const read = await Promise.all(unread.splice(-batch).map((blob) => readBlob(ctx, blob, members)));
     for (const { data } of read) ctx.events.emit("blob.read", data);
     const largest = Math.max(1, ...read.map(({ bytes }) => bytes));
-    atOnce = Math.max(1, Math.min(MOST_AT_ONCE.blobs, Math.floor(MOST_AT_ONCE.bytes / largest)));
+    batch = Math.max(1, Math.min(MAX_IN_FLIGHT.blobs, Math.floor(MAX_IN_FLIGHT.bytes / largest)));
   }
 }
 
 /**
- * Reads blobs back during the drive. After each new block it picks a random blob that is at least {@link
- * SETTLED_BLOCKS} deep, so that each set of holders that faults leave is asked for old and new blobs. Records one
- * `blob.sampled` for each.
+ * Reads blobs back during the drive, and records a `blob.sampled` event for each. After each new block it picks a
+ * random blob that is at least {@link SETTLED_BLOCKS} deep, so both old and new blobs are read while faults are active.
  */
 export async function sampleBlobs(ctx: RunContext): Promise<void> {
   const { clock, driveEnds, events, feed, plan, signal } = ctx;
@@ -59,16 +54,14 @@ export async function sampleBlobs(ctx: RunContext): Promise<void> {
       events.emit("blob.sampled", (await readBlob(ctx, blob, await subnetworks(ctx))).data);
     } catch (thrown) {
       signal.throwIfAborted();
-      // No node could tell who holds shares. A later sample can succeed.
+      // No node returned the subnetwork membership. A later sample may still succeed.
       if (!(thrown instanceof CodedError)) throw thrown;
     }
     await clock.sleep((SAMPLED_PART - 1) * (clock.now() - startedAt), signal);
   }
 }
 
-/**
- * Returns the blobs that messages of the canonical chain refer to, newest first, starting `depth` blocks below the tip.
- */
+/** Returns the blobs in the canonical chain, newest first, skipping the top `depth` blocks. */
 function includedBlobs(feed: BlockFeed, depth = 0): BlobId[] {
   const blobs: BlobId[] = [];
   const highest = feed.head().height - depth;
@@ -132,20 +125,20 @@ async function askHolder(
   name: string,
 ): Promise<{ readonly holder: Holder; readonly share: Share | null }> {
   const { cluster, signal } = ctx;
-  const told = (outcome: Holder["outcome"], share: Share | null = null) => ({
+  const result = (outcome: Holder["outcome"], share: Share | null = null) => ({
     holder: { node: name, share: index, outcome },
     share,
   });
   const node = cluster.node(name);
-  if (node.state === "stopped") return told("unreachable");
+  if (node.state === "stopped") return result("unreachable");
   try {
     const share = await node.client.share(blob, index, { timeoutMs: SHARE_TIMEOUT_MS, signal });
-    if (!share) return told("missing");
+    if (!share) return result("missing");
     const isSound = share.blob === blob && share.index === index && codeOf(ctx).isSound(share);
-    return isSound ? told("good", share) : told("corrupt");
+    return isSound ? result("good", share) : result("corrupt");
   } catch (thrown) {
     signal.throwIfAborted();
     if (!(thrown instanceof CodedError)) throw thrown;
-    return told(thrown.code === "NR-NODE-ANSWER" ? "corrupt" : "unreachable");
+    return result(thrown.code === "NR-NODE-ANSWER" ? "corrupt" : "unreachable");
   }
 }

@@ -6,12 +6,11 @@ import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
 
-/** Time limit for one request, in ms. */
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */
 const READERS = 8;
 /** Maximum number of attempts to read all balances at the same tip. */
-const TRIES = 10;
+const MAX_ATTEMPTS = 10;
 /** Time limit in slots for mempools to become empty, and for the feed to see a tip. */
 const PATIENCE_SLOTS = 10;
 
@@ -51,7 +50,7 @@ async function emptied({ clock, plan, signal }: RunContext, { client }: RunningN
  */
 async function balancesOf(ctx: RunContext, { client, planned }: RunningNode): Promise<EventData<"node.balances">> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal };
-  for (let i = 0; i < TRIES; i++) {
+  for (let i = 0; i < MAX_ATTEMPTS; i++) {
     const { tip } = await client.info(options);
     const balances: Record<string, string | null> = {};
     const left = [...ctx.wallets];
@@ -64,10 +63,13 @@ async function balancesOf(ctx: RunContext, { client, planned }: RunningNode): Pr
     await Promise.all(Array.from({ length: READERS }, reader));
     if ((await client.info(options)).tip === tip) return { node: planned.name, tip, balances };
   }
-  throw new CodedError("NR-RUN-FEED", `the tip of ${planned.name} changed ${TRIES} times while its balances were read`);
+  throw new CodedError(
+    "NR-RUN-FEED",
+    `the tip of ${planned.name} changed ${MAX_ATTEMPTS} times while its balances were read`,
+  );
 }
 
-/** Records the transfers of each block up to these tips, once for each block that has any. */
+/** Records the transfers of every non-empty block up to these tips, once per block. */
 async function recordTransfers(ctx: RunContext, tips: ReadonlySet<HeaderId>): Promise<void> {
   const { feed, clock, plan, signal } = ctx;
   const known = new Set<HeaderId>();

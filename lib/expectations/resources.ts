@@ -1,36 +1,32 @@
 import * as v from "valibot";
 import { largest } from "../core/statistics/extremes.ts";
+import { MIB } from "../evidence/folds/samples.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
-import type { Figure } from "../model/verdict.ts";
 import { positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, inWindow, listed, names, undecided } from "./findings.ts";
-import { recordUsage } from "./look-at-nodes.ts";
+import { conclude, inWindow, listed, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
+import { recordUsage } from "./poll-nodes.ts";
 
 const limit = v.optional(v.nullable(positive), null);
 /** Limits on each node's use of its machine; null means no limit. */
 const schema = v.strictObject({
   /** Processor time over the window, in percent of one core. */
   maxCpuPercent: limit,
-  /** Memory at any time. */
+  /** Peak resident memory. */
   maxResidentMiB: limit,
   /** Memory that is not shared with other processes. */
   maxPrivateMiB: limit,
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** Measures that can be limited, with the option, the name in figures and the unit in messages. */
+/** The measures that can be limited, with their option, their name in figures and their unit in messages. */
 const MEASURES = [
-  { option: "maxCpuPercent", name: "cpuPercent", unit: "% of a core", of: ({ cpuPercent }: NodeUsage) => cpuPercent },
-  {
-    option: "maxResidentMiB",
-    name: "residentMiB",
-    unit: "MiB resident",
-    of: ({ residentMiB }: NodeUsage) => residentMiB,
-  },
-  { option: "maxPrivateMiB", name: "privateMiB", unit: "MiB private", of: ({ privateMiB }: NodeUsage) => privateMiB },
+  { option: "maxCpuPercent", name: "cpuPercent", unit: "% of a core" },
+  { option: "maxResidentMiB", name: "residentMiB", unit: "MiB resident" },
+  { option: "maxPrivateMiB", name: "privateMiB", unit: "MiB private" },
 ] as const;
 
 /** Expects that no node exceeds its resource limits. */
@@ -43,11 +39,7 @@ export const resources: BuiltInExpectation<typeof schema> = {
 
   figures: (options) => limited(options).map(({ name }) => name),
 
-  margins: (judgement) =>
-    marginsOf(
-      judgement,
-      MEASURES.map(({ name, option }) => [name, "at most", option]),
-    ),
+  margins: marginsOf(MEASURES.map(({ name, option }) => [name, "at most", option])),
 
   describe(options) {
     const limits = limited(options).map(({ option, unit }) => `${options[option]} ${unit}`);
@@ -71,31 +63,23 @@ export const resources: BuiltInExpectation<typeof schema> = {
     const nodes = plan.topology.nodes.map(({ name }) => name);
     const unseen = nodes.filter((name) => !usage.has(name));
     if (unseen.length === nodes.length) return undecided("the backend doesn't report the nodes' resource use");
-    const measured = limited(options).map((measure) => {
-      const limit = options[measure.option] ?? Number.POSITIVE_INFINITY;
-      const found = [...usage].map(([node, used]) => ({ node, value: measure.of(used) }));
+    const measured = limited(options).map(({ option, name, unit }) => {
+      const limit = options[option] ?? Number.POSITIVE_INFINITY;
+      const found = [...usage].map(([node, { [name]: value }]) => ({
+        value,
+        text: `${node} used ${value.toFixed(1)} ${unit}, at most ${limit} allowed`,
+      }));
       const most = found.reduce((best, one) => (one.value > best.value ? one : best));
-      return { ...measure, limit, most, over: found.filter(({ value }) => value > limit) };
+      return { option, name, limit, most, over: found.filter(({ value }) => value > limit) };
     });
-    const over = measured.filter((one) => one.over.length > 0);
-    const facts = measured
-      .map(({ most, unit, limit }) => `${most.node} used ${most.value.toFixed(1)} ${unit}, at most ${limit} allowed`)
-      .join("; ");
-    const missing = `${counted(unseen.length, "node")} ${unseen.length === 1 ? "was" : "were"} not measured: ${names(unseen)}; `;
+    const findings = measured.flatMap(({ over }) => over.map(({ text }) => text));
+    const missing = `${counted(unseen.length, "node")} ${unseen.length === 1 ? "was" : "were"} not measured: ${names(unseen)}`;
+    const facts = measured.map(({ most }) => most.text).join("; ");
     return {
-      outcome: over.length > 0 ? "failed" : unseen.length > 0 ? "inconclusive" : "passed",
-      summary: over.length === 0 && unseen.length > 0 ? missing + facts : facts,
-      figures: Object.fromEntries(
-        measured.map(({ name, most }): [string, Figure] => [name, Number(most.value.toFixed(2))]),
-      ),
-      limits: Object.fromEntries(measured.map(({ option, limit }): [string, Figure] => [option, limit])),
-      findings: listed(
-        over.flatMap((one) =>
-          one.over.map(
-            ({ node, value }) => `${node} used ${value.toFixed(1)} ${one.unit}, at most ${one.limit} allowed`,
-          ),
-        ),
-      ),
+      ...conclude(findings.length > 0, unseen.length > 0 ? missing : null, facts),
+      figures: Object.fromEntries(measured.map(({ name, most }) => [name, Number(most.value.toFixed(2))])),
+      limits: Object.fromEntries(measured.map(({ option, limit }) => [option, limit])),
+      findings: listed(findings),
     };
   }),
 };
@@ -108,38 +92,34 @@ function limited(options: Options) {
 interface NodeUsage {
   /** Processor time during the observed time, in percent of one core. */
   readonly cpuPercent: number;
-  /** Highest value of all observations. */
+  /** Peak memory use. */
   readonly residentMiB: number;
   readonly privateMiB: number;
 }
 
-const MIB = 1024 ** 2;
-
-/**
- * Returns the resource use of each observed node. A process that starts within the window is measured from its start.
- */
+/** Returns the resource use of each measured node. A process that starts within the window counts from its start. */
 function foldUsage(events: readonly RunEvent[], window: Window): ReadonlyMap<string, NodeUsage> {
-  const looks = events
+  const samples = events
     .filter((event) => event.type === "node.usage")
     .filter(({ t, seq }) => t >= window.openedAt && seq < window.closedSeq);
   const startedAt = new Map(
     events.filter((event) => event.type === "node.started").map(({ node, start, t }) => [`${node} ${start}`, t]),
   );
   const usage = new Map<string, NodeUsage>();
-  for (const [node, own] of Map.groupBy(looks, (look) => look.node)) {
+  for (const [node, own] of Map.groupBy(samples, (sample) => sample.node)) {
     let cpu = 0;
     let watched = 0;
     let last: EventOf<"node.usage"> | undefined;
-    for (const look of own) {
-      const began = startedAt.get(`${node} ${look.start}`) ?? Number.NEGATIVE_INFINITY;
-      if (last?.start === look.start) {
-        cpu += look.cpuSeconds - last.cpuSeconds;
-        watched += (look.t - last.t) / 1_000;
+    for (const sample of own) {
+      const began = startedAt.get(`${node} ${sample.start}`) ?? Number.NEGATIVE_INFINITY;
+      if (last?.start === sample.start) {
+        cpu += sample.cpuSeconds - last.cpuSeconds;
+        watched += (sample.t - last.t) / 1_000;
       } else if (began >= window.openedAt) {
-        cpu += look.cpuSeconds;
-        watched += (look.t - began) / 1_000;
+        cpu += sample.cpuSeconds;
+        watched += (sample.t - began) / 1_000;
       }
-      last = look;
+      last = sample;
     }
     if (watched === 0) continue;
     usage.set(node, {

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { type Duration, durationMs } from "../core/duration.ts";
+import { aggregate } from "../evidence/folds/samples.ts";
 import type { ExpectationKind } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import { didYouMean } from "../plan/nearest.ts";
@@ -19,7 +20,7 @@ export function percentOf(over: string): number | null {
   return percent > 0 ? percent : null;
 }
 
-/** Resource usage of a node, measured in each sample. */
+/** The measures in each sample of a node's resource usage. */
 export const USAGE_MEASURES = ["cpuPercent", "residentMiB", "privateMiB"] as const;
 export type UsageMeasure = (typeof USAGE_MEASURES)[number];
 
@@ -39,8 +40,10 @@ const METRIC = /^[a-zA-Z_:][\w:]*(?:\{[^}]*\})?$/;
 const MEMBER = /^([A-Za-z0-9][\w-]*)\.(\w+)$/;
 const FIGURE = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
 const FORM = /^\s*(.+?)\s*(<=|>=|<|>|==)\s*(-?\d+(?:\.\d+)?)\s*(ms|s|m|h)?\s*$/;
-const HINT =
-  'Write "transaction-inclusion.inclusionP99Ms < 10s", "max(mempool_transactions_pending) <= 100", "max(resources.residentMiB) < 300" or, for a metric of a custom workload "reads", "p99(reads.readMs) < 200ms".';
+const MALFORMED: ThresholdRefusal = {
+  message: "is not a threshold",
+  hint: 'Write "transaction-inclusion.inclusionP99Ms < 10s", "max(mempool_transactions_pending) <= 100", "max(resources.residentMiB) < 300" or, for a metric of a custom workload "reads", "p99(reads.readMs) < 200ms".',
+};
 
 /** The reason why a text is not a valid threshold. */
 interface ThresholdRefusal {
@@ -50,10 +53,13 @@ interface ThresholdRefusal {
 
 export const COMPARISONS = ["<", "<=", ">", ">=", "=="] as const;
 
-/** The end of a subject that is about one node. Other figures may end in the same words, as part of their names. */
+/**
+ * Matches the suffix `on NODE`. It applies only to functions and latencies, because other figures may have "on" in
+ * their names.
+ */
 const ON_NODE = /(?<=\)|\.inclusion\w+Ms) +on +(\S+)$/;
 
-/** Returns the only node that a subject is about; undefined if it is about all. */
+/** Returns the node that a subject is restricted to, if any. */
 export function nodeOf(subject: string): string | undefined {
   return ON_NODE.exec(subject)?.[1];
 }
@@ -64,19 +70,19 @@ export function whyNotOnNode(subject: string, { topology }: Plan): ThresholdRefu
   const names = topology.nodes.map(({ name }) => name);
   return node === undefined || names.includes(node)
     ? undefined
-    : none(`can't be checked: there is no node ${node}`, node, names);
+    : notFound(`can't be checked: there is no node ${node}`, node, names);
 }
 
-/** Reads the part before the comparison. */
+/** Parses the left-hand side of a threshold. */
 export function readSubject(written: string): ThresholdSubject | ThresholdRefusal {
   const text = written.replace(ON_NODE, "");
   const [, over = "", argument = ""] = CALL.exec(text) ?? [];
   if (over === "") {
     const [, expectation = "", figure = ""] = FIGURE.exec(text) ?? [];
-    return figure === "" ? { message: "is not a threshold", hint: HINT } : { kind: "figure", expectation, figure };
+    return figure === "" ? MALFORMED : { kind: "figure", expectation, figure };
   }
   const [, piece = "", member = ""] = MEMBER.exec(argument) ?? [];
-  if (piece === "" && !METRIC.test(argument)) return { message: "is not a threshold", hint: HINT };
+  if (piece === "" && !METRIC.test(argument)) return MALFORMED;
   const functions = piece === "" || piece === "resources" ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
   if (!functions.includes(over) && percentOf(over) === null) {
     return unknown(`uses the unknown function ${over}`, over, functions);
@@ -92,7 +98,7 @@ function unknown(message: string, name: string, known: readonly string[]): Thres
   return { message, hint: `${didYouMean(name, known)}Available: ${known.join(", ")}.` };
 }
 
-/** One threshold as the plan holds it. */
+/** A threshold as it is stored in the plan. */
 export type ThresholdLimit = {
   readonly subject: string;
   readonly op: (typeof COMPARISONS)[number];
@@ -101,7 +107,7 @@ export type ThresholdLimit = {
 /** Reads `SUBJECT OP NUMBER[UNIT]`. A later check verifies that the plan has the subject. */
 export function readThreshold(text: unknown): { readonly value: ThresholdLimit } | ThresholdRefusal {
   const match = typeof text === "string" ? FORM.exec(text) : null;
-  if (!match) return { message: "is not a threshold", hint: HINT };
+  if (!match) return MALFORMED;
   const [, name = "", op = "", number = "", unit] = match;
   const subject = readSubject(name);
   if ("message" in subject) return subject;
@@ -120,13 +126,8 @@ export function readThreshold(text: unknown): { readonly value: ThresholdLimit }
 
 /** Returns the name of the limited value if it is a time, that is, if it ends in `Ms`; else null. */
 function timeOf(subject: ThresholdSubject): string | null {
-  const name =
-    subject.kind === "figure"
-      ? subject.figure
-      : subject.kind === "sample" && subject.over !== "count"
-        ? subject.metric
-        : "";
-  return name.endsWith("Ms") ? name : null;
+  if (subject.kind === "figure" && subject.figure.endsWith("Ms")) return subject.figure;
+  return subject.kind === "sample" && subject.over !== "count" && subject.metric.endsWith("Ms") ? subject.metric : null;
 }
 
 /** Returns true if the value is within the threshold. */
@@ -136,6 +137,11 @@ export function keepsTo(value: number, op: ThresholdLimit["op"], limit: number):
   if (op === ">") return value > limit;
   if (op === ">=") return value >= limit;
   return value === limit;
+}
+
+/** Returns the value that is closest to violating a limit, or violates it most; null without values. */
+export function worstValue(values: readonly number[], op: ThresholdLimit["op"]): number | null {
+  return aggregate(op.startsWith(">") ? "min" : "max", values);
 }
 
 /**
@@ -155,8 +161,8 @@ const LONGEST = "inclusionMaxMs";
 export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "figures" | "isMachineTime">>;
 
 /**
- * Returns why a threshold can't be checked in this plan. Undefined when it can, or when only the run can tell.
- * @param metrics names of the nodes' metrics; undefined when their kind doesn't know them
+ * Returns why a threshold can't be checked in this plan; undefined if it can, or if that only shows at run time.
+ * @param metrics the names of the nodes' metrics; undefined if the node kind doesn't list them
  */
 export function whyUnknown(
   subject: ThresholdSubject | ThresholdRefusal,
@@ -165,20 +171,12 @@ export function whyUnknown(
   metrics: readonly string[] | undefined,
 ): ThresholdRefusal | undefined {
   if ("message" in subject) return subject;
-  switch (subject.kind) {
-    case "figure":
-      return whyNoFigure(subject, plan, factories);
-    case "metric": {
-      const name = parseSelector(subject.metric)?.name ?? subject.metric;
-      return metrics && !metrics.includes(name)
-        ? none(`is about the metric ${name}, which no node shows`, name, metrics)
-        : undefined;
-    }
-    case "sample":
-      return whyNoSample(subject, plan);
-    default:
-      return undefined;
-  }
+  if (subject.kind === "figure") return whyNoFigure(subject, plan, factories);
+  if (subject.kind === "sample") return whyNoSample(subject, plan);
+  if (subject.kind === "usage") return undefined;
+  const name = parseSelector(subject.metric)?.name ?? subject.metric;
+  if (!metrics || metrics.includes(name)) return undefined;
+  return notFound(`is about the metric ${name}, which no node shows`, name, metrics);
 }
 
 function whyNoFigure(
@@ -191,16 +189,17 @@ function whyNoFigure(
   if (!piece) {
     const names = others.map(({ name }) => name);
     const message = `can't be checked: the plan has no expectation ${expectation}`;
-    if (!factories.has(expectation)) return none(message, expectation, [...new Set([...names, ...factories.keys()])]);
+    if (!factories.has(expectation))
+      return notFound(message, expectation, [...new Set([...names, ...factories.keys()])]);
     return { message, hint: `Have the plan judge ${expectation} too; it judges ${names.join(", ")}.` };
   }
-  // Only the run can show the figures of a custom expectation.
+  // The figures of a custom expectation are only known at run time.
   const factory = piece.custom ? undefined : factories.get(piece.kind);
   const figures = factory?.figures(v.parse(factory.options, piece.options));
   if (!figures || figures.includes(figure)) return undefined;
   // An expectation with latencies can be limited at any percentile.
   if (figures.includes(LONGEST) && latencyPercent(figure)) return undefined;
-  return none(`can't be checked: ${expectation} has no figure ${figure}`, figure, figures);
+  return notFound(`can't be checked: ${expectation} has no figure ${figure}`, figure, figures);
 }
 
 function whyNoSample(
@@ -211,11 +210,8 @@ function whyNoSample(
   const pieces = own.filter((one) => one.name === name);
   if (pieces.length === 0) {
     const message = `is about ${name}, but the plan has no custom workload or expectation of that name`;
-    return none(
-      message,
-      name,
-      own.map((one) => one.name),
-    );
+    const known = own.map((one) => one.name);
+    return notFound(message, name, known);
   }
   const declared = pieces.flatMap(({ metrics }) => metrics ?? []);
   if (declared.includes(metric)) return undefined;
@@ -225,10 +221,10 @@ function whyNoSample(
       hint: `Give ${name} metrics: ["${metric}"].`,
     };
   }
-  return none(`is about the metric ${metric}, which ${name} doesn't declare`, metric, declared);
+  return notFound(`is about the metric ${metric}, which ${name} doesn't declare`, metric, declared);
 }
 
-function none(message: string, name: string, known: readonly string[]): ThresholdRefusal {
+function notFound(message: string, name: string, known: readonly string[]): ThresholdRefusal {
   if (known.length === 0) return { message, hint: "There is none; leave the threshold out." };
   return { message, hint: `${didYouMean(name, known)}There are ${known.join(", ")}.` };
 }

@@ -1,24 +1,24 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { largest, smallest } from "../core/statistics/extremes.ts";
-import { aggregate, metricSamples, recordedSamples, usageSamples } from "../evidence/folds/samples.ts";
+import { aggregate, metricSamples, usageSamples } from "../evidence/folds/samples.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { atTime } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import type { Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { atTime, inWindow, listed } from "./findings.ts";
-import { recordMetrics, recordUsage } from "./look-at-nodes.ts";
+import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";
 import {
   judgePercentile,
   minSamples,
   type PercentileLimit,
+  type PercentileResult,
   type Sample,
-  type Shown,
   worstText,
 } from "./percentiles.ts";
+import { recordMetrics, recordUsage } from "./poll-nodes.ts";
 import {
   COMPARISONS,
   type Known,
@@ -30,6 +30,7 @@ import {
   type ThresholdSubject,
   whyNotOnNode,
   whyUnknown,
+  worstValue,
 } from "./threshold.ts";
 
 const subject = v.pipe(v.string(), v.minLength(1));
@@ -53,14 +54,12 @@ interface Checked {
   readonly outcome: Outcome;
   readonly text: string;
   readonly value: Figure;
-  /** The samples that are closest to the limit or beyond it; absent when the limit is kept. */
+  /** Describes the worst samples; absent if the check passed. */
   readonly worst?: string;
 }
 
 /** Functions that return the samples behind an expectation's latency figures, by kind. */
 export type Latencies = ReadonlyMap<string, (evidence: Evidence, window: Window) => readonly Sample[]>;
-
-type NodeSubject = Extract<ThresholdSubject, { kind: "metric" | "usage" }>;
 
 /**
  * Expects that figures of other expectations, metrics of nodes and of custom workloads or expectations, and the nodes'
@@ -79,7 +78,7 @@ export function createThresholds(
     needsChain: false,
     dependsOnPace: true,
     formerly: { minSamples: 1 },
-    isMachineTime: ({ limits }, path) => !isOfChain(limits, Number(path.split(".")[1]), factories),
+    isMachineTime: ({ limits }, path) => !scalesWithSlots(limits, Number(path.split(".")[1]), factories),
     figures: () => [],
 
     margins: (judgement) => comparisonMargins(judgement, topicOf),
@@ -102,33 +101,31 @@ export function createThresholds(
     },
 
     async observe(ctx, { limits }) {
-      const subjects = limits.map(({ subject }) => readSubject(subject));
-      const metrics = subjects.flatMap((subject) =>
-        "kind" in subject && subject.kind === "metric" ? subject.metric : [],
-      );
-      // If the plan has the expectation on resources, that one already records the usage.
-      const looks =
-        subjects.some((subject) => "kind" in subject && subject.kind === "usage") &&
+      const subjects = limits.map(({ subject }) => readSubject(subject)).filter((subject) => "kind" in subject);
+      const metrics = subjects.flatMap((subject) => (subject.kind === "metric" ? subject.metric : []));
+      // The resources expectation already records the usage, if the plan has it.
+      const needsUsage =
+        subjects.some(({ kind }) => kind === "usage") &&
         !ctx.plan.expectations.some(({ kind }) => kind === "resources");
-      await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), looks && recordUsage(ctx)]);
+      await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), needsUsage && recordUsage(ctx)]);
     },
 
     judge: inWindow((evidence, window, { limits, minSamples }) => {
-      const checked = limits.map((limit) => check(limit, minSamples, evidence, window, latencies));
-      const worst = (["failed", "inconclusive"] as const).find((one) => checked.some(({ outcome }) => outcome === one));
-      const told = checked.filter(({ outcome }) => worst === undefined || outcome === worst).map(({ text }) => text);
+      const checked = limits.map((limit) => check(limit, { evidence, window, minSamples, latencies }));
+      const outcome = worstOutcome(checked);
+      const texts = checked.filter((one) => one.outcome === outcome).map(({ text }) => text);
       return {
-        outcome: worst ?? "passed",
-        summary: told.join("; "),
+        outcome,
+        summary: texts.join("; "),
         figures: Object.fromEntries(limits.map(({ subject }, i) => [subject, checked[i]?.value ?? null])),
         limits: Object.fromEntries(limits.map((limit) => [`${limit.subject} ${limit.op}`, limitOf(limit)])),
-        findings: listed([...told, ...checked.flatMap(({ worst }) => worst ?? [])]),
+        findings: listed([...texts, ...checked.flatMap(({ worst }) => worst ?? [])]),
       };
     }),
   };
 }
 
-/** The culprits of other expectations' figures, by the beginning of a threshold's subject. */
+/** Maps the prefix of a threshold's subject to the topic that lists its culprits. */
 const TOPICS = [
   ["transaction-inclusion.inclusion", "slow-transactions"],
   ["data-availability.inclusion", "slow-blobs"],
@@ -142,10 +139,10 @@ function topicOf(subject: string): Topic | undefined {
 }
 
 /**
- * Returns true if a threshold limits a time that depends on slots. Figures of custom expectations can be anything, so they
- * don't count.
+ * Returns true if threshold `i` limits a time that scales with the slot length. That is unknown for custom
+ * expectations, so their figures don't count.
  */
-function isOfChain(limits: Json | undefined, i: number, factories: Known): boolean {
+function scalesWithSlots(limits: Json | undefined, i: number, factories: Known): boolean {
   const limit = Array.isArray(limits) ? (limits[i] as { readonly subject?: Json } | undefined) : undefined;
   const subject = readSubject(typeof limit?.subject === "string" ? limit.subject : "");
   if (!("kind" in subject) || subject.kind !== "figure") return false;
@@ -153,65 +150,62 @@ function isOfChain(limits: Json | undefined, i: number, factories: Known): boole
   return of !== undefined && !of.isMachineTime?.({}, "");
 }
 
-function check(
-  limit: ThresholdLimit,
-  minSamples: number | null,
-  evidence: Evidence,
-  window: Window,
-  latencies: Latencies,
-): Checked {
+/** The inputs that all threshold checks of a judgement share. */
+interface Context {
+  readonly evidence: Evidence;
+  readonly window: Window;
+  readonly minSamples: number | null;
+  readonly latencies: Latencies;
+}
+
+type Subject<Kind> = Extract<ThresholdSubject, { kind: Kind }>;
+
+function check(limit: ThresholdLimit, context: Context): Checked {
   const subject = readSubject(limit.subject);
   if ("message" in subject) return undecided(limit, subject.message);
-  if (subject.kind === "metric" || subject.kind === "usage")
-    return checkNodes(limit, subject, minSamples, evidence, window);
-  if (subject.kind === "sample") {
-    const samples = recordedSamples(evidence.events, subject.piece, subject.metric).filter(({ node }) =>
-      appliesTo(limit, node),
-    );
-    const value = aggregate(
-      subject.over,
-      samples.map((one) => one.value),
-    );
-    if (value === null) return undecided(limit, `${subject.piece} recorded none`);
-    const told = samples.map((one) => ({
-      value: one.value,
-      of: one.node === undefined ? atTime(one.t) : `${one.node} ${atTime(one.t)}`,
-    }));
-    return held(limit, minSamples, value, percentOf(subject.over), told);
-  }
-  const judged = evidence.judgementOf(subject.expectation);
+  if (subject.kind === "figure") return checkFigure(limit, subject, context);
+  return subject.kind === "sample" ? checkSamples(limit, subject, context) : checkNodes(limit, subject, context);
+}
+
+function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"figure">, context: Context): Checked {
+  const { evidence, window, latencies } = context;
+  const judged = evidence.judgementOf(expectation);
   if (!judged) return undecided(limit, "the plan has no such expectation");
-  const percent = latencyPercent(subject.figure);
-  const samples =
-    percent === undefined
-      ? undefined
-      : latencies
-          .get(subject.expectation)?.(evidence, window)
-          .filter(({ node }) => appliesTo(limit, node));
-  const figure = judged.figures[subject.figure];
+  const percent = latencyPercent(figure);
+  const all = percent === undefined ? undefined : latencies.get(expectation)?.(evidence, window);
+  const samples = all?.filter(({ node }) => appliesTo(limit, node));
+  const recorded = judged.figures[figure];
   const values = samples?.map(({ value }) => value);
-  const isRecorded = figure !== undefined && nodeOf(limit.subject) === undefined;
-  const value = isRecorded || !values ? figure : aggregate(`p${percent ?? 100}`, values);
+  const isRecorded = recorded !== undefined && nodeOf(limit.subject) === undefined;
+  const value = isRecorded || !values ? recorded : aggregate(`p${percent ?? 100}`, values);
   const known = Object.keys(judged.figures).join(", ") || "none";
   if (value === undefined) return undecided(limit, `the known figures are ${known}`);
   if (typeof value !== "number") return undecided(limit, `the figure is ${value}`);
-  if (!samples) return held(limit, minSamples, value, null, []);
-  return held(limit, minSamples, value, percent ?? null, samples);
+  return checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
 }
 
-/**
- * Checks a value against its limit.
- * @param samples the samples behind the value; empty when unknown
- */
-function held(
+/** Checks a metric that a custom workload or expectation recorded. All of its samples count, even outside the window. */
+function checkSamples(limit: ThresholdLimit, { over, piece, metric }: Subject<"sample">, context: Context): Checked {
+  const samples = context.evidence.events
+    .filter((event) => event.type === "metric.recorded")
+    .filter(({ by, name, node }) => by === piece && name === metric && appliesTo(limit, node))
+    .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `${node} ${atTime(t)}` }));
+  const values = samples.map((one) => one.value);
+  const value = aggregate(over, values);
+  if (value === null) return undecided(limit, `${piece} recorded none`);
+  return checkValue(limit, value, percentOf(over), samples, context);
+}
+
+/** @param samples the samples behind the value; empty if they are unknown */
+function checkValue(
   limit: ThresholdLimit,
-  minSamples: number | null,
   value: number,
   percent: number | null,
   samples: readonly Sample[],
+  context: Context,
 ): Checked {
   const values = samples.map((one) => one.value);
-  const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, minSamples));
+  const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
   const text = `${limitText(limit)}: it was ${valueText(limit, value)}${few && ` ${few}`}`;
   if (outcome === "passed" || samples.length === 0) return { outcome, text, value };
   const furthest = worstText(samples, limit.op, (one) => valueText(limit, one));
@@ -222,45 +216,36 @@ function undecided(limit: ThresholdLimit, why: string, value: Figure = null): Ch
   return { outcome: "inconclusive", text: `${limitText(limit)}: ${why}`, value };
 }
 
-/** Checks the limit on every node, and names those that exceed it. */
-function checkNodes(
-  limit: ThresholdLimit,
-  subject: NodeSubject,
-  minSamples: number | null,
-  evidence: Evidence,
-  window: Window,
-): Checked {
+/** Checks the limit on every node, and names those that violate it. */
+function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">, context: Context): Checked {
+  const { evidence, window } = context;
   const samples =
     subject.kind === "metric"
       ? metricSamples(evidence.events, subject.metric, window)
       : usageSamples(evidence.events, subject.measure, window);
-  const found: { readonly node: string; readonly value: number; readonly shown: Shown }[] = [];
+  const found: (PercentileResult & { readonly node: string; readonly value: number })[] = [];
   const missing: string[] = [];
-  const judgedBy = percentileLimit(limit, minSamples);
+  const judgedBy = percentileLimit(limit, context);
   for (const { name: node } of evidence.plan.topology.nodes.filter(({ name }) => appliesTo(limit, name))) {
     const own = samples.get(node) ?? [];
     const value = aggregate(subject.over, own);
     if (value === null) missing.push(node);
-    else found.push({ node, value, shown: judgePercentile(own, percentOf(subject.over), value, judgedBy) });
+    else found.push({ node, value, ...judgePercentile(own, percentOf(subject.over), value, judgedBy) });
   }
   const values = found.map(({ value }) => value);
-  const outside = found.filter(({ shown }) => shown.outcome === "failed");
-  const open = found.filter(({ shown }) => shown.outcome === "inconclusive");
-  const told = (list: typeof found) =>
-    list.map(({ node, value }) => `${valueText(limit, value)} on ${node}`).join(", ");
-  // The figure is the value that is closest to the limit or furthest beyond it.
-  const value = values.length === 0 ? null : limit.op.startsWith(">") ? smallest(values) : largest(values);
-  if (outside.length > 0) return { outcome: "failed", text: `${limitText(limit)}: it was ${told(outside)}`, value };
-  if (missing.length > 0) {
+  const value = worstValue(values, limit.op);
+  const outcome = worstOutcome(found);
+  if (outcome !== "failed" && missing.length > 0) {
     const why =
       subject.kind === "usage" && found.length === 0
         ? "the backend doesn't report the nodes' resource use"
         : `${missing.join(", ")} did not show it`;
     return undecided(limit, why, value);
   }
-  const [few] = open;
-  if (few) return undecided(limit, `it was ${told(open)} ${few.shown.few}`, value);
-  return { outcome: "passed", text: `${limitText(limit)}: it was ${told(found)}`, value };
+  const decisive = found.filter((one) => one.outcome === outcome);
+  const perNode = decisive.map((one) => `${valueText(limit, one.value)} on ${one.node}`).join(", ");
+  const few = decisive[0]?.few ?? "";
+  return { outcome, text: `${limitText(limit)}: it was ${perNode}${few && ` ${few}`}`, value };
 }
 
 function appliesTo({ subject }: ThresholdLimit, node: string | undefined): boolean {
@@ -272,7 +257,7 @@ function valueText(limit: ThresholdLimit, value: number): string {
   return "limitMs" in limit ? formatDuration(rounded) : String(rounded);
 }
 
-function percentileLimit(limit: ThresholdLimit, minSamples: number | null): PercentileLimit {
+function percentileLimit(limit: ThresholdLimit, { minSamples }: Context): PercentileLimit {
   return { of: "thresholds", op: limit.op, limit: limitOf(limit), minSamples };
 }
 

@@ -1,22 +1,28 @@
 import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { binomialAtLeast } from "../core/statistics/binomial.ts";
 import type { ChainEvidence, SeenEvent } from "../evidence/folds/chain.ts";
 import type { TxLife } from "../evidence/folds/transactions.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { smallestPassing } from "../evidence/judgement/bisect.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { atTime, counted, names, percentOf, percentText } from "./findings.ts";
+import { percentOf, percentText } from "./findings.ts";
+
+export function txName({ tx, workload, n }: TxLife): string {
+  return `transaction ${tx} (${workload} ${n})`;
+}
 
 /**
  * Explains why an accepted transaction is not in the chain at the end of the settle stage, as far as the events show.
- * @param ends all ends of nodes within the window
+ * @param ends all node exits before the window closed
  */
 export function explainLoss(life: TxLife, ends: readonly EventOf<"node.ended">[], chain: ChainEvidence): string {
-  const what = `transaction ${life.tx} (${life.workload} ${life.n})`;
-  const nodes = [...new Set(life.acceptances.map(({ node }) => node))];
+  const nodes = life.acceptances.map(({ node }) => node);
   const acceptedAt = life.acceptances[0]?.t ?? life.intended;
-  const accepted = `${what} was accepted by ${names(nodes)} ${atTime(acceptedAt)}`;
+  const accepted = `${txName(life)} was accepted by ${names(nodes)} ${atTime(acceptedAt)}`;
   if (life.orphanedIn.length > 0) {
     const blocks = life.orphanedIn.map((id) => `${id} at height ${chain.blocks.get(id)?.height}`);
     return `${accepted} and included in ${names(blocks)}, which left the chain; no later block has it`;
@@ -32,14 +38,14 @@ export function explainLoss(life: TxLife, ends: readonly EventOf<"node.ended">[]
 
 /** Explains why no node accepted a transaction. */
 export function explainRefusal(life: TxLife): string {
-  const reasons = new Map<string, string[]>();
-  for (const { node, reason } of life.refusals) reasons.set(reason, [...(reasons.get(reason) ?? []), node]);
-  const told = [...reasons].map(([reason, nodes]) => `${names(nodes)}: ${reason}`);
-  if (told.length === 0) told.push(`${names(life.askedOf)} gave no answer`);
-  return `transaction ${life.tx} (${life.workload} ${life.n}) was never accepted; ${told.join("; ")}`;
+  const answers = [...Map.groupBy(life.refusals, ({ reason }) => reason)].map(
+    ([reason, refusals]) => `${names(refusals.map(({ node }) => node))}: ${reason}`,
+  );
+  if (answers.length === 0) answers.push(`${names(life.askedOf)} gave no answer`);
+  return `${txName(life)} was never accepted; ${answers.join("; ")}`;
 }
 
-/** Maximum probability of accusing a node that drops no more than is allowed. */
+/** Maximum probability of blaming a node whose true drop rate is within the limit. */
 const FALSE_ALARM = 1e-6;
 
 /** A transaction that a node accepted but neither forwarded nor put into its own block. */
@@ -64,7 +70,7 @@ export interface Dropper {
  * for it and no block contains it yet.
  *
  * A due transaction counts as dropped only if two observations confirm it: the node's block doesn't contain it, and
- * later another node accepts it as new, or no block ever contains it. The node must have been under no fault in that
+ * later another node accepts it as new, or no block ever contains it. No fault may have affected the node in that
  * time, and no other block may contain the transaction. A node is reported when chance hardly explains the number of
  * dropped transactions, given the allowed percentage.
  */
@@ -97,9 +103,7 @@ export function droppersOf(
       if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
       // Another block had it, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
-      const own = dropped.get(node) ?? [];
-      own.push({ life, block, newTo: again?.node ?? null });
-      dropped.set(node, own);
+      getOrMake(dropped, node, () => []).push({ life, block, newTo: again?.node ?? null });
     }
   }
   return [...dropped].flatMap(([node, lives]) => {
@@ -111,27 +115,19 @@ export function droppersOf(
 
 /** Returns the first block of a later slot. `blocks` must be sorted by slot. */
 function firstAfter(blocks: readonly SeenEvent[], slot: number): SeenEvent | undefined {
-  let low = 0;
-  let high = blocks.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((blocks[middle]?.slot ?? 0) > slot) high = middle;
-    else low = middle + 1;
-  }
-  return blocks[low];
+  const position = smallestPassing((n) => (blocks[n - 1]?.slot ?? Number.POSITIVE_INFINITY) > slot);
+  return blocks[position - 1];
 }
 
-/** Returns `validator-1 dropped 12 of 14 transactions that it had accepted and its blocks should have held (...)`. */
 export function dropperText({ node, due, dropped }: Dropper, maxPercent: number): string {
   const part = percentText(percentOf(dropped.length, due));
   return `${node} dropped ${dropped.length} of ${due} transactions that it had accepted and its blocks should have held (${part}, at most ${maxPercent} % allowed)`;
 }
 
-/** Describes each dropped transaction. */
 export function dropTexts({ node, dropped }: Dropper): readonly string[] {
   return dropped.map(({ life, block, newTo }) => {
     const at = life.acceptances.find((one) => one.node === node)?.t ?? life.intended;
     const after = newTo === null ? "no other node ever took it" : `it was new to ${newTo} afterwards`;
-    return `transaction ${life.tx} (${life.workload} ${life.n}) was accepted by ${node} ${atTime(at)} and is not in its block ${block.block} of slot ${block.slot}; ${after}`;
+    return `${txName(life)} was accepted by ${node} ${atTime(at)} and is not in its block ${block.block} of slot ${block.slot}; ${after}`;
   });
 }

@@ -1,15 +1,17 @@
 import * as v from "valibot";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { generatorHealth } from "../evidence/folds/generator-health.ts";
+import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
+import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { percent, positive } from "../plan/limits.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, healthFindings, inWindow, listed, percentOf, percentText } from "./findings.ts";
-import { LATENCY_BOUNDS, latencyOf, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
+import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./findings.ts";
+import { unhealthyGenerators } from "./generator-health.ts";
+import { LATENCY_BOUNDS, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
 import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
 import { droppersOf, dropperText, dropTexts, explainLoss, explainRefusal } from "./transaction-fate.ts";
@@ -20,31 +22,28 @@ const latencyLimit = v.optional(v.nullable(positive), null);
 
 /** Accepted transactions are in the chain, and few were refused. */
 const schema = v.strictObject({
-  /** Lowest share of the accepted transactions that the chain must contain. */
+  /** Minimum percentage of accepted transactions that must be in the chain. */
   minIncludedPercent: v.optional(percent, 100),
-  /** Highest share of the transactions that all nodes may refuse. */
+  /** Maximum percentage of transactions that may be refused by every node. */
   maxRefusedPercent: v.optional(percent, 1),
-  /** Highest share of the accepted transactions that a single node may drop. */
+  /** Maximum percentage of its accepted transactions that a node may drop. */
   maxDroppedPercent: v.optional(percent, 1),
-  /** Highest share of the starts that may be missed or over a slot late. With more, the run is `inconclusive`. */
-  maxMissedOrLatePercent: v.optional(percent, 1),
+  /** Maximum percentage of starts that may be missed or over a slot late. Above it, the run is `inconclusive`. */
+  maxMissedOrLatePercent: v.optional(percent, MAX_UNHEALTHY_PERCENT),
   /** Limits on the time until inclusion; null means none. */
   p50Ms: latencyLimit,
   p90Ms: latencyLimit,
-  // It came later than the others. Without a default, plans that don't set it keep their digests.
+  // This option was added later. It has no default, so that the digests of existing plans don't change.
   p95Ms: v.optional(v.nullable(positive)),
   p99Ms: latencyLimit,
   p999Ms: latencyLimit,
   maxMs: latencyLimit,
-  /** Transactions that a percentile needs; null means automatic. */
+  /** Minimum number of transactions for judging a percentile; null means automatic. */
   minSamples,
 });
 type Options = v.InferOutput<typeof schema>;
 
-/**
- * Expects that accepted transactions are in the chain at the end of the settle stage, and that nodes refuse few
- * transactions.
- */
+/** Expects that accepted transactions are in the chain by the end of the settle stage, and that few are refused. */
 export const transactionInclusion: BuiltInExpectation<typeof schema> = {
   kind: "transaction-inclusion",
   options: schema,
@@ -74,12 +73,11 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     "invalidNotRefused",
   ],
 
-  margins: (judgement) =>
-    marginsOf(judgement, [
-      ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
-      ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
-      ...LATENCY_BOUNDS,
-    ]),
+  margins: marginsOf([
+    ["includedPercent", "at least", "minIncludedPercent", "lost-transactions"],
+    ["refusedPercent", "at most", "maxRefusedPercent", "refusals"],
+    ...LATENCY_BOUNDS,
+  ]),
 
   describe(limits) {
     const { minIncludedPercent, maxRefusedPercent } = limits;
@@ -94,6 +92,7 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
 };
 
 function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
+  const { minIncludedPercent, maxRefusedPercent, maxDroppedPercent, maxMissedOrLatePercent } = limits;
   const all = foldTransactions(evidence.events, window.closedSeq);
   const lives = all.filter(({ invalid }) => invalid === null);
   const started = lives.filter(({ startedAt }) => startedAt !== null);
@@ -103,43 +102,37 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const lost = accepted.filter(({ block }) => block === null);
   const includedPercent = percentOf(included.length, accepted.length);
   const refusedPercent = percentOf(refused.length, Math.max(1, started.length));
-  const { maxMissedOrLatePercent } = limits;
-  const unhealthy = generatorHealth(all, window.slotMs, maxMissedOrLatePercent).filter(({ healthy }) => !healthy);
+  const unhealthy = unhealthyGenerators(all, window.slotMs, maxMissedOrLatePercent, evidence.events);
   const latencies = latencyFigures(included.map(latencyOf), limits.p95Ms ? [95] : []);
   const slow = slowness(included, latencies, limits);
   const forged = judgeInvalid(evidence, all, window);
   const chain = foldChain(evidence.events, window.closedSeq);
-  const droppers = droppersOf(evidence, window, accepted, chain, limits.maxDroppedPercent);
+  const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent);
 
   const facts = [
-    `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${limits.minIncludedPercent} % needed)`,
-    `${refused.length} of ${started.length} refused by every node asked (at most ${limits.maxRefusedPercent} % allowed)`,
+    `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
+    `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
     ...slow.map(({ text }) => text),
     ...forged.facts,
-    ...droppers.map((dropper) => dropperText(dropper, limits.maxDroppedPercent)),
+    ...droppers.map((dropper) => dropperText(dropper, maxDroppedPercent)),
   ].join("; ");
   const failed =
-    includedPercent < limits.minIncludedPercent ||
-    refusedPercent > limits.maxRefusedPercent ||
-    slow.some(({ outcome }) => outcome === "failed") ||
+    includedPercent < minIncludedPercent ||
+    refusedPercent > maxRefusedPercent ||
+    worstOutcome(slow) === "failed" ||
     droppers.length > 0 ||
     forged.failed;
-  const undecidable =
-    started.length === 0
-      ? "no transaction was sent"
-      : accepted.length === 0
-        ? "no transaction was accepted"
-        : unhealthy.length > 0
-          ? `${counted(unhealthy.length, "workload")} did not keep the planned rate`
-          : slow.some(({ outcome }) => outcome === "inconclusive")
-            ? "too few transactions for a percentile"
-            : forged.undecided;
+  const whyInconclusive = () => {
+    if (started.length === 0) return "no transaction was sent";
+    if (accepted.length === 0) return "no transaction was accepted";
+    if (unhealthy.length > 0) return `${counted(unhealthy.length, "workload")} did not keep the planned rate`;
+    return worstOutcome(slow) === "inconclusive" ? "too few transactions for a percentile" : forged.undecided;
+  };
   const ends = evidence.events
     .filter((event) => event.type === "node.ended")
     .filter((end) => end.seq < window.closedSeq);
   return {
-    outcome: failed ? "failed" : undecidable === null ? "passed" : "inconclusive",
-    summary: undecidable === null || failed ? facts : `${undecidable}; ${facts}`,
+    ...conclude(failed, whyInconclusive(), facts),
     figures: {
       planned: all.length,
       started: started.length,
@@ -156,9 +149,9 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       ...forged.figures,
     },
     limits: {
-      minIncludedPercent: limits.minIncludedPercent,
-      maxRefusedPercent: limits.maxRefusedPercent,
-      maxDroppedPercent: limits.maxDroppedPercent,
+      minIncludedPercent,
+      maxRefusedPercent,
+      maxDroppedPercent,
       maxMissedOrLatePercent,
       ...Object.fromEntries(slow.map(({ limit, ms }) => [limit, ms])),
     },
@@ -168,7 +161,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       ...(slow.some(({ outcome }) => outcome !== "passed") ? [slowestText(included)] : []),
       ...lost.map((life) => explainLoss(life, ends, chain)),
       ...refused.map(explainRefusal),
-      ...healthFindings(unhealthy, evidence.events),
+      ...unhealthy,
     ]),
   };
 }

@@ -1,16 +1,16 @@
 import * as v from "valibot";
 import type { TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure } from "../model/verdict.ts";
 import { TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
-import { atTime, counted, names } from "./findings.ts";
 
-/** The part of a judgement that covers transactions that are invalid on purpose. */
+/** The part of a judgement that covers deliberately invalid transactions. */
 export interface InvalidJudgement {
   readonly failed: boolean;
-  /** Reason for being inconclusive; null if they are conclusive or none was planned. */
+  /** Why this part is inconclusive; null if it is conclusive, or if no invalid transactions were planned. */
   readonly undecided: string | null;
   readonly facts: readonly string[];
   readonly figures: Readonly<Record<string, Figure>>;
@@ -18,9 +18,9 @@ export interface InvalidJudgement {
 }
 
 /**
- * Judges transactions that are invalid on purpose. No block of any branch may contain one. A node may accept one while
- * it can't know better. It must refuse one that is invalid in every state of the ledger, or that conflicts with a block
- * at or below its own LIB.
+ * Judges deliberately invalid transactions. No block on any branch may contain one. A node must refuse one that is
+ * invalid in every ledger state, or that conflicts with a block at or below its LIB. It may accept others, because they
+ * could still become valid.
  */
 export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[], window: Window): InvalidJudgement {
   const planned = plan.workloads.some(
@@ -54,26 +54,30 @@ export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[
       invalidIncluded: included.length,
       invalidNotRefused: wrongly.length,
     },
-    findings: [...included.map(passed), ...wrongly.map(notRefused)],
+    findings: [...included.map(includedText), ...wrongly.map(notRefused)],
   };
 }
 
 /** A node that accepted a transaction that it should have refused. */
-interface WrongYes {
+interface WrongAcceptance {
   readonly life: TxLife;
   readonly node: string;
   readonly t: number;
-  /** Height of its LIB when it received the transaction. */
+  /** Height of the node's LIB when it received the transaction. */
   readonly libHeight: number;
 }
 
-function takenWrongly(events: readonly RunEvent[], sent: readonly TxLife[], untilSeq: number): readonly WrongYes[] {
+function takenWrongly(
+  events: readonly RunEvent[],
+  sent: readonly TxLife[],
+  untilSeq: number,
+): readonly WrongAcceptance[] {
   const suspects = sent.filter(({ refusedFrom, acceptances }) => refusedFrom !== null && acceptances.length > 0);
   if (suspects.length === 0) return [];
   const bySubmission = new Map(suspects.map((life) => [life.tx, life]));
   const libs = new Map<string, number>();
   const asked = new Map<string, number>();
-  const found: WrongYes[] = [];
+  const found: WrongAcceptance[] = [];
   for (const event of events) {
     if (event.seq > untilSeq) break;
     // A restarted node may have lost its disk.
@@ -92,7 +96,7 @@ function takenWrongly(events: readonly RunEvent[], sent: readonly TxLife[], unti
   return found;
 }
 
-function notRefused({ life, node, t, libHeight }: WrongYes): string {
+function notRefused({ life, node, t, libHeight }: WrongAcceptance): string {
   const { tx, workload, n, invalid, refusedFrom } = life;
   const why =
     refusedFrom === 0
@@ -101,12 +105,15 @@ function notRefused({ life, node, t, libHeight }: WrongYes): string {
   return `${node} took the invalid transaction ${tx} (${workload} ${n}, ${invalid}) ${atTime(t)}, ${why}`;
 }
 
-/** Returns whether the node itself refused. Reasons that begin with a code of nomos-run mean that no answer came. */
+/**
+ * Returns whether the node itself refused. A reason that starts with one of our error codes means that it didn't
+ * respond.
+ */
 function isAnswer({ reason }: { readonly reason: string }): boolean {
   return !reason.startsWith("NR-");
 }
 
-function passed(life: TxLife): string {
+function includedText(life: TxLife): string {
   const { tx, workload, n, invalid, block, orphanedIn, acceptances } = life;
   const where = block ? `${block.block} at height ${block.height}` : `${names(orphanedIn)}, which left the chain`;
   const by = acceptances.length > 0 ? names(acceptances.map(({ node }) => node)) : "nobody";

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import { latencyOf, MAX_UNHEALTHY_PERCENT } from "../evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import {
@@ -17,13 +18,13 @@ import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/limits.ts";
 import { figure } from "../plan/shown.ts";
-import { type RateUnit, TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
+import { type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, undecided } from "./findings.ts";
 
 /** The highest rate that a search found. By default, it is judged by the search's own settings. */
 const schema = v.strictObject({
-  /** Share of the transactions that must be included in time; null means the search's. */
+  /** Percentage of transactions that must be included in time; null means the search's. */
   percentile: v.optional(v.nullable(v.pipe(v.number(), v.minValue(1), v.maxValue(99.9))), null),
   /** Time limit for inclusion; null means the search's. */
   withinMs: v.optional(v.nullable(positive), null),
@@ -33,7 +34,7 @@ const schema = v.strictObject({
 type Options = v.InferOutput<typeof schema>;
 
 /** Settings of the search, and the unit of its rates. */
-interface Sought {
+interface SearchSettings {
   readonly search: LimitSearch;
   readonly withinMs: number;
   readonly per: RateUnit;
@@ -51,9 +52,9 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   figures: () => ["low", "high", "probes"],
 
   describe(options, plan) {
-    const sought = soughtIn(plan, options);
-    if (sought === null) return ["no search to judge"];
-    const { search, withinMs, per, atLeast } = sought;
+    const settings = settingsIn(plan, options);
+    if (settings === null) return ["no search to judge"];
+    const { search, withinMs, per, atLeast } = settings;
     const least = atLeast === null ? "" : `, at least ${figure(atLeast)} per ${per}`;
     return [
       `the highest rate at which ${figure(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${figure(100 * search.precision)} % with ${figure(100 * search.confidence)} % confidence${least}`,
@@ -61,48 +62,37 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   },
 
   object(options, plan) {
-    const sought = soughtIn(plan, options);
-    if (sought === null) {
-      return [
-        {
-          code: "NR-PLAN-EXPECTATION",
-          path: "options",
-          message: "transaction-limit has nothing to judge: the plan doesn't search for a limit",
-          hint: "Call findLimit on the transactions, or leave out the expectation.",
-        },
-      ];
+    const settings = settingsIn(plan, options);
+    if (settings === null) {
+      const message = "transaction-limit has nothing to judge: the plan doesn't search for a limit";
+      const hint = "Call findLimit on the transactions, or leave out the expectation.";
+      return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
     }
-    const { search, per, atLeast } = sought;
+    const { search, per, atLeast } = settings;
     if (atLeast === null || atLeast <= search.to) return [];
-    return [
-      {
-        code: "NR-PLAN-EXPECTATION",
-        path: "options.atLeast",
-        message: `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`,
-        hint: `Search up to ${figure(atLeast)} or more, or use an atLeast of ${figure(search.to)} at most.`,
-      },
-    ];
+    const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
+    const hint = `Search up to ${figure(atLeast)} or more, or use an atLeast of ${figure(search.to)} at most.`;
+    return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
   },
 
   judge: inWindow(judge),
 };
 
-function soughtIn(plan: Plan, options: Options): Sought | null {
-  const piece = plan.workloads.find(({ kind, custom }) => kind === "transactions" && !custom);
-  if (!piece) return null;
-  const { limit, per } = v.parse(TransactionsOptionsSchema, piece.options);
-  if (limit === null) return null;
+function settingsIn(plan: Plan, options: Options): SearchSettings | null {
+  const load = transactionsIn(plan);
+  if (!load?.limit) return null;
+  const { limit, per } = load;
   const search = { ...limit, percentile: options.percentile ?? limit.percentile };
   return { search, withinMs: options.withinMs ?? limit.withinMs, per, atLeast: options.atLeast };
 }
 
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
-  const sought = soughtIn(evidence.plan, options);
-  if (sought === null) return undecided("the plan doesn't search for a limit");
-  const { search, withinMs, per, atLeast } = sought;
+  const settings = settingsIn(evidence.plan, options);
+  if (settings === null) return undecided("the plan doesn't search for a limit");
+  const { search, withinMs, per, atLeast } = settings;
   const probes = foldProbes(evidence.events, window, search, withinMs);
   const interval = limitInterval(search, probes);
-  const { outcome, why } = outcomeOf(interval, probes, sought);
+  const { outcome, why } = outcomeOf(interval, probes, settings);
   const aim = `${figure(search.percentile)} % included within ${formatDuration(withinMs)}`;
   return {
     outcome,
@@ -122,15 +112,13 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
 function outcomeOf(
   interval: LimitInterval,
   probes: readonly ProbeEvidence[],
-  { search, per, atLeast }: Sought,
+  { search, per, atLeast }: SearchSettings,
 ): { readonly outcome: Outcome; readonly why: string } {
   const { low, high, closed, contradictory } = interval;
   const between = `${placeOf(low, high)} transactions per ${per}`;
   if (contradictory) {
-    return {
-      outcome: "inconclusive",
-      why: `${figure(low ?? 0)} transactions per ${per} were sustained and ${figure(high ?? 0)} were not: the network changed in between`,
-    };
+    const why = `${figure(low ?? 0)} transactions per ${per} were sustained and ${figure(high ?? 0)} were not: the network changed in between`;
+    return { outcome: "inconclusive", why };
   }
   if (atLeast !== null && high !== null && high <= atLeast) {
     return { outcome: "failed", why: `${between}, but at least ${figure(atLeast)} are required` };
@@ -156,7 +144,9 @@ function openBecause(
   per: RateUnit,
 ): string {
   if (closed) return "the required rate is within this range";
-  const spoilt = probes.find(({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > 1);
+  const spoilt = probes.find(
+    ({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > MAX_UNHEALTHY_PERCENT,
+  );
   if (probes.length === 0) return "the run ended during the first rate";
   if (spoilt) return `the generator could not keep ${figure(spoilt.rate)} per ${per}`;
   const stuck = probes.find(({ event }) => !event.drained);
@@ -181,15 +171,12 @@ interface ProbeEvidence {
   readonly rate: number;
   /** Number of judged transactions, one for each slot. */
   readonly of: number;
-  /** Number of those that a block contained in time. */
+  /** Number of judged transactions that were included in time. */
   readonly inTime: number;
   /** Transactions that the generator itself missed or started more than a slot late, in percent of all counted ones. */
   readonly generatorPercent: number;
   readonly outcome: ProbeOutcome;
 }
-
-/** Maximum percentage of a probe's starts that the generator may spoil. Above it, the probe shows nothing. */
-const MAX_GENERATOR_PERCENT = 1;
 
 /** Judges the probes of every search in the stream, by the given search settings and time limit. */
 function foldProbes(
@@ -208,20 +195,16 @@ function foldProbes(
       ({ intended }) => intended >= event.countFrom && intended < event.countUntil,
     );
     const asked = oneOfEachSlot(counted, window);
-    const inTime = asked.filter((life) => isInTime(life, withinMs)).length;
-    const spoilt = counted.filter((life) => isSpoilt(life, window.slotMs)).length;
+    const inTime = asked.filter((life) => life.block !== null && latencyOf(life) <= withinMs).length;
+    const spoilt = counted.filter((life) => isGeneratorLate(life, window.slotMs)).length;
     const generatorPercent = counted.length === 0 ? 0 : (100 * spoilt) / counted.length;
     const seen = probeOutcome(search, inTime, asked.length);
-    const outcome = generatorPercent <= MAX_GENERATOR_PERCENT ? seen : "undecided";
+    const outcome = generatorPercent <= MAX_UNHEALTHY_PERCENT ? seen : "undecided";
     return { event, rate: event.rate, of: asked.length, inTime, generatorPercent, outcome };
   });
 }
 
-function isInTime({ block, intended }: TxLife, withinMs: number): boolean {
-  return block !== null && block.t - intended <= withinMs;
-}
-
-function isSpoilt({ startedAt, intended, missed, missedByGenerator }: TxLife, slotMs: number): boolean {
+function isGeneratorLate({ startedAt, intended, missed, missedByGenerator }: TxLife, slotMs: number): boolean {
   if (missed !== null) return missedByGenerator;
   return startedAt !== null && startedAt - intended > slotMs;
 }

@@ -1,14 +1,16 @@
 import * as v from "valibot";
+import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
+import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { positive } from "../plan/limits.ts";
 import { figure } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
-import { RATE_UNIT, TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
+import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, inWindow, undecided } from "./findings.ts";
+import { inWindow, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 /** Transactions get into the chain at this rate. */
@@ -29,7 +31,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
   dependsOnPace: true,
   figures: () => ["included", "rate"],
 
-  margins: (judgement) => marginsOf(judgement, [["rate", "at least", "atLeast", "slow-transactions"]]),
+  margins: marginsOf([["rate", "at least", "atLeast", "slow-transactions"]]),
 
   describe({ atLeast, per }) {
     return [`at least ${figure(atLeast)} transactions included per ${per}, on average over the drive`];
@@ -37,43 +39,36 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
 
   object({ atLeast, per }, plan, { blockIntervalMs }) {
     const code = "NR-PLAN-EXPECTATION";
-    const sender = plan.workloads.find(({ kind, custom }) => kind === "transactions" && !custom);
-    if (!sender) {
+    const load = transactionsIn(plan);
+    if (!load) {
       const message = "transaction-throughput has nothing to judge: the plan sends no transactions";
       return [{ code, path: "options", message, hint: "Call transactionsWith, or leave out the expectation." }];
     }
-    const stages = loadStages(v.parse(TransactionsOptionsSchema, sender.options));
+    const stages = loadStages(load);
     const unitMs = per === "second" ? 1_000 : blockIntervalMs;
     const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
     if (sent >= atLeast) return [];
-    return [
-      {
-        code,
-        path: "options.atLeast",
-        message: `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`,
-        hint: `Send more, or use an atLeast below ${figure(sent)}.`,
-      },
-    ];
+    const message = `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`;
+    return [{ code, path: "options.atLeast", message, hint: `Send more, or use an atLeast below ${figure(sent)}.` }];
   },
 
   judge: inWindow(judge),
 };
 
-function judge({ plan, events, occupancy }: Evidence, window: Window, { atLeast, per }: Options): Judgement {
+function judge(evidence: Evidence, window: Window, { atLeast, per }: Options): Judgement {
+  const { events } = evidence;
   const ended = events.find((event) => event.type === "stage.ended" && event.stage === "drive");
   const began = events.find((event) => event.type === "stage.started" && event.stage === "drive");
   const sent = foldTransactions(events, window.closedSeq).filter(({ invalid }) => invalid === null);
   if (!began || !ended || sent.length === 0) return undecided("no transaction was sent");
 
-  const stakes = plan.topology.nodes.map(({ stake }) => stake);
-  const total = stakes.reduce((sum, stake) => sum + stake, 0);
-  const unitMs = per === "second" ? 1_000 : window.slotMs / occupancy(stakes, total);
+  const unitMs = per === "second" ? 1_000 : window.slotMs / fullOccupancy(evidence);
   const rateOf = (count: number) => (count * unitMs) / (ended.t - began.t);
   const included = sent.filter(({ block }) => block !== null && block.t <= ended.t).length;
   const unsent = sent.filter(({ missedByGenerator }) => missedByGenerator).length;
   const rate = rateOf(included);
   const facts = `${counted(included, "transaction")} included during the drive, ${figure(rate)} per ${per} (at least ${figure(atLeast)} needed)`;
-  // The network may have been fast enough for what the generator failed to send.
+  // The network might have reached the rate if the generator had sent everything on time.
   const doubtful = rate < atLeast && rateOf(included + unsent) >= atLeast;
   return {
     outcome: rate >= atLeast ? "passed" : doubtful ? "inconclusive" : "failed",

@@ -1,49 +1,52 @@
-import type { SignedTx, TxHash } from "../chain/types.ts";
+import type { SignedTx } from "../chain/types.ts";
 import { CodedError } from "../core/errors.ts";
 import type { Random } from "../core/random.ts";
 import type { Cluster, RunningNode } from "../model/cluster.ts";
-import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
 
-/** Rounds of asking every running node before a transaction counts as refused. */
+/** A transaction counts as refused once every running node has been tried this many times. */
 const ROUNDS = 5;
-/** Longest wait for a node's answer before the next node is asked. */
+/** How long to wait for a node's response before trying the next node. */
 const CALL_TIMEOUT_MS = 2_000;
 
-export interface Offer {
-  readonly tx: SignedTx;
-  /** The node to ask last, because it accepted the transaction before and lost it. */
+type Network = Pick<RunContext, "clock" | "cluster" | "plan">;
+
+/** The reason why a node didn't accept a transaction. Network errors and timeouts count as refusals. */
+export interface Refusal {
+  readonly refused: string;
+}
+
+interface Offer {
+  /** The node to try last, because it accepted the transaction before and lost it. */
   readonly avoid?: string | undefined;
-  /** Called before each node is asked. */
+  /** Called before each attempt. */
   submitting(node: string): void;
-  /**
-   * Called for each refusal; unreachable and silent nodes refuse too. `final` is true if no other node will be asked.
-   */
+  /** Called for each refusal. `final` is true if no other node will be tried. */
   refused(node: string, reason: string, final: boolean): void;
 }
 
 /**
- * Offers a transaction to the running nodes in random order until one accepts it: up to five rounds, a quarter of a
- * slot apart. A node that already has the transaction accepts it.
- * @returns the node that accepted it, and whether it already had it; null if none accepted it
+ * Tries the running nodes in random order until one accepts: up to five rounds, a quarter of a slot apart.
+ * @returns the node that accepted, with its response; null if none did
  */
-export async function offerTx(
-  ctx: Pick<RunContext, "clock" | "cluster" | "plan">,
+export async function offerToNodes<Accepted extends object>(
+  { clock, cluster, plan }: Network,
   random: Random,
   offer: Offer,
   signal: AbortSignal,
-): Promise<{ readonly node: string; readonly duplicate: boolean } | null> {
+  submit: (node: RunningNode) => Promise<Accepted | Refusal>,
+): Promise<{ readonly node: string; readonly answer: Accepted } | null> {
   for (let round = 1; round <= ROUNDS; round++) {
-    const nodes = inRandomOrder(ctx.cluster, random, offer.avoid);
+    const nodes = inRandomOrder(cluster, random, offer.avoid);
     for (let i = 0; i < nodes.length; i++) {
       const node = nodes[i] as RunningNode;
-      const name = node.planned.name;
+      const { name } = node.planned;
       offer.submitting(name);
-      const answer = await ask(node, offer.tx, signal);
-      if ("duplicate" in answer) return { node: name, duplicate: answer.duplicate };
+      const answer = await submit(node);
+      if (!("refused" in answer)) return { node: name, answer };
       offer.refused(name, answer.refused, round === ROUNDS && i === nodes.length - 1);
     }
-    if (round < ROUNDS) await ctx.clock.sleep(ctx.plan.consensus.slotMs / 4, signal);
+    if (round < ROUNDS) await clock.sleep(plan.consensus.slotMs / 4, signal);
   }
   return null;
 }
@@ -55,22 +58,27 @@ function inRandomOrder(cluster: Cluster, random: Random, avoid: string | undefin
   return nodes;
 }
 
-/** A node's answer to an offered transaction: the reason for a refusal, or whether it already had the transaction. */
-export type Answer = { readonly refused: string } | { readonly duplicate: boolean };
+/** Offers a signed transaction with {@link offerToNodes}. A node that already has it counts as accepting it. */
+export function offerTx(ctx: Network, random: Random, offer: Offer & { readonly tx: SignedTx }, signal: AbortSignal) {
+  return offerToNodes(ctx, random, offer, signal, (node) => submitTo(node, offer.tx, signal));
+}
 
-/** Offers a transaction to one node. */
-export async function ask(node: RunningNode, tx: SignedTx, signal: AbortSignal): Promise<Answer> {
+export async function submitTo(
+  node: RunningNode,
+  tx: SignedTx,
+  signal: AbortSignal,
+): Promise<{ readonly duplicate: boolean } | Refusal> {
   try {
     const answer = await node.client.submit(tx, { timeoutMs: CALL_TIMEOUT_MS, signal });
     return answer.accepted ? { duplicate: answer.duplicate } : { refused: `${answer.status}: ${answer.reason}` };
   } catch (thrown) {
-    signal.throwIfAborted();
-    if (thrown instanceof CodedError) return { refused: `${thrown.code}: ${thrown.message}` };
-    throw thrown;
+    return { refused: requestError(thrown, signal) };
   }
 }
 
-/** Returns the event data for an accepted transaction. */
-export function acceptance(tx: TxHash, node: string, duplicate: boolean): EventData<"tx.accepted"> {
-  return duplicate ? { tx, node, duplicate } : { tx, node };
+/** Describes the error of a failed request. Rethrows aborts and unexpected errors. */
+export function requestError(thrown: unknown, signal: AbortSignal): string {
+  signal.throwIfAborted();
+  if (!(thrown instanceof CodedError)) throw thrown;
+  return `${thrown.code}: ${thrown.message}`;
 }

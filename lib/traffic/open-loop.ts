@@ -1,10 +1,11 @@
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
+import type { RunContext } from "../model/run-context.ts";
 
-/** Starts that a late loop catches up on in a row before it yields, which lets answers and blocks be processed. */
-const MOST_IN_A_ROW = 32;
+/** A loop that is behind schedule yields after this many starts, so that responses and blocks get processed. */
+const MAX_IN_A_ROW = 32;
 
-/** Returns the time of start `n`, from 0, in ms after the beginning; infinite if there is no such start. */
+/** Returns the offset of start `n` (counted from 0) in ms, or infinity if there is no such start. */
 export type Schedule = (n: number) => number;
 
 /** Spaces starts evenly, with the first at time 0. */
@@ -12,7 +13,7 @@ export function steady(intervalMs: number): Schedule {
   return (n) => n * intervalMs;
 }
 
-/** One start of a schedule. */
+/** A scheduled send of one transaction or blob. */
 export interface PlannedStart {
   /** Counts from 0, or continues an earlier schedule. */
   readonly n: number;
@@ -20,8 +21,8 @@ export interface PlannedStart {
   readonly intended: number;
 }
 
-export interface OpenLoopOptions {
-  readonly clock: Clock;
+/** A part of a workload's schedule. */
+export interface Stretch {
   /** Time of start 0. */
   readonly from: number;
   /** Number of the first start if the count continues an earlier schedule; 0 by default. */
@@ -30,26 +31,32 @@ export interface OpenLoopOptions {
   readonly until: number;
   /** Times of the starts, relative to `from`. */
   readonly schedule: Schedule;
-  /** A start that is delayed by more than this is given up. */
+}
+
+export interface OpenLoopOptions extends Stretch {
+  readonly clock: Clock;
+  /** A start that is delayed for longer than this is skipped. */
   readonly patienceMs: number;
   /** Called for each start at its scheduled time. */
   plan(start: PlannedStart): void;
-  /** Makes a start. @returns null if it was made, otherwise the reason why it has to wait */
+  /** Tries to send. @returns null on success, otherwise the reason why the start has to wait */
   begin(start: PlannedStart): string | null;
-  /** Called for each start that was given up. `byGenerator` is true if only the generator's own delay was to blame. */
+  /**
+   * Called for each skipped start. `byGenerator` is true if the generator itself fell behind, with nothing blocking it.
+   */
   miss(start: PlannedStart, why: string, byGenerator: boolean): void;
 }
 
 /**
- * A load generator that keeps its schedule whatever the system under test does. A start that can't be made waits for at
- * most `patienceMs`, and a slow one never postpones the next. This is an open loop; a closed one would slow down with
- * the system and hide its worst latencies.
+ * An open-loop load generator: it keeps its schedule whatever the system under test does. A blocked start waits for at
+ * most `patienceMs`, and a slow one never postpones the next. A closed loop would slow down with the system and hide
+ * its worst latencies.
  */
 export class OpenLoop {
   readonly #options: OpenLoopOptions;
   readonly #waiting: PlannedStart[] = [];
-  /** The reason why the first waiting start, and every one behind it, has to wait; null if nothing holds them up. */
-  #lacks: string | null = null;
+  /** Why the queue of waiting starts is blocked; null if it is not. */
+  #blockedBy: string | null = null;
   #intended = 0;
 
   constructor(options: OpenLoopOptions) {
@@ -61,17 +68,14 @@ export class OpenLoop {
     return this.#intended;
   }
 
-  /**
-   * Follows the schedule to its end, then gives up the starts that are still waiting. Rejects with the signal's reason
-   * if the signal aborts first.
-   */
+  /** Runs the schedule to its end, then skips the starts that are still waiting. Rejects if the signal aborts first. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, from, until, schedule, plan, first = 0 } = this.#options;
     try {
       let inARow = 0;
       for (let at = from + schedule(0); at < until; at = from + schedule(this.#intended)) {
         const early = at - clock.now();
-        if (early > 0 || ++inARow >= MOST_IN_A_ROW) {
+        if (early > 0 || ++inARow >= MAX_IN_A_ROW) {
           await clock.sleep(Math.max(0, early), signal);
           inARow = 0;
         }
@@ -88,7 +92,7 @@ export class OpenLoop {
     }
   }
 
-  /** Makes the waiting starts that can be made now, oldest first. Call it whenever something becomes free. */
+  /** Retries the waiting starts, oldest first. Call it whenever a wallet or channel becomes free. */
   dispatch(): void {
     const { clock, patienceMs, begin } = this.#options;
     for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
@@ -96,16 +100,35 @@ export class OpenLoop {
       if (lateMs > patienceMs) {
         this.#miss(next, `the generator itself was ${formatDuration(lateMs)} late`);
       } else {
-        this.#lacks = begin(next);
-        if (this.#lacks !== null) return;
+        this.#blockedBy = begin(next);
+        if (this.#blockedBy !== null) return;
       }
       this.#waiting.shift();
     }
-    this.#lacks = null;
+    this.#blockedBy = null;
   }
 
-  /** @param otherwise the reason if nothing held the start up */
+  /** @param otherwise the reason to report if nothing blocked the start */
   #miss(start: PlannedStart, otherwise: string): void {
-    this.#options.miss(start, this.#lacks ?? otherwise, this.#lacks === null);
+    this.#options.miss(start, this.#blockedBy ?? otherwise, this.#blockedBy === null);
   }
+}
+
+/** Creates a loop for transactions, which records each start that it schedules or skips. */
+export function transactionLoop(
+  { clock, events, plan }: RunContext,
+  workload: string,
+  options: Stretch & Pick<OpenLoopOptions, "begin"> & Partial<Pick<OpenLoopOptions, "plan">>,
+): OpenLoop {
+  return new OpenLoop({
+    ...options,
+    clock,
+    patienceMs: plan.consensus.slotMs,
+    plan(start) {
+      events.emit("tx.planned", { workload, ...start });
+      options.plan?.(start);
+    },
+    miss: (start, why, generator) =>
+      events.emit("tx.missed", { workload, ...start, why, ...(generator && { generator }) }),
+  });
 }

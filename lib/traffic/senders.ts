@@ -1,30 +1,23 @@
 import { blake2b256 } from "../chain/blake2b.ts";
 import type { TxHash } from "../chain/types.ts";
 import { bytesToHex } from "../core/bytes.ts";
-import { CodedError } from "../core/errors.ts";
-import type { Random } from "../core/random.ts";
 import { TaskSet } from "../core/task-set.ts";
-import { waitFor } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { BlockFeed, HeadChange } from "../model/feed.ts";
 import type { RunContext } from "../model/run-context.ts";
-import { OpenLoop, type PlannedStart, type Schedule } from "./open-loop.ts";
+import { allIncluded, followChain } from "./follow-chain.ts";
+import { offerToNodes, type Refusal, requestError } from "./offer.ts";
+import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
 
-/** Blocks to wait for the inclusion of an accepted transaction before another node is asked. */
+/** An accepted transaction is resent to another node if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = 5;
-/**
- * Senders that one transaction per block needs. Blocks come at random: with 6 senders, one start in 400 finds none free.
- */
-export const SENDERS_PER_TX = 6;
-/** Rounds of asking every running node before a transaction counts as refused. */
-const ROUNDS = 5;
 
 /** A node's answer: the transaction that it accepted, or its reason for a refusal. */
-export type SentAnswer = { readonly tx: TxHash } | { readonly refused: string };
+export type SentAnswer = { readonly tx: TxHash } | Refusal;
 
-/** A wallet or a channel. Each of its transactions depends on the one before, so only one may be outside the chain. */
+/** A wallet or a channel. Each of its transactions depends on the previous one, so only one can be pending. */
 export interface TxSender {
-  /** Makes the transaction of a start and gives it to a node. May be called again for a start that got lost. */
+  /** Builds a start's transaction and submits it to a node. It is called again if the transaction gets lost. */
   send(node: RunningNode, start: PlannedStart, signal: AbortSignal): Promise<SentAnswer>;
 }
 
@@ -43,16 +36,19 @@ interface Sent {
 }
 
 /**
- * Sends one transaction after the other for each sender, on a fixed schedule. Whoever makes the transactions, their ids
- * are known only afterwards, so events name each attempt by an id of its own.
+ * Sends transactions on a fixed schedule, with at most one pending per sender. Nodes may build the transactions
+ * themselves, so events identify each attempt by a placeholder id.
  */
 export class Senders {
   readonly #workload: string;
-  readonly #line: TxSender[];
+  readonly #queue: TxSender[];
   /** Transactions outside the canonical chain. */
-  readonly #underWay = new Set<Sent>();
+  readonly #pending = new Set<Sent>();
   readonly #byTx = new Map<TxHash, Sent>();
-  /** The start of each accepted transaction. Final ones stay, because a restarted node can be back at the genesis. */
+  /**
+   * Start number of each accepted transaction. Final ones are kept too, because a restarted node may be back at
+   * genesis.
+   */
   readonly #numbers = new Map<TxHash, number>();
   /** Transactions in blocks that a reorganisation can still remove, in the order of inclusion. */
   readonly #included: { readonly sent: Sent; readonly height: number }[] = [];
@@ -60,90 +56,61 @@ export class Senders {
 
   constructor(workload: string, senders: readonly TxSender[]) {
     this.#workload = workload;
-    this.#line = [...senders];
+    this.#queue = [...senders];
   }
 
-  /** Follows the schedule until the drive ends. @param what names a sender: `wallet` */
+  /** Runs the schedule until the drive ends. @param what the word for a sender in messages, such as `wallet` */
   async drive(ctx: RunContext, schedule: Schedule, what: string): Promise<void> {
-    const { clock, driveEnds, events, plan } = ctx;
-    const offers = new Offers(ctx, this.#workload, this.#numbers);
-    const loop = new OpenLoop({
-      clock,
-      from: clock.now(),
-      until: driveEnds,
+    const stage = stageOf(ctx);
+    const loop = transactionLoop(ctx, this.#workload, {
+      from: ctx.clock.now(),
+      until: ctx.driveEnds,
       schedule,
-      patienceMs: plan.consensus.slotMs,
-      plan: (start) => events.emit("tx.planned", { workload: this.#workload, ...start }),
       begin: (start) => {
         const sender = this.#next();
         if (!sender)
-          return `no ${what} is free: all ${this.#line.length} have a transaction that isn't in the chain yet`;
+          return `no ${what} is free: all ${this.#queue.length} have a transaction that isn't in the chain yet`;
         const sent = { sender, start, txs: new Set<TxHash>(), offering: false, offeredAt: 0, node: undefined };
-        this.#underWay.add(sent);
-        this.#offer(offers, sent);
+        this.#pending.add(sent);
+        stage.tasks.add(this.#offer(stage, sent));
         return null;
       },
-      miss: (start, why, generator) =>
-        events.emit("tx.missed", { workload: this.#workload, ...start, why, ...(generator && { generator }) }),
     });
-    await this.#following(
-      ctx,
-      offers,
-      () => loop.run(ctx.signal),
-      () => loop.dispatch(),
-    );
+    const onChange = (change: HeadChange) => {
+      this.#follow(stage, change);
+      loop.dispatch();
+    };
+    await followChain(ctx, stage.tasks, () => loop.run(ctx.signal), onChange);
   }
 
-  /** Sends lost transactions again until the chain has all of them. */
+  /** Resends lost transactions until the chain has all of them. */
   async settle(ctx: RunContext): Promise<void> {
-    const offers = new Offers(ctx, this.#workload, this.#numbers);
-    const { slotMs, k } = ctx.plan.consensus;
-    const allIncluded = () =>
-      waitFor({
-        clock: ctx.clock,
-        what: "every transaction to be in the chain",
-        // The stage's own deadline comes first. This one only guards against waiting forever.
-        timeoutMs: 120_000 + 20 * k * slotMs,
-        intervalMs: slotMs / 4,
-        signal: ctx.signal,
-        look: () => {
-          const [first] = this.#underWay;
-          if (!first) return { done: true, value: undefined };
-          return { done: false, seen: `${this.#underWay.size} are missing, the first is number ${first.start.n}` };
-        },
-      });
-    for (const sent of new Set([...this.#underWay, ...this.#byTx.values()])) {
+    const stage = stageOf(ctx);
+    for (const sent of new Set([...this.#pending, ...this.#byTx.values()])) {
       this.#place(sent, ctx.feed);
-      // The end of the drive interrupted its last offer.
+      // The end of the drive may have interrupted its last offer.
       sent.offering = false;
-      if (sent.txs.size === 0) this.#offer(offers, sent);
+      if (sent.txs.size === 0) stage.tasks.add(this.#offer(stage, sent));
     }
-    await this.#following(ctx, offers, allIncluded, () => undefined);
+    const pending = () => {
+      const [first] = this.#pending;
+      return first ? `${this.#pending.size} are missing, the first is number ${first.start.n}` : null;
+    };
+    const main = () => allIncluded(ctx, "transaction", pending);
+    await followChain(ctx, stage.tasks, main, (change) => this.#follow(stage, change));
   }
 
-  /** Returns the first free sender, and puts it at the end of the line. */
+  /** Returns the first free sender, and moves it to the back of the queue. */
   #next(): TxSender | undefined {
-    const busy = new Set([...this.#underWay].map(({ sender }) => sender));
-    const at = this.#line.findIndex((sender) => !busy.has(sender));
-    const [free] = at < 0 ? [] : this.#line.splice(at, 1);
-    if (free) this.#line.push(free);
+    const busy = new Set([...this.#pending].map(({ sender }) => sender));
+    const at = this.#queue.findIndex((sender) => !busy.has(sender));
+    const [free] = at < 0 ? [] : this.#queue.splice(at, 1);
+    if (free) this.#queue.push(free);
     return free;
   }
 
-  async #following(ctx: RunContext, offers: Offers, main: () => Promise<void>, moved: () => void): Promise<void> {
-    const unsubscribe = ctx.feed.subscribe((change) => {
-      this.#follow(change, ctx);
-      this.#offerOverdue(ctx, offers);
-      moved();
-    });
-    try {
-      await offers.tasks.within(main());
-    } finally {
-      unsubscribe();
-    }
-  }
-
-  #follow({ removed, added }: HeadChange, { feed, plan }: RunContext): void {
+  #follow(stage: Stage, { removed, added }: HeadChange): void {
+    const { feed, plan } = stage.ctx;
     for (const { txs, height } of [...removed, ...added]) {
       for (const tx of txs) {
         const sent = this.#byTx.get(tx);
@@ -152,117 +119,85 @@ export class Senders {
         this.#included.push({ sent, height });
       }
     }
-    // No reorganisation reaches so deep.
+    // Blocks at this depth are final, so their transactions need no more tracking.
     const final = feed.head().height - plan.consensus.k;
     while ((this.#included[0]?.height ?? Number.POSITIVE_INFINITY) <= final) {
       const { sent } = this.#included.shift() as { sent: Sent };
-      if (!this.#underWay.has(sent)) for (const tx of sent.txs) this.#byTx.delete(tx);
+      if (!this.#pending.has(sent)) for (const tx of sent.txs) this.#byTx.delete(tx);
     }
+    this.#offerOverdue(stage);
   }
 
   #place(sent: Sent, feed: BlockFeed): void {
-    if ([...sent.txs].some((tx) => feed.txDepth(tx) !== undefined)) this.#underWay.delete(sent);
-    else this.#underWay.add(sent);
+    if ([...sent.txs].some((tx) => feed.txDepth(tx) !== undefined)) this.#pending.delete(sent);
+    else this.#pending.add(sent);
   }
 
   /** Offers each sender's oldest transaction again if it has waited too long: the later ones depend on it. */
-  #offerOverdue({ feed }: RunContext, offers: Offers): void {
-    const { height } = feed.head();
+  #offerOverdue(stage: Stage): void {
+    const { height } = stage.ctx.feed.head();
     const asked = new Set<TxSender>();
-    for (const sent of [...this.#underWay].toSorted((a, b) => a.start.n - b.start.n)) {
+    for (const sent of [...this.#pending].toSorted((a, b) => a.start.n - b.start.n)) {
       if (asked.has(sent.sender)) continue;
       asked.add(sent.sender);
-      if (!sent.offering && height - sent.offeredAt >= PATIENCE_BLOCKS) this.#offer(offers, sent);
+      if (!sent.offering && height - sent.offeredAt >= PATIENCE_BLOCKS) stage.tasks.add(this.#offer(stage, sent));
     }
   }
 
-  #offer(offers: Offers, sent: Sent): void {
+  async #offer({ ctx, random }: Stage, sent: Sent): Promise<void> {
+    const { events, feed, signal } = ctx;
+    const { n, intended } = sent.start;
+    const workload = this.#workload;
+    let attempt = "";
+    const submitting = (node: string) => {
+      attempt = requestId(workload, this.#attempts++);
+      events.emit("tx.submitted", { workload, n, tx: attempt, node, intended });
+    };
+    const refused = (node: string, reason: string, final: boolean) => {
+      sent.offeredAt = feed.head().height;
+      events.emit("tx.refused", { tx: attempt, node, reason, final });
+    };
     sent.offering = true;
-    offers.tasks.add(this.#makeAndFollow(offers, sent));
-  }
-
-  async #makeAndFollow(offers: Offers, sent: Sent): Promise<void> {
-    const tx = await offers.make(sent, () => requestId(this.#workload, this.#attempts++));
+    const offer = { avoid: sent.node, submitting, refused };
+    const taken = await offerToNodes(ctx, random, offer, signal, (node) => this.#send(node, sent, signal));
     sent.offering = false;
-    if (tx !== null) {
+    if (taken) {
+      const { tx } = taken.answer;
+      events.emit("tx.accepted", { tx: attempt, node: taken.node, made: tx });
+      sent.offeredAt = feed.head().height;
+      sent.node = taken.node;
       sent.txs.add(tx);
       this.#byTx.set(tx, sent);
-      this.#numbers.set(tx, sent.start.n);
-      // Its block may have come before the node's answer.
-      this.#place(sent, offers.ctx.feed);
-    } else if (sent.txs.size === 0) this.#underWay.delete(sent);
+      this.#numbers.set(tx, n);
+      // Its block may have arrived before the node's response.
+      this.#place(sent, feed);
+    } else if (sent.txs.size === 0) {
+      if (attempt === "") events.emit("tx.missed", { workload, n, intended, why: "no node was running to accept it" });
+      this.#pending.delete(sent);
+    }
+  }
+
+  async #send(node: RunningNode, { sender, start }: Sent, signal: AbortSignal): Promise<SentAnswer> {
+    try {
+      const answer = await sender.send(node, start, signal);
+      const earlier = "tx" in answer ? this.#numbers.get(answer.tx) : undefined;
+      if (earlier === undefined || earlier === start.n) return answer;
+      // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
+      return { refused: `it lags behind the chain, and made transaction ${earlier} again` };
+    } catch (thrown) {
+      return { refused: requestError(thrown, signal) };
+    }
   }
 }
 
-/** Names an attempt before the transaction's own id is known. */
+/** Creates a placeholder id for an attempt, because the transaction's id is known only after a node accepts it. */
 function requestId(workload: string, attempt: number): string {
   return bytesToHex(blake2b256(new TextEncoder().encode(`request ${workload} ${attempt}`)));
 }
 
-/** Offers transactions to nodes during one stage. */
-class Offers {
-  readonly ctx: RunContext;
-  readonly tasks: TaskSet;
-  readonly #workload: string;
-  readonly #numbers: ReadonlyMap<TxHash, number>;
-  readonly #random: Random;
+/** The state that belongs to one stage of the run: the drive or the settle stage. */
+type Stage = ReturnType<typeof stageOf>;
 
-  /** @param numbers the start of each transaction that nodes have accepted so far */
-  constructor(ctx: RunContext, workload: string, numbers: ReadonlyMap<TxHash, number>) {
-    this.ctx = ctx;
-    this.tasks = new TaskSet(ctx.signal);
-    this.#workload = workload;
-    this.#numbers = numbers;
-    this.#random = ctx.random("nodes");
-  }
-
-  /**
-   * Asks the running nodes in random order until one accepts the transaction: up to five rounds, a quarter of a slot
-   * apart. The node that accepted it before and lost it comes last.
-   * @returns the transaction's id; null if no node accepted it
-   */
-  async make(sent: Sent, nextId: () => string): Promise<TxHash | null> {
-    const { clock, cluster, events, feed, plan, signal } = this.ctx;
-    const { n, intended } = sent.start;
-    let asked = 0;
-    for (let round = 1; round <= ROUNDS; round++) {
-      const nodes = this.#random.shuffle(cluster.running());
-      nodes.sort((a, b) => Number(a.planned.name === sent.node) - Number(b.planned.name === sent.node));
-      for (const [i, node] of nodes.entries()) {
-        const name = node.planned.name;
-        const tx = nextId();
-        asked++;
-        events.emit("tx.submitted", { workload: this.#workload, n, tx, node: name, intended });
-        const answer = await this.#ask(node, sent);
-        sent.offeredAt = feed.head().height;
-        if ("tx" in answer) {
-          events.emit("tx.accepted", { tx, node: name, made: answer.tx });
-          sent.node = name;
-          return answer.tx;
-        }
-        const final = round === ROUNDS && i === nodes.length - 1;
-        events.emit("tx.refused", { tx, node: name, reason: answer.refused, final });
-      }
-      if (round < ROUNDS) await clock.sleep(plan.consensus.slotMs / 4, signal);
-    }
-    if (asked === 0 && sent.txs.size === 0) {
-      events.emit("tx.missed", { workload: this.#workload, n, intended, why: "no node was running to accept it" });
-    }
-    return null;
-  }
-
-  async #ask(node: RunningNode, sent: Sent): Promise<SentAnswer> {
-    const { signal } = this.ctx;
-    try {
-      const answer = await sent.sender.send(node, sent.start, signal);
-      const earlier = "tx" in answer ? this.#numbers.get(answer.tx) : undefined;
-      if (earlier === undefined || earlier === sent.start.n) return answer;
-      // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
-      return { refused: `it lags behind the chain, and made transaction ${earlier} again` };
-    } catch (thrown) {
-      signal.throwIfAborted();
-      if (thrown instanceof CodedError) return { refused: `${thrown.code}: ${thrown.message}` };
-      throw thrown;
-    }
-  }
+function stageOf(ctx: RunContext) {
+  return { ctx, tasks: new TaskSet(ctx.signal), random: ctx.random("nodes") };
 }

@@ -1,38 +1,37 @@
 import type { RunEvent } from "../../model/events.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 
-/** A stretch of time, ms on the run's clock. */
+/** A time interval, in ms on the run's clock. */
 export interface Span {
   readonly from: number;
   readonly to: number;
 }
 
-/**
- * Maximum time in ms that a node is silent before an observer records it. The observer waits 2 s for an answer and asks
- * again after at most 0.4 s.
- */
+export function overlap(a: Span, b: Span): boolean {
+  return a.from < b.to && a.to > b.from;
+}
+
+/** Maximum delay until an unresponsive node is noticed: the 2 s request timeout plus the 0.4 s polling interval. */
 export const NOTICE_MS = 2_400;
 
-/** Time for an API server that is back to pass on requests again. */
+/** Time that a restarted API server needs before it forwards requests again. */
 const RETURN_MS = 5_000;
 
-/** Reasons why a node takes no part; one may begin and end within another. */
+/** Reasons why a node is unavailable. Several can apply at the same time. */
 export type Cause = "ended" | "paused" | "silent" | "clock";
 
-/** A stretch in which a node took no part, and why. */
+/** A period in which a node was unavailable, and why. */
 export interface Absence extends Span {
   readonly cause: Cause;
 }
 
-/** The times when each node was down, paused, silent or had a wrong clock. A node is down until its first answer. */
+/** Returns when each node was down, paused, unresponsive or had a wrong clock. It is down until it first responds. */
 export function awayTimes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
   untilSeq: number,
 ): ReadonlyMap<string, readonly Absence[]> {
-  const since = new Map<string, { readonly cause: Cause; readonly node: string; readonly from: number }>(
-    nodes.map(({ name }) => [`ended ${name}`, { cause: "ended", node: name, from: Number.NEGATIVE_INFINITY }]),
-  );
+  const since = new Map<string, { readonly cause: Cause; readonly node: string; readonly from: number }>();
   const spans = new Map<string, Absence[]>(nodes.map(({ name }) => [name, []]));
   const blind = blindTimes(events);
   const offsets = new Map<string, number>();
@@ -47,6 +46,7 @@ export function awayTimes(
     if (open && !wasUnseen) spans.get(node)?.push({ cause, from: open.from, to: t });
     since.delete(key);
   };
+  for (const { name } of nodes) begins("ended", name, Number.NEGATIVE_INFINITY);
   for (const event of events) {
     if (event.seq > untilSeq) break;
     if (event.type === "node.answered")
@@ -73,12 +73,12 @@ export function awayTimes(
   return spans;
 }
 
-/** Returns the times when nodes seem silent because the runner's way to them, a cluster's API server, is away. */
+/** Returns the periods in which the cluster's API server was down. Nodes only appear unresponsive during these. */
 function blindTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans: { from: number; to: number }[] = [];
   for (const event of events) {
     if (event.type !== "backend.away") continue;
-    // A silence is dated back, and its first failed request may come just before the absence is noticed.
+    // A node's silence is backdated, and its first request may fail just before the server's outage is noticed.
     const span = { from: event.t - event.ms - 2 * NOTICE_MS, to: event.t + RETURN_MS };
     const last = spans.at(-1);
     if (last && span.from <= last.to) last.to = span.to;

@@ -1,14 +1,15 @@
 import type { BlobId, ChannelId, MessageId } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import { foldChain, type SeenEvent } from "./chain.ts";
-import type { Start } from "./generator-health.ts";
+import type { Draft, Start } from "./start.ts";
 
 /** The history of a channel's inscription, from its submission to the chain. */
 export interface ChannelLife {
   readonly channel: ChannelId;
   readonly message: MessageId | null;
   readonly accepted: boolean;
-  /** Reason for giving it up; null if it was not given up. */
+  /** The reason why the workload gave up on it, if it did. */
   readonly failed: string | null;
   /** The canonical block that contains it when the window closes. */
   readonly block: SeenEvent | null;
@@ -17,122 +18,66 @@ export interface ChannelLife {
 /** The history of one scheduled blob, from its schedule to its recovery. */
 export interface BlobLife extends Start {
   readonly channel: ChannelId;
-  /** The executors that were asked to disperse it, in order. */
-  readonly askedOf: readonly string[];
-  /** The blob's id and the digest of its data; null until an executor dispersed it. */
-  readonly dispersed: {
-    readonly blob: BlobId;
-    readonly data: string;
-    readonly node: string;
-    readonly t: number;
-  } | null;
-  /** Reason for giving it up; null if it was not given up. */
+  /** The dispersal, with the blob's id and the digest of its data; null if no executor dispersed it. */
+  readonly dispersed: EventOf<"blob.dispersed"> | null;
+  /** The reason why the workload gave up on it, if it did. */
   readonly failed: string | null;
-  /** The canonical block with its message when the window closes. */
-  readonly block: SeenEvent | null;
   /** Result of reading it back; null when that was never tried. */
   readonly read: EventOf<"blob.read"> | null;
 }
 
-export interface BlobEvidence {
-  readonly channels: readonly ChannelLife[];
-  readonly blobs: readonly BlobLife[];
-}
-
-type Draft<T> = {
-  -readonly [K in keyof T]: T[K] extends readonly (infer Item)[] ? Item[] : T[K];
-};
-
 /**
- * Follows every channel and every scheduled blob. The chain counts as it was after the event `untilSeq`. Results of
- * reading back count whenever they were recorded.
+ * Builds the history of every channel and scheduled blob. Events after `untilSeq` are ignored, except for the results
+ * of reading blobs back.
  */
-export function foldBlobs(events: readonly RunEvent[], untilSeq = Number.POSITIVE_INFINITY): BlobEvidence {
+export function foldBlobs(
+  events: readonly RunEvent[],
+  untilSeq: number,
+): { readonly channels: readonly ChannelLife[]; readonly blobs: readonly BlobLife[] } {
   const channels = new Map<ChannelId, Draft<ChannelLife>>();
   const blobs = new Map<string, Draft<BlobLife>>();
   const reads = new Map<BlobId, EventOf<"blob.read">>();
-  const blobOf = (event: { workload: string; n: number }) => blobs.get(`${event.workload}/${event.n}`);
+  const channelOf = ({ channel }: { channel: ChannelId }) =>
+    getOrMake(channels, channel, () => ({ channel, message: null, accepted: false, failed: null, block: null }));
   for (const event of events) {
     if (event.type === "blob.read") reads.set(event.blob, event);
     if (event.seq > untilSeq) continue;
-    enterChannel(channels, event);
-    if (event.type === "blob.planned") blobs.set(`${event.workload}/${event.n}`, draftBlob(event));
+    if (event.type === "inscription.submitted") channelOf(event).message = event.message;
+    if (event.type === "inscription.accepted") channelOf(event).accepted = true;
+    if (event.type === "inscription.failed") channelOf(event).failed = event.why;
+    if (!event.type.startsWith("blob.") || !("n" in event)) continue;
+    const key = `${event.workload}/${event.n}`;
+    if (event.type === "blob.planned") blobs.set(key, draftBlob(event));
+    const blob = blobs.get(key);
+    if (!blob) continue;
     if (event.type === "blob.submitted") {
-      const blob = blobOf(event);
-      if (!blob) continue;
       blob.startedAt ??= event.t;
       blob.channel = event.channel;
-      blob.askedOf.push(event.node);
+      blob.askedOf = [...blob.askedOf, event.node];
     }
-    if (event.type === "blob.dispersed") {
-      const blob = blobOf(event);
-      if (blob) blob.dispersed = { blob: event.blob, data: event.data, node: event.node, t: event.t };
-    }
-    if (event.type === "blob.failed") {
-      const blob = blobOf(event);
-      if (blob) blob.failed = event.why;
-    }
-    if (event.type === "blob.missed") {
-      const blob = blobOf(event);
-      if (blob) blob.missed = event.why;
+    if (event.type === "blob.dispersed") blob.dispersed = event;
+    if (event.type === "blob.failed") blob.failed = event.why;
+    if (event.type === "blob.missed") blob.missed = event.why;
+  }
+
+  const byMessage = new Map<MessageId | null, SeenEvent>();
+  const byBlob = new Map<BlobId, SeenEvent>();
+  for (const block of foldChain(events, untilSeq).canonical) {
+    for (const { id, blob } of block.messages) {
+      byMessage.set(id, block);
+      if (blob !== null && !byBlob.has(blob)) byBlob.set(blob, block);
     }
   }
-  const { messages, blocks } = canonicalMessages(events, untilSeq);
-  for (const channel of channels.values()) {
-    if (channel.message !== null) channel.block = messages.get(channel.message) ?? null;
-  }
+  for (const channel of channels.values()) channel.block = byMessage.get(channel.message) ?? null;
   for (const blob of blobs.values()) {
     if (!blob.dispersed) continue;
-    blob.block = blocks.get(blob.dispersed.blob) ?? null;
+    blob.block = byBlob.get(blob.dispersed.blob) ?? null;
     blob.read = reads.get(blob.dispersed.blob) ?? null;
   }
   return { channels: [...channels.values()], blobs: [...blobs.values()] };
 }
 
-function enterChannel(channels: Map<ChannelId, Draft<ChannelLife>>, event: RunEvent): void {
-  if (
-    event.type !== "inscription.submitted" &&
-    event.type !== "inscription.accepted" &&
-    event.type !== "inscription.failed"
-  )
-    return;
-  const known = channels.get(event.channel);
-  const life = known ?? { channel: event.channel, message: null, accepted: false, failed: null, block: null };
-  channels.set(event.channel, life);
-  if (event.type === "inscription.submitted") life.message = event.message;
-  if (event.type === "inscription.accepted") life.accepted = true;
-  if (event.type === "inscription.failed") life.failed = event.why;
-}
-
-/** Finds the canonical block of each message, and of each blob that a message refers to. */
-function canonicalMessages(
-  events: readonly RunEvent[],
-  untilSeq: number,
-): { messages: ReadonlyMap<MessageId, SeenEvent>; blocks: ReadonlyMap<BlobId, SeenEvent> } {
-  const messages = new Map<MessageId, SeenEvent>();
-  const blocks = new Map<BlobId, SeenEvent>();
-  for (const block of foldChain(events, untilSeq).canonical) {
-    for (const message of block.messages) {
-      messages.set(message.id, block);
-      if (message.blob !== null && !blocks.has(message.blob)) blocks.set(message.blob, block);
-    }
-  }
-  return { messages, blocks };
-}
-
-function draftBlob(event: EventOf<"blob.planned">): Draft<BlobLife> {
-  const { workload, n, intended, channel } = event;
-  return {
-    workload,
-    n,
-    intended,
-    channel,
-    startedAt: null,
-    missed: null,
-    askedOf: [],
-    dispersed: null,
-    failed: null,
-    block: null,
-    read: null,
-  };
+function draftBlob({ workload, n, intended, channel }: EventOf<"blob.planned">): Draft<BlobLife> {
+  const unsent = { startedAt: null, missed: null, askedOf: [], block: null };
+  return { workload, n, intended, channel, ...unsent, dispersed: null, failed: null, read: null };
 }

@@ -4,26 +4,23 @@ import type { EventOf, RunEvent } from "../../model/events.ts";
 /** A block as recorded when an observer first saw it. */
 export type SeenEvent = EventOf<"block.seen">;
 
-/** The chain as a run saw it. */
+/** The blocks that a run observed. */
 export interface ChainEvidence {
-  /** Every block that any node showed, on any branch. */
+  /** Every block that any node reported, on any branch. */
   readonly blocks: ReadonlyMap<HeaderId, SeenEvent>;
-  /** The canonical chain at the end, lowest block first, down to the last block that was seen. */
+  /** The canonical chain at the end, lowest block first. It starts above the highest block that was never seen. */
   readonly canonical: readonly SeenEvent[];
   isCanonical(id: HeaderId): boolean;
 }
 
-interface View {
-  readonly tip: HeaderId;
-  readonly height: number;
-}
+type View = EventOf<"chain.view">;
 
 /**
  * Returns the chain as it was after the event `untilSeq`. As in the block feed, the canonical chain is the longest one
  * that a running node shows; between equally long chains, the smaller tip id decides. When no node is running any more,
  * the last canonical chain counts.
  */
-export function foldChain(events: readonly RunEvent[], untilSeq = Number.POSITIVE_INFINITY): ChainEvidence {
+export function foldChain(events: readonly RunEvent[], untilSeq: number): ChainEvidence {
   const blocks = new Map<HeaderId, SeenEvent>();
   const views = new Map<string, View>();
   let head: View | undefined;
@@ -47,7 +44,7 @@ function best(views: ReadonlyMap<string, View>): View | undefined {
   return found;
 }
 
-/** Returns the blocks up to `tip`, lowest first, without those below a block that was not seen. */
+/** Returns the branch that ends at `tip`, lowest block first. It reaches back only as far as blocks were seen. */
 export function branchOf(blocks: ReadonlyMap<HeaderId, SeenEvent>, tip: HeaderId): SeenEvent[] {
   const branch: SeenEvent[] = [];
   for (let block = blocks.get(tip); block; block = blocks.get(block.parent)) branch.push(block);

@@ -1,14 +1,13 @@
 import type { HeaderId } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { smallest } from "../../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
-import { type FaultLife, foldFaults } from "./faults.ts";
+import { type FaultLife, foldFaults, isFaultEvent } from "./faults.ts";
 
 /** The end of a fault, and the time until all nodes shared a chain again. */
 export interface Convergence {
   readonly fault: FaultLife;
-  /**
-   * Time when the fault was undone: the process was started again, or the links were cleared. In ms on the run's clock.
-   */
+  /** The time at which the fault was undone, such as by restarting the process, in ms on the run's clock. */
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
@@ -17,7 +16,7 @@ export interface Convergence {
    * judged instead.
    */
   readonly overtakenBy: FaultLife | null;
-  /** Nodes that were apart from the others when last observed. */
+  /** Nodes that had not converged when they were last observed. */
   readonly apart: readonly Apart[];
 }
 
@@ -28,39 +27,30 @@ export interface Apart {
   readonly height: number;
 }
 
-/** The event types that matter here. A run has many more events of other types. */
-const FOLLOWED: ReadonlySet<RunEvent["type"]> = new Set([
-  ...(["planned", "started", "effective", "ineffective", "healed", "unhealed", "ended"] as const).map(
-    (step) => `fault.${step}` as const,
-  ),
-  "node.started",
-  "node.ended",
-  "block.seen",
-  "chain.view",
-]);
+/** Filtering by type first is faster, because most events of a run are irrelevant here. */
+const FOLLOWED: ReadonlySet<RunEvent["type"]> = new Set(["node.started", "node.ended", "block.seen", "chain.view"]);
 
 type View = EventOf<"chain.view">;
 
 /**
- * Follows the network after each fault that took effect, up to the event `untilSeq`. Nodes share a chain when each
- * running node has shown, since its start, a tip on the branch of the highest one. That tip must be at least as high as
- * the network was when the fault ended.
- * @param withinMs time limit; nodes that are apart later are not recorded
+ * Measures how long the nodes took to converge after each effective fault, up to the event `untilSeq`. They have
+ * converged when every running node has reported a tip on the highest node's branch, at or above the height that the
+ * network had when the fault ended.
+ * @param withinMs the time limit; `apart` isn't updated after it
  */
 export function foldConvergence(
   events: readonly RunEvent[],
   withinMs: number,
-  untilSeq = Number.POSITIVE_INFINITY,
+  untilSeq: number,
 ): readonly Convergence[] {
-  const judged = events.filter(({ seq, type }) => seq <= untilSeq && FOLLOWED.has(type));
+  const judged = events.filter((event) => event.seq <= untilSeq && (FOLLOWED.has(event.type) || isFaultEvent(event)));
   const faults = foldFaults(judged).filter(({ effectiveAt }) => effectiveAt !== null);
   const endOf = endsIn(judged);
-  const ends = new Map(
-    faults.flatMap((fault) => {
-      const end = endOf(fault);
-      return end ? [[fault, end] as const] : [];
-    }),
-  );
+  const ends = new Map<FaultLife, RunEvent>();
+  for (const fault of faults) {
+    const end = endOf(fault);
+    if (end) ends.set(fault, end);
+  }
   const shared = firstShared(judged, new Set(ends.values()), withinMs);
   return [...ends].map(([fault, end]) => {
     const next = faults
@@ -81,10 +71,7 @@ function endsIn(events: readonly RunEvent[]): (fault: FaultLife) => RunEvent | u
   for (const event of events) {
     if (event.type === "fault.ended") ended.set(event.fault, event);
     if (event.type === "fault.healed") healed.set(event.fault, event);
-    if (event.type !== "node.started" || event.by !== "fault") continue;
-    const own = started.get(event.node) ?? [];
-    own.push(event);
-    started.set(event.node, own);
+    if (event.type === "node.started" && event.by === "fault") getOrMake(started, event.node, () => []).push(event);
   }
   return ({ fault, target, startedAt }) =>
     ended.get(fault) ?? started.get(target)?.find(({ t }) => t >= (startedAt ?? 0)) ?? healed.get(fault);
@@ -98,10 +85,7 @@ interface Aftermath {
   apart: readonly Apart[];
 }
 
-/**
- * Finds when all nodes first share a chain after each of these ends, and which nodes were last seen apart within the
- * limit.
- */
+/** Finds when the nodes first converged after each of these events, and which of them last lagged within the limit. */
 function firstShared(
   events: readonly RunEvent[],
   ends: ReadonlySet<RunEvent>,
@@ -151,11 +135,11 @@ function highestOf(views: Iterable<View | null>): View | null {
 interface Ancestor {
   readonly parent: HeaderId;
   readonly height: number;
-  /** A much lower ancestor, so that a search reaches a block thousands below in a few steps. */
+  /** Skip pointer to a much lower ancestor. */
   readonly skip: HeaderId;
 }
 
-/** Knows the ancestors of each block, and finds them quickly even on very long branches. */
+/** An index of blocks that finds ancestors in logarithmic time, even on very long branches. */
 class Ancestry {
   readonly #blocks = new Map<HeaderId, Ancestor>();
 

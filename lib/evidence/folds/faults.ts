@@ -1,9 +1,10 @@
 import type { RunEvent } from "../../model/events.ts";
+import type { Draft } from "./start.ts";
 
 /** The last state that a fault reached. */
 export type FaultState = "planned" | "skipped" | "started" | "effective" | "ineffective" | "healed" | "unhealed";
 
-/** One entry of the fault ledger. */
+/** The history of one planned fault. */
 export interface FaultLife {
   readonly fault: string;
   readonly kind: string;
@@ -18,29 +19,30 @@ export interface FaultLife {
   readonly seen: string;
 }
 
-/** Builds the fault ledger: every planned fault with its result, in the planned order. */
+/** Returns every planned fault with its result, in the planned order. */
 export function foldFaults(events: readonly RunEvent[]): readonly FaultLife[] {
-  const faults = new Map<string, FaultLife>();
-  const change = (fault: string, to: Partial<FaultLife>) => {
-    const life = faults.get(fault);
-    if (life) faults.set(fault, { ...life, ...to });
-  };
+  const faults = new Map<string, Draft<FaultLife>>();
   for (const event of events) {
     if (event.type === "fault.planned") {
       const { fault, kind, target, at } = event;
       const times = { intended: at, startedAt: null, effectiveAt: null, healedAt: null };
       faults.set(fault, { fault, kind, target, ...times, state: "planned", seen: "" });
     }
-    if (event.type === "fault.skipped") change(event.fault, { state: "skipped", seen: event.why });
-    if (event.type === "fault.started") change(event.fault, { state: "started", startedAt: event.t });
-    if (event.type === "fault.effective") {
-      change(event.fault, { state: "effective", effectiveAt: event.t, seen: event.seen });
-    }
-    if (event.type === "fault.ineffective") change(event.fault, { state: "ineffective", seen: event.seen });
-    if (event.type === "fault.healed") change(event.fault, { state: "healed", healedAt: event.t, seen: event.seen });
-    if (event.type === "fault.unhealed") change(event.fault, { state: "unhealed", seen: event.seen });
+    if (!isFaultEvent(event) || event.type === "fault.ended") continue;
+    const life = faults.get(event.fault);
+    if (!life) continue;
+    life.state = event.type.slice("fault.".length) as FaultState;
+    if (event.type === "fault.started") life.startedAt = event.t;
+    if (event.type === "fault.effective") life.effectiveAt = event.t;
+    if (event.type === "fault.healed") life.healedAt = event.t;
+    if (event.type === "fault.skipped") life.seen = event.why;
+    if ("seen" in event) life.seen = event.seen;
   }
   return [...faults.values()];
+}
+
+export function isFaultEvent(event: RunEvent): event is Extract<RunEvent, { type: `fault.${string}` }> {
+  return event.type.startsWith("fault.");
 }
 
 /** A wipe of one node's disk. Times are in ms on the run's clock. */

@@ -1,12 +1,13 @@
 import type { HeaderId } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import { largest } from "../../core/statistics/extremes.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { foldChain, type SeenEvent } from "./chain.ts";
 
 /** Blocks that were seen to become final. */
 export interface FinalityEvidence {
   /**
-   * One chain for each node. A node that reverted final blocks has another chain for each time it did, because it
-   * disagrees with itself.
+   * One chain per node, plus another each time that a node reverted final blocks, since it then disagrees with itself.
    */
   readonly chains: readonly FinalChain[];
   /** Returns when a height was first at or below some node's LIB, in ms; undefined when it never was. */
@@ -61,17 +62,11 @@ interface FinalChain {
   readonly blocks: ReadonlyMap<number, HeaderId>;
 }
 
-/** A block that is final at a height, and the nodes that finalised it. */
-export interface FinalBlock {
-  readonly id: HeaderId;
-  readonly nodes: readonly string[];
-}
-
 /** The lowest height at which nodes have different final blocks. */
 export interface Divergence {
   readonly height: number;
-  /** At least two blocks. The one with the most nodes comes first, then the smaller id. */
-  readonly blocks: readonly FinalBlock[];
+  /** The conflicting blocks with the nodes that finalised them, sorted by number of nodes and then by id. */
+  readonly blocks: readonly { readonly id: HeaderId; readonly nodes: readonly string[] }[];
 }
 
 /**
@@ -79,21 +74,21 @@ export interface Divergence {
  * not seen to finalise.
  */
 export function findDivergence(chains: readonly FinalChain[]): Divergence | null {
-  let highest = -1;
-  for (const { blocks } of chains) for (const height of blocks.keys()) highest = Math.max(highest, height);
+  const highest = largest(finalHeights(chains));
   for (let height = 0; height <= highest; height++) {
     const holders = new Map<HeaderId, string[]>();
     for (const { node, blocks } of chains) {
       const id = blocks.get(height);
-      if (id !== undefined) holders.set(id, [...(holders.get(id) ?? []), node]);
+      if (id !== undefined) getOrMake(holders, id, () => []).push(node);
     }
-    if (holders.size > 1) return { height, blocks: bySupport(holders) };
+    if (holders.size < 2) continue;
+    const blocks = [...holders].map(([id, nodes]) => ({ id, nodes }));
+    return { height, blocks: blocks.sort((a, b) => b.nodes.length - a.nodes.length || (a.id < b.id ? -1 : 1)) };
   }
   return null;
 }
 
-function bySupport(holders: ReadonlyMap<HeaderId, readonly string[]>): FinalBlock[] {
-  return [...holders]
-    .map(([id, nodes]) => ({ id, nodes }))
-    .sort((a, b) => b.nodes.length - a.nodes.length || (a.id < b.id ? -1 : 1));
+/** Returns the height of each chain's last final block, or 0 if it has none. */
+export function finalHeights(chains: readonly FinalChain[]): readonly number[] {
+  return chains.map(({ blocks }) => largest(blocks.keys(), 0));
 }

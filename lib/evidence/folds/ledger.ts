@@ -1,9 +1,10 @@
 import type { HeaderId } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import { branchOf, type SeenEvent } from "./chain.ts";
 
 /** The wallets' ledger at a block, computed only from the genesis and the transfers in blocks. */
-export interface ReckonedLedger {
+export interface ReplayedLedger {
   /** Balance of each key; keys with a balance of 0 are omitted. */
   readonly balances: ReadonlyMap<string, bigint>;
   readonly total: bigint;
@@ -18,19 +19,16 @@ export interface ValueEvidence {
   /** Wallets of the genesis; null when they were not recorded. */
   readonly funded: Funded | null;
   readonly balances: readonly EventOf<"node.balances">[];
-  /** The last observation of each mempool that was read at the end, together with the wallets. */
+  /** The size of each node's mempool at the end of the run. */
   readonly mempools: readonly EventOf<"node.mempool">[];
-  /**
-   * Returns the ledger at a block. Null when a block of its branch was not seen, or its transfers were not recorded.
-   */
-  ledgerAt(tip: HeaderId): ReckonedLedger | null;
+  /** Returns the ledger at a block; null if a block of its branch or that block's transfers weren't recorded. */
+  ledgerAt(tip: HeaderId): ReplayedLedger | null;
 }
 
-/** Collects recorded balances, mempools and transfers. */
 export function foldValue(events: readonly RunEvent[]): ValueEvidence {
   const blocks = new Map<HeaderId, SeenEvent>();
   const transfers = new Map<HeaderId, EventOf<"block.transfers">>();
-  const known = new Map<HeaderId, ReckonedLedger | null>();
+  const known = new Map<HeaderId, ReplayedLedger | null>();
   const mempools = new Map<string, EventOf<"node.mempool">>();
   for (const event of events) {
     if (event.type === "block.seen") blocks.set(event.block, event);
@@ -44,19 +42,15 @@ export function foldValue(events: readonly RunEvent[]): ValueEvidence {
     funded,
     balances: events.filter((event) => event.type === "node.balances"),
     mempools: [...mempools.values()],
-    ledgerAt(tip) {
-      const ledger = known.get(tip) ?? reckon(funded ?? [], branchOf(blocks, tip), transfers);
-      known.set(tip, ledger);
-      return ledger;
-    },
+    ledgerAt: (tip) => getOrMake(known, tip, () => replay(funded ?? [], branchOf(blocks, tip), transfers)),
   };
 }
 
-function reckon(
+function replay(
   funded: Funded,
   branch: readonly SeenEvent[],
   transfers: ReadonlyMap<HeaderId, EventOf<"block.transfers">>,
-): ReckonedLedger | null {
+): ReplayedLedger | null {
   if (branch[0]?.height !== 1) return null;
   const unspent = new Map(funded.map(({ note, pk, value }) => [note, { pk, value: BigInt(value) }]));
   const spentIn = new Map<string, string>();

@@ -1,24 +1,24 @@
-import { formatDuration } from "../../core/duration.ts";
 import { largest } from "../../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
+import { seconds } from "../text.ts";
 
-/** Shortest standstill that counts by itself, ms; shorter ones count together. */
+/** A stall of this length always counts. Shorter ones are added up. */
 const LONG_STALL_MS = 1_000;
-/** Share of the time from which short standstills count together. */
-const MOST_STALLED = 0.01;
-/** Smallest step of the wall clock that counts, in slots: nodes follow this clock, so they skip slots or stand still. */
-const MOST_STEP_SLOTS = 0.5;
-/** Nodes that wait for a processor for this share of the time, in percent, do everything late. */
-const STARVED_PERCENT = 50;
-/** Shortest total time of such waiting that counts, in slots and in ms: a program that starts beside them causes a little. */
-const MOST_STARVED_SLOTS = 4;
-const MOST_STARVED_MS = 2_000;
-/** Processors at least this busy, in percent, count in runs of older builds, which did not record waiting. */
-const MOST_BUSY_PERCENT = 95;
+/** Short stalls count once they add up to this fraction of the run. */
+const MAX_STALLED = 0.01;
+/** A wall clock jump of this many slots counts, because it makes nodes skip or repeat slots. */
+const MAX_STEP_SLOTS = 0.5;
+/** Nodes are starved, and can miss their slots, when they wait for a processor for this percentage of the time. */
+export const STARVED_PERCENT = 50;
+/** Starvation counts once its total reaches both limits. Any program that starts on the machine causes a little. */
+const MAX_STARVED_SLOTS = 4;
+const MAX_STARVED_MS = 2_000;
+/** Older builds didn't record waiting times, so their runs count as overloaded at this processor load. */
+const MAX_BUSY_PERCENT = 95;
 
 /**
- * Trouble of the machine that makes the network's pace meaningless, a sentence each; empty when there was none. It counts from
- * the chain's start, since a network that was split in its first slots stays split.
+ * Describes problems of the machine that invalidate timing results, one sentence each. They count from the start of the
+ * chain, because a network that forks in its first slots stays forked.
  */
 export function foldMachineTrouble(events: readonly RunEvent[]): readonly string[] {
   const scheduled = events.find((event) => event.type === "chain.scheduled");
@@ -27,22 +27,14 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
   const since = events.filter(({ seq }) => seq > scheduled.seq && seq <= (closed?.seq ?? 0));
   const judgedSeq = events.find((event) => event.type === "expectation.judged")?.seq ?? Number.POSITIVE_INFINITY;
   const wholeMs = (closed?.t ?? 0) - scheduled.t;
+  const load = events.find((event) => event.type === "machine.load");
   return [
-    ...stalls(
-      since.filter((event) => event.type === "machine.stalled"),
-      wholeMs,
-    ),
-    ...steps(
-      since.filter((event) => event.type === "machine.clock"),
-      scheduled.slotMs,
-    ),
+    ...stalls(since, wholeMs),
+    ...steps(since, scheduled.slotMs),
     // The runner also needs the nodes after the window, to read their state.
     ...absences(events.filter((event) => event.type === "backend.away").filter(({ seq }) => seq < judgedSeq)),
-    ...unwatchedLoad(events.find((event) => event.type === "machine.load")),
-    ...starvation(
-      since.filter((event) => event.type === "machine.waits"),
-      { wholeMs, slotMs: scheduled.slotMs, load: events.find((event) => event.type === "machine.load") },
-    ),
+    ...unwatchedLoad(load),
+    ...starvation(since, wholeMs, scheduled.slotMs).map((text) => text + (load ? loadText(load) : "")),
   ];
 }
 
@@ -52,15 +44,13 @@ function absences(events: readonly EventOf<"backend.away">[]): string[] {
   return last ? [`the cluster's API server didn't answer for ${seconds(total)} (until ${seconds(last.t)})`] : [];
 }
 
-function stalls(events: readonly EventOf<"machine.stalled">[], wholeMs: number): string[] {
+function stalls(events: readonly RunEvent[], wholeMs: number): string[] {
+  const all = events.filter((event) => event.type === "machine.stalled");
   return [true, false].flatMap((asleep) => {
-    const own = events.filter((event) => event.asleep === asleep);
+    const own = all.filter((event) => event.asleep === asleep);
     const total = own.reduce((sum, { ms }) => sum + ms, 0);
-    const longest = largest(
-      own.map(({ ms }) => ms),
-      0,
-    );
-    if (longest < LONG_STALL_MS && (total < LONG_STALL_MS || total < MOST_STALLED * wholeMs)) return [];
+    const longest = largest(own.map(({ ms }) => ms));
+    if (longest < LONG_STALL_MS && (total < LONG_STALL_MS || total < MAX_STALLED * wholeMs)) return [];
     const how = asleep ? "was asleep" : "stood still";
     const [only, ...others] = own;
     if (only && others.length === 0) return [`this machine ${how} for ${seconds(only.ms)} (until ${seconds(only.t)})`];
@@ -68,38 +58,37 @@ function stalls(events: readonly EventOf<"machine.stalled">[], wholeMs: number):
   });
 }
 
-function steps(events: readonly EventOf<"machine.clock">[], slotMs: number): string[] {
+function steps(events: readonly RunEvent[], slotMs: number): string[] {
   let offset = 0;
-  const furthest = events
-    .map((event) => {
-      offset += event.stepMs;
-      return { t: event.t, offset };
-    })
-    .toSorted((a, b) => Math.abs(b.offset) - Math.abs(a.offset))[0];
-  if (!furthest || Math.abs(furthest.offset) < MOST_STEP_SLOTS * slotMs) return [];
+  let furthest: { t: number; offset: number } | undefined;
+  for (const event of events) {
+    if (event.type !== "machine.clock") continue;
+    offset += event.stepMs;
+    if (!furthest || Math.abs(offset) > Math.abs(furthest.offset)) furthest = { t: event.t, offset };
+  }
+  if (!furthest || Math.abs(furthest.offset) < MAX_STEP_SLOTS * slotMs) return [];
   const way = furthest.offset > 0 ? "forward" : "back";
   return [`this machine's clock was set ${way} by ${seconds(Math.abs(furthest.offset))} (at ${seconds(furthest.t)})`];
 }
 
-function starvation(
-  events: readonly EventOf<"machine.waits">[],
-  run: { wholeMs: number; slotMs: number; load: EventOf<"machine.load"> | undefined },
-): string[] {
-  const starved = events.filter(({ percent }) => percent >= STARVED_PERCENT);
+function starvation(events: readonly RunEvent[], wholeMs: number, slotMs: number): string[] {
+  const starved = events
+    .filter((event) => event.type === "machine.waits")
+    .filter(({ percent }) => percent >= STARVED_PERCENT);
   const starvedMs = starved.reduce((sum, { ms }) => sum + ms, 0);
-  if (starvedMs < MOST_STARVED_MS || starvedMs < MOST_STARVED_SLOTS * run.slotMs) return [];
+  if (starvedMs < MAX_STARVED_MS || starvedMs < MAX_STARVED_SLOTS * slotMs) return [];
   const percent = Math.round(starved.reduce((sum, one) => sum + one.percent * one.ms, 0) / starvedMs);
-  const text = `the nodes had too little processor time: for ${seconds(starvedMs)} of ${seconds(run.wholeMs)} they waited ${percent} % of the time for a processor`;
-  return [`${text}${run.load ? loadText(run.load) : ""}`];
+  const text = `the nodes had too little processor time: for ${seconds(starvedMs)} of ${seconds(wholeMs)} they waited ${percent} % of the time for a processor`;
+  return [text];
 }
 
 function unwatchedLoad(load: EventOf<"machine.load"> | undefined): string[] {
   if (!load || load.waitedPercent !== undefined) return [];
-  if (load.busyPercent + load.stolenPercent < MOST_BUSY_PERCENT) return [];
+  if (load.busyPercent + load.stolenPercent < MAX_BUSY_PERCENT) return [];
   return [`the processors were fully busy${loadText(load)}`];
 }
 
-/** The use of the processors, the share that the host took, and how long a quota throttled the run. */
+/** Describes the processor load, the steal time, and how long a CPU quota throttled the run. */
 function loadText({ cores, busyPercent, stolenPercent, quotaCpus, heldBackMs = 0 }: EventOf<"machine.load">): string {
   const quota =
     quotaCpus === undefined || heldBackMs === 0
@@ -107,8 +96,4 @@ function loadText({ cores, busyPercent, stolenPercent, quotaCpus, heldBackMs = 0
       : [`a quota of ${Number(quotaCpus.toFixed(2))} processors held the run back for ${seconds(heldBackMs)}`];
   const stolen = stolenPercent >= 1 ? [`their host took ${stolenPercent} %`] : [];
   return ` (this machine's ${cores} processors were ${[`${busyPercent} % busy`, ...stolen, ...quota].join(", ")})`;
-}
-
-function seconds(ms: number): string {
-  return formatDuration(Math.round(ms / 100) * 100);
 }

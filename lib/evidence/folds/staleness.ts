@@ -21,7 +21,7 @@ export function stalenessLimitMs(slots: number, slotMs: number, noticeMs: number
 /** A node that reached a height long after others did. */
 export interface Stale {
   readonly node: string;
-  /** The height at which its lag was greatest, and the time in ms when the others had shown that height. */
+  /** The height at which its lag was greatest, and the time in ms at which the network reached that height. */
   readonly height: number;
   readonly seenAt: number;
   /** Time when it reached that height; null if it had not by the end of the window. */
@@ -33,15 +33,13 @@ export interface Stale {
 export interface Staleness {
   /** Nodes that were too far behind, each with its greatest lag. */
   readonly stale: readonly Stale[];
-  /** The greatest lag that counts, of all nodes, in ms. */
+  /** The greatest lag of any node that no fault explains, in ms. */
   readonly longestLagMs: number;
 }
 
 /**
- * Measures how far nodes lagged behind one another within the window. A height counts from the time when a second node
- * shows it, so that a withheld block doesn't make the other nodes look slow. With two nodes, it counts from the first.
- * A node is judged only if it was under no fault from `graceMs` before that time until the limit had passed: it was up,
- * answered, had the right time, was connected to the larger part, and all links were clear.
+ * Measures how far nodes lagged behind the network within the window. A lag counts only if no fault affected the node
+ * from `graceMs` before the lag began until the node caught up or `limitMs` had passed.
  */
 export function foldStaleness(
   events: readonly RunEvent[],
@@ -50,14 +48,11 @@ export function foldStaleness(
   { limitMs, graceMs }: { readonly limitMs: number; readonly graceMs: number },
 ): Staleness {
   const reached = reachedTimes(events, nodes, window.closedSeq);
-  const highest = Math.max(0, ...[...reached.values()].map((times) => times.length - 1));
   const isUndisturbed = foldUndisturbed(events, nodes, window);
   const worst = new Map<string, Stale>();
   let longestLagMs = 0;
-  for (let height = window.fromHeight + 1; height <= highest; height++) {
-    const times = [...reached.values()].flatMap((all) => all[height] ?? []).sort((a, b) => a - b);
-    const seenAt = times[nodes.length < 3 ? 0 : 1];
-    if (seenAt === undefined || seenAt < window.openedAt) continue;
+  for (const [height, seenAt] of commonTimes(reached).entries()) {
+    if (height <= window.fromHeight || seenAt < window.openedAt) continue;
     for (const { name } of nodes) {
       const reachedAt = reached.get(name)?.[height] ?? null;
       const lagMs = (reachedAt ?? window.closedAt) - seenAt;
@@ -70,7 +65,7 @@ export function foldStaleness(
   return { stale: [...worst.values()].sort((a, b) => b.lagMs - a.lagMs), longestLagMs };
 }
 
-/** Returns for each node, by height, when it first showed that height or a larger one. */
+/** Returns when each node first reached each height. */
 export function reachedTimes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
@@ -84,4 +79,18 @@ export function reachedTimes(
     while (times && times.length <= event.height) times.push(event.t);
   }
   return reached;
+}
+
+/**
+ * Returns when the network reached each height. With three or more nodes, that is when a second node reported it, so
+ * that a withheld block doesn't make the others look slow.
+ */
+export function commonTimes(reached: ReadonlyMap<string, readonly number[]>): readonly number[] {
+  const common: number[] = [];
+  for (;;) {
+    const times = [...reached.values()].flatMap((all) => all[common.length] ?? []).sort((a, b) => a - b);
+    const time = times[reached.size < 3 ? 0 : 1];
+    if (time === undefined) return common;
+    common.push(time);
+  }
 }

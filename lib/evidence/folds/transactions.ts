@@ -1,8 +1,9 @@
 import type { HeaderId, TxHash } from "../../chain/types.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { type ChainEvidence, foldChain, type SeenEvent } from "./chain.ts";
+import { type ChainEvidence, foldChain } from "./chain.ts";
 import { foldFinality } from "./finality.ts";
-import type { Start } from "./generator-health.ts";
+import type { Draft, Start } from "./start.ts";
 
 /** A node that accepted a transaction, and when, in ms on the run's clock. */
 export interface Acceptance {
@@ -24,48 +25,48 @@ export interface TxRefusal {
 export interface TxLife extends Start {
   /** True if it was missed because the generator itself was late. */
   readonly missedByGenerator: boolean;
-  /** Null when it was never started. */
+  /** The transaction's hash; null if it was never sent. */
   readonly tx: TxHash | null;
-  /** The kind of mistake in a transaction that is invalid on purpose; null for all others. */
+  /** The defect of a deliberately invalid transaction; null for valid ones. */
   readonly invalid: string | null;
-  /** Nodes must refuse it when their LIB is at this height or above; null when they need not. */
+  /** Nodes must refuse it once their LIB reaches this height; null if they may accept it. */
   readonly refusedFrom: number | null;
-  /** The nodes that it was submitted to, in order. */
-  readonly askedOf: readonly string[];
   readonly acceptances: readonly Acceptance[];
   readonly refusals: readonly TxRefusal[];
-  /** The canonical block that contains it when the window closes. */
-  readonly block: SeenEvent | null;
   /** Blocks outside the canonical chain that contain it. */
   readonly orphanedIn: readonly HeaderId[];
   /** Time when its block was first at or below a node's LIB; null if it was not by the end of the window. */
   readonly finalAt: number | null;
 }
 
-type Draft = { -readonly [K in keyof TxLife]: TxLife[K] };
-
-/** Follows every scheduled transaction by its id, up to the event `untilSeq`. */
+/** Builds the history of every scheduled transaction, up to the event `untilSeq`. */
 export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.POSITIVE_INFINITY): readonly TxLife[] {
-  const lives = new Lives();
+  const lives: Draft<TxLife>[] = [];
+  const byWorkload = new Map<string, Map<number, Draft<TxLife>>>();
+  const numbered = (workload: string) => getOrMake(byWorkload, workload, () => new Map<number, Draft<TxLife>>());
   // A transaction that every node refused may be submitted again under a new number. Answers belong to the newest one.
-  const byTx = new Map<TxHash, Draft>();
+  const byTx = new Map<TxHash, Draft<TxLife>>();
   for (const event of events) {
     if (event.seq > untilSeq) break;
-    if (event.type === "tx.planned") lives.add(draft(event));
+    if (event.type === "tx.planned") {
+      const life = draft(event);
+      lives.push(life);
+      numbered(event.workload).set(event.n, life);
+    }
     if (event.type === "tx.missed") {
-      const life = lives.find(event);
+      const life = numbered(event.workload).get(event.n);
       if (!life) continue;
       life.missed = event.why;
       life.missedByGenerator = event.generator ?? false;
     }
     if (event.type === "tx.invalid") {
-      const life = lives.find(event);
+      const life = numbered(event.workload).get(event.n);
       if (!life) continue;
       life.invalid = event.kind;
       life.refusedFrom = event.refusedFrom ?? null;
     }
     if (event.type === "tx.submitted") {
-      const life = lives.find(event);
+      const life = numbered(event.workload).get(event.n);
       if (!life) continue;
       life.startedAt ??= event.t;
       life.tx = event.tx;
@@ -89,11 +90,11 @@ export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.
   place(byTx, foldChain(events, untilSeq));
   const { finalAt } = foldFinality(events, untilSeq);
   for (const life of byTx.values()) life.finalAt = (life.block && finalAt(life.block.height)) ?? null;
-  return lives.all;
+  return lives;
 }
 
 /** Finds the blocks that contain the transactions. */
-function place(byTx: ReadonlyMap<TxHash, Draft>, chain: ChainEvidence): void {
+function place(byTx: ReadonlyMap<TxHash, Draft<TxLife>>, chain: ChainEvidence): void {
   for (const block of chain.blocks.values()) {
     for (const tx of block.txs) {
       const life = byTx.get(tx);
@@ -104,26 +105,10 @@ function place(byTx: ReadonlyMap<TxHash, Draft>, chain: ChainEvidence): void {
   }
 }
 
-/** Histories by workload and number, in scheduled order. */
-class Lives {
-  readonly all: Draft[] = [];
-  readonly #byWorkload = new Map<string, Map<number, Draft>>();
-
-  add(life: Draft): void {
-    this.all.push(life);
-    const numbered = this.#byWorkload.get(life.workload) ?? new Map<number, Draft>();
-    this.#byWorkload.set(life.workload, numbered.set(life.n, life));
-  }
-
-  find({ workload, n }: { readonly workload: string; readonly n: number }): Draft | undefined {
-    return this.#byWorkload.get(workload)?.get(n);
-  }
-}
-
-/** Shared empty list. A run can have hundreds of thousands of transactions, so each list counts. */
+/** A shared empty list saves memory, because a run can have hundreds of thousands of transactions. */
 const NONE: readonly never[] = [];
 
-function draft({ workload, n, intended }: { workload: string; n: number; intended: number }): Draft {
+function draft({ workload, n, intended }: { workload: string; n: number; intended: number }): Draft<TxLife> {
   return {
     workload,
     n,

@@ -1,6 +1,6 @@
 import type { RunEvent } from "../../model/events.ts";
 
-/** The judged window of a run. */
+/** The part of a run that expectations judge. */
 export interface Window {
   /** First and last judged slot, both included. */
   readonly fromSlot: number;
@@ -10,7 +10,7 @@ export interface Window {
   /** Times when the window opened and closed, in ms on the run's clock. */
   readonly openedAt: number;
   readonly closedAt: number;
-  /** Sequence number of the event that closed the window. Later events say nothing about it. */
+  /** Sequence number of the event that closed the window. Most checks ignore later events. */
   readonly closedSeq: number;
   /** Time of slot 0 on the run's clock, and the length of a slot, both in ms. */
   readonly chainStart: number;
@@ -41,4 +41,15 @@ export function findWindow(events: readonly RunEvent[]): WindowSearch {
       slotMs: scheduled.slotMs,
     },
   };
+}
+
+/** Lists the judged slots. */
+export function slotsOf({ fromSlot, toSlot }: Pick<Window, "fromSlot" | "toSlot">): readonly number[] {
+  return Array.from({ length: Math.max(0, toSlot - fromSlot + 1) }, (_, i) => fromSlot + i);
+}
+
+export type SlotClock = Pick<Window, "chainStart" | "slotMs">;
+
+export function slotStart({ chainStart, slotMs }: SlotClock, slot: number): number {
+  return chainStart + slot * slotMs;
 }

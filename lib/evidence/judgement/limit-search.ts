@@ -1,8 +1,11 @@
 import { binomialAtLeast, binomialAtMost } from "../../core/statistics/binomial.ts";
+import { aggregate } from "../folds/samples.ts";
+import type { SlotClock } from "../folds/window.ts";
+import { smallestPassing } from "./bisect.ts";
 
 /*
- * Searches for the highest rate that a network sustains. Each probe keeps one rate, and checks for one transaction in
- * each slot whether it was included in time. docs/judgement.md explains why.
+ * Searches for the highest rate that a network sustains. Each probe holds one rate, and checks whether one transaction
+ * per slot was included in time. docs/judgement.md explains why.
  */
 
 /** Range and precision of the search, and the required confidence. */
@@ -14,7 +17,7 @@ export interface LimitSearch {
   readonly precision: number;
   /** Percentage of the transactions that must be included in time. */
   readonly percentile: number;
-  /** Probability that the interval holds the limit. */
+  /** Probability that the interval contains the limit. */
   readonly confidence: number;
 }
 
@@ -28,16 +31,13 @@ export interface Probed {
 
 /** The range in which the limit lies, as far as it is known. */
 export interface LimitInterval {
-  /** Highest rate that the network was shown to sustain; null when there is none. */
+  /** Highest rate that the network was shown to sustain, if any. */
   readonly low: number | null;
-  /** Lowest rate that the network was shown not to sustain; null when there is none. */
+  /** Lowest rate that the network was shown not to sustain, if any. */
   readonly high: number | null;
   /** True if both ends are known and close enough to each other. */
   readonly closed: boolean;
-  /**
-   * True if the network sustained a rate that is as high as or higher than one that it didn't sustain. It then changed
-   * between the two probes.
-   */
+  /** True if `low` is at or above `high`, which means that the network changed between the two probes. */
   readonly contradictory: boolean;
 }
 
@@ -55,35 +55,22 @@ export function mostProbes({ from, to, precision }: Pick<LimitSearch, "from" | "
   return 2 + halvings + SPARE_PROBES;
 }
 
-/**
- * Returns the permitted error probability of one probe, so that all probes together keep the confidence (Bonferroni).
- */
+/** Returns the error probability allowed for one probe (Bonferroni correction). */
 function errorOfOne(search: LimitSearch): number {
   return (1 - search.confidence) / mostProbes(search);
 }
 
-/**
- * Returns the minimum number of transactions with which a probe can show that a rate is sustained, although one of them
- * was late.
- */
+/** Returns how many transactions a probe needs to show that a rate is sustained even if one of them is late. */
 export function samplesNeeded(search: LimitSearch): number {
   const share = search.percentile / 100;
   const error = errorOfOne(search);
-  let enough = 2;
-  while (binomialAtLeast(enough, share, enough - 1) > error) enough *= 2;
-  let few = enough / 2;
-  while (enough - few > 1) {
-    const middle = Math.floor((few + enough) / 2);
-    if (binomialAtLeast(middle, share, middle - 1) > error) few = middle;
-    else enough = middle;
-  }
-  return enough;
+  return smallestPassing((n) => binomialAtLeast(n, share, n - 1) <= error, 2);
 }
 
 /**
- * Judges a probe in which `inTime` of `of` transactions were in time, by one-sided exact tests. The rate is sustained
- * when a lower true percentage than the required one can't explain so many. It is exceeded when a higher one can't
- * explain so few.
+ * Judges a probe in which `inTime` out of `of` transactions were included in time, with one-sided exact binomial tests.
+ * The rate is sustained if that fraction is significantly above the required one, and exceeded if it is significantly
+ * below.
  */
 export function probeOutcome(search: LimitSearch, inTime: number, of: number): ProbeOutcome {
   const share = search.percentile / 100;
@@ -93,18 +80,15 @@ export function probeOutcome(search: LimitSearch, inTime: number, of: number): P
   return binomialAtMost(of, share, inTime) <= error ? "exceeded" : "undecided";
 }
 
-/**
- * Returns whether a probe of `of` transactions with this many late ones must end as exceeded, whatever happens to the
- * rest.
- */
+/** Returns whether `misses` late transactions out of `of` already make the probe fail, even if the rest are in time. */
 export function isLost(search: LimitSearch, misses: number, of: number): boolean {
   return misses > 0 && probeOutcome(search, Math.max(0, of - misses), of) === "exceeded";
 }
 
-/** Combines the results of all probes. */
 export function limitInterval(search: Pick<LimitSearch, "precision">, probed: readonly Probed[]): LimitInterval {
-  const low = extreme(Math.max, probed, "sustained");
-  const high = extreme(Math.min, probed, "exceeded");
+  const rates = (outcome: ProbeOutcome) => probed.filter((one) => one.outcome === outcome).map(({ rate }) => rate);
+  const low = aggregate("max", rates("sustained"));
+  const high = aggregate("min", rates("exceeded"));
   const contradictory = low !== null && high !== null && low >= high;
   const near = low !== null && high !== null && high <= low * (1 + search.precision) * ROUNDING;
   return { low, high, contradictory, closed: near && !contradictory };
@@ -134,23 +118,11 @@ export function nextRate(search: LimitSearch, probed: readonly Probed[]): number
   return Math.sqrt(below * above);
 }
 
-function extreme(
-  pick: (...rates: number[]) => number,
-  probed: readonly Probed[],
-  outcome: ProbeOutcome,
-): number | null {
-  const rates = probed.filter((one) => one.outcome === outcome).map(({ rate }) => rate);
-  return rates.length === 0 ? null : pick(...rates);
-}
-
 /**
  * Picks one transaction from each slot, depending on the slot's number. Transactions of the same slot wait for the same
  * block, so more of them would add little information.
  */
-export function oneOfEachSlot<T extends { readonly intended: number }>(
-  starts: readonly T[],
-  chain: { readonly chainStart: number; readonly slotMs: number },
-): readonly T[] {
+export function oneOfEachSlot<T extends { readonly intended: number }>(starts: readonly T[], chain: SlotClock): T[] {
   const slotOf = ({ intended }: T) => Math.floor((intended - chain.chainStart) / chain.slotMs);
   return [...Map.groupBy(starts, slotOf)].map(([slot, own]) => own[slot % own.length] as T);
 }

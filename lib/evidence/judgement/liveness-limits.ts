@@ -17,16 +17,13 @@ export interface LivenessLimits {
   readonly slots: number;
   /** Mean number of blocks of a healthy chain. */
   readonly expectedBlocks: number;
-  /** Fewer blocks than this fail. */
+  /** A chain with fewer blocks than this fails. */
   readonly minimumBlocks: number;
-  /** More empty slots in a row than this fail. Any longer stall is certain to be caught. */
+  /** A chain with more consecutive empty slots than this fails. */
   readonly longestGap: number;
-  /**
-   * P(the block count test fails a chain at half speed, that is, with half the probability in each slot). The gap test
-   * can only increase it.
-   */
+  /** Probability that the block count test catches a chain at half speed. The gap test can only increase it. */
   readonly powerAtHalfSpeed: number;
-  /** True if that probability is high enough for a window with enough blocks to pass. */
+  /** True if `powerAtHalfSpeed` reaches the required power. Otherwise the window is too short to pass. */
   readonly conclusive: boolean;
 }
 
@@ -53,11 +50,11 @@ export function livenessLimits(
 }
 
 /**
- * Returns the smallest number of slots from which on every window keeps the promise, when each slot extends the chain
- * with probability `occupancy`. `Infinity` when that is 0.
+ * Returns the minimum window length, in slots, at which this and all longer windows reach the required power. Each slot
+ * extends the chain with probability `occupancy`; if that is 0, the result is `Infinity`.
  *
- * The power doesn't rise steadily: it drops a little with each slot until the minimum count rises by one. So the search
- * continues until the power is so far above the promise that no later drop can fall below it.
+ * The power isn't monotonic: it drops a little with each slot until the minimum block count rises by one. So the search
+ * continues until the power is so high that no later drop can take it below the requirement.
  */
 export function shortestWindow(occupancy: number, promise: LivenessPromise = LIVENESS_PROMISE): number {
   if (occupancy === 0) return Number.POSITIVE_INFINITY;

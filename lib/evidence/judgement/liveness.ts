@@ -1,4 +1,6 @@
 import type { Judgement } from "../../model/verdict.ts";
+import { slotsOf } from "../folds/window.ts";
+import { counted } from "../text.ts";
 import {
   LIVENESS_PROMISE,
   type LivenessLimits,
@@ -7,19 +9,15 @@ import {
   shortestWindow,
 } from "./liveness-limits.ts";
 
-/** Evidence for a liveness judgement. */
 export interface LivenessEvidence {
   /** The judged slots, including both ends. */
   readonly window: { readonly fromSlot: number; readonly toSlot: number };
   /** The canonical chain at the end, lowest block first. Blocks outside the window are ignored. */
   readonly blocks: readonly ChainBlock[];
-  /**
-   * Returns the probability that a slot extends a healthy chain, given the stake that was alive and connected in it.
-   */
+  /** Returns the probability that a slot extends a healthy chain, given the stake that was online in it. */
   readonly occupancy: (slot: number) => number;
 }
 
-/** A block of the canonical chain. */
 export interface ChainBlock {
   readonly height: number;
   readonly slot: number;
@@ -40,23 +38,22 @@ interface Gap {
  */
 export function judgeLiveness(evidence: LivenessEvidence, promise: LivenessPromise = LIVENESS_PROMISE): Judgement {
   const { fromSlot, toSlot } = evidence.window;
-  const slots = Math.max(0, toSlot - fromSlot + 1);
-  const limits = livenessLimits(
-    Array.from({ length: slots }, (_, i) => evidence.occupancy(fromSlot + i)),
-    promise,
-  );
+  const limits = livenessLimits(slotsOf(evidence.window).map(evidence.occupancy), promise);
+  const { slots } = limits;
   const blocks = evidence.blocks.filter((block) => block.slot >= fromSlot && block.slot <= toSlot);
   const gaps = gapsOf(evidence, blocks);
   const unseen = gaps.reduce((sum, gap) => sum + gap.unseen, 0);
   const count = blocks.length + unseen;
   const longest = gaps.filter((gap) => gap.unseen === 0).reduce((most, gap) => Math.max(most, gap.slots), 0);
 
-  const tooFew = count < limits.minimumBlocks;
-  const tooLong = longest > limits.longestGap;
-  const outcome = tooFew || tooLong ? "failed" : limits.conclusive && unseen === 0 ? "passed" : "inconclusive";
+  const failed = count < limits.minimumBlocks || longest > limits.longestGap;
+  const doubt = failed ? null : whyInconclusive(limits, unseen, promise);
+  const facts =
+    `${counted(count, "block")} in ${counted(slots, "slot")}, at least ${limits.minimumBlocks} needed; ` +
+    `longest gap ${counted(longest, "slot")}, at most ${limits.longestGap} allowed`;
   return {
-    outcome,
-    summary: summaryOf({ count, longest, unseen, tooFew, tooLong, limits, promise }),
+    outcome: failed ? "failed" : doubt === null ? "passed" : "inconclusive",
+    summary: doubt === null ? facts : `${facts}; ${doubt}`,
     figures: {
       slots,
       blocks: count,
@@ -92,29 +89,15 @@ function gapsOf(evidence: LivenessEvidence, blocks: readonly ChainBlock[]): Gap[
   return gaps.filter((gap) => gap.slots > 0);
 }
 
-function summaryOf(found: {
-  count: number;
-  longest: number;
-  unseen: number;
-  tooFew: boolean;
-  tooLong: boolean;
-  limits: LivenessLimits;
-  promise: LivenessPromise;
-}): string {
-  const { count, longest, unseen, limits, promise } = found;
-  const facts =
-    `${count} ${plural(count, "block")} in ${limits.slots} ${plural(limits.slots, "slot")}, at least ${limits.minimumBlocks} needed; ` +
-    `longest gap ${longest} ${plural(longest, "slot")}, at most ${limits.longestGap} allowed`;
-  if (found.tooFew || found.tooLong) return facts;
+function whyInconclusive(limits: LivenessLimits, unseen: number, promise: LivenessPromise): string | null {
   if (!limits.conclusive) {
     const mean = limits.slots === 0 ? 0 : limits.expectedBlocks / limits.slots;
     const enough = shortestWindow(mean, promise);
     const advice = Number.isFinite(enough) ? `; a window of ${enough} slots is long enough` : "";
-    return `${facts}; too short to tell: such windows catch ${percent(limits.powerAtHalfSpeed)} of the chains at half speed, but ${percent(promise.power)} are required${advice}`;
+    return `too short to tell: such windows catch ${percent(limits.powerAtHalfSpeed)} of the chains at half speed, but ${percent(promise.power)} are required${advice}`;
   }
-  if (unseen > 0)
-    return `${facts}; ${unseen} ${plural(unseen, "block")} of the chain ${unseen === 1 ? "was" : "were"} not seen, so gaps can't be judged`;
-  return facts;
+  if (unseen === 0) return null;
+  return `${counted(unseen, "block")} of the chain ${unseen === 1 ? "was" : "were"} not seen, so gaps can't be judged`;
 }
 
 function findingsOf(gaps: readonly Gap[], limits: LivenessLimits): string[] {
@@ -124,16 +107,12 @@ function findingsOf(gaps: readonly Gap[], limits: LivenessLimits): string[] {
     .map((gap) => `no block in slots ${span(gap)}: ${gap.slots} slots, at most ${limits.longestGap} allowed`);
   const unseen = gaps
     .filter((gap) => gap.unseen > 0)
-    .map((gap) => `${gap.unseen} ${plural(gap.unseen, "block")} made in slots ${span(gap)} not seen by any observer`);
+    .map((gap) => `${counted(gap.unseen, "block")} made in slots ${span(gap)} not seen by any observer`);
   return [...tooLong, ...unseen].slice(0, 20);
 }
 
 function span(gap: Gap): string {
   return `${gap.fromSlot} to ${gap.fromSlot + gap.slots - 1}`;
-}
-
-function plural(count: number, noun: string): string {
-  return count === 1 ? noun : `${noun}s`;
 }
 
 function percent(share: number): string {

@@ -10,7 +10,7 @@ export interface HealthyNetwork {
   /** Probability that a slot has a block. */
   readonly occupancy: number;
   readonly tieBreak: "smaller-id" | "first-seen";
-  /** Length of the run. */
+  /** Length of the run, in slots. */
   readonly slots: number;
   /** {@link LATE_SLOTS} by default. */
   readonly lateSlots?: number;
@@ -22,11 +22,11 @@ export interface HealthyNetwork {
  */
 export const LATE_SLOTS = 0.01;
 
-/** Agreement can be promised when natural conflicts in a run are rarer than this. */
+/** Agreement is only expected if a run has a natural conflict with at most this probability. */
 export const NATURAL_CONFLICT_LIMIT = 1e-6;
 
 /** Largest security parameter to try. */
-const MOST_K = 500;
+const MAX_K = 500;
 
 /**
  * Returns an upper bound for P(two nodes of a healthy network ever disagree at or below their LIB during the run). The
@@ -41,8 +41,8 @@ export function naturalConflict(network: HealthyNetwork, k: number): number {
  * none does.
  */
 export function sufficientSecurityParam(network: HealthyNetwork, limit = NATURAL_CONFLICT_LIMIT): number {
-  const unmerged = unmergedByDepth(network, MOST_K + 2);
-  for (let k = 1; k <= MOST_K; k++) if (inRun(network, k, unmerged) <= limit) return k;
+  const unmerged = unmergedByDepth(network, MAX_K + 2);
+  for (let k = 1; k <= MAX_K; k++) if (inRun(network, k, unmerged) <= limit) return k;
   return Number.POSITIVE_INFINITY;
 }
 
@@ -74,7 +74,7 @@ function unmergedByDepth(network: HealthyNetwork, most: number): number[] {
  * Maximum number of winners of a slot to consider. With f = 0.9 the mean is 2.3, and more winners than this have a
  * probability below 1e-15.
  */
-const MOST_WINNERS = 24;
+const MAX_WINNERS = 24;
 /** Cases rarer than this don't matter, since the result is compared with 1e-6. */
 const NEGLIGIBLE = 1e-18;
 
@@ -93,7 +93,7 @@ const NEGLIGIBLE = 1e-18;
  */
 function unmergedBranches(nodes: number, wins: number, steps: number): number[] {
   const occupancy = 1 - (1 - wins) ** nodes;
-  const most = Math.min(nodes, MOST_WINNERS);
+  const most = Math.min(nodes, MAX_WINNERS);
   const rows = Array.from({ length: most + 1 }, (_, from) => mergeRow(nodes, wins, occupancy, from));
   let mass = Array.from({ length: most + 1 }, (_, m) => (m === 0 ? 0 : binomialMass(nodes, wins, m) / occupancy));
   const unmerged = [1];
@@ -112,7 +112,7 @@ function unmergedBranches(nodes: number, wins: number, steps: number): number[] 
 function mergeRow(nodes: number, wins: number, occupancy: number, from: number): number[] {
   const row = new Array<number>(from + 1).fill(0);
   for (let inside = 0; inside <= from; inside++) {
-    for (let outside = 0; outside <= Math.min(nodes - from, MOST_WINNERS); outside++) {
+    for (let outside = 0; outside <= Math.min(nodes - from, MAX_WINNERS); outside++) {
       if (inside + outside === 0) continue;
       const chance = (binomialMass(from, wins, inside) * binomialMass(nodes - from, wins, outside)) / occupancy;
       if (chance < NEGLIGIBLE) continue;

@@ -1,8 +1,9 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
 import { CountDistribution } from "../../core/statistics/count-distribution.ts";
+import { smallestPassing } from "./bisect.ts";
 
-/** A network that is split into sides that can't hear each other. */
+/** A network that is partitioned into sides that can't reach each other. */
 export interface Split {
   /** For each side, the probability that a slot extends its branch, given only the side's own stake. */
   readonly sides: readonly number[];
@@ -12,12 +13,9 @@ export interface Split {
 
 /** When the partition begins, each side may already have one block of its own: that of the current slot. */
 const HEAD_START_BLOCKS = 1;
-/**
- * Slots that the sides stay apart after the partition ends: one until they hear each other, and one until they have
- * each other's blocks.
- */
+/** After a partition ends, the sides need one slot to reconnect and one more to exchange their blocks. */
 export const HEALING_SLOTS = 2;
-/** Agreement can be promised when a partition causes a conflict less often than once in a million. */
+/** Agreement is only expected if a partition causes a conflict with at most this probability. */
 export const PARTITION_CONFLICT_LIMIT = 1e-6;
 
 /**
@@ -38,23 +36,13 @@ export function partitionConflict({ sides, k }: Split, slots: number): number {
 export function longestSafePartition(split: Split & { readonly limit?: number }): number {
   const limit = split.limit ?? PARTITION_CONFLICT_LIMIT;
   if (split.sides.filter((p) => p > 0).length < 2) return Number.POSITIVE_INFINITY;
-  let safe = 0;
-  let unsafe = 1;
-  while (partitionConflict(split, unsafe) <= limit) {
-    safe = unsafe;
-    unsafe *= 2;
-  }
-  while (unsafe - safe > 1) {
-    const middle = Math.floor((safe + unsafe) / 2);
-    if (partitionConflict(split, middle) <= limit) safe = middle;
-    else unsafe = middle;
-  }
-  return safe;
+  return smallestPassing((slots) => partitionConflict(split, slots) > limit) - 1;
 }
 
 /**
- * Returns P(a node finalises a block of its own) while it hears the others, but they don't hear it. It gives up its
- * branch whenever theirs is longer. `own` and `others` are the probabilities that a slot extends each branch.
+ * Returns the probability that a node finalises its own fork during a one-way partition, in which it receives blocks
+ * but can't send any. It abandons its branch whenever the others' is longer. `own` and `others` are the probabilities
+ * that a slot extends each branch.
  */
 export function unheardFork(
   { own, others, k }: Readonly<Record<"own" | "others" | "k", number>>,

@@ -1,14 +1,8 @@
 import * as v from "valibot";
+import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { EVENT_SCHEMAS, type EventOf, type EventType, type RunEvent } from "../../model/events.ts";
-
-/** Fields that every line has in addition to those of its type. */
-interface Envelope {
-  readonly v?: unknown;
-  readonly seq?: unknown;
-  readonly t?: unknown;
-  readonly type?: unknown;
-}
 
 /**
  * Reads a recorded stream and checks what the recorder guarantees: each line is an event that matches its schema,
@@ -49,67 +43,65 @@ export class EventReader {
   }
 
   #read(line: string): RunEvent {
-    const number = this.#events.length + 1;
-    if (this.#end !== undefined) {
-      throw new CodedError("NR-EVIDENCE-ALTERED", `line ${number} follows run.ended, which must be the last line`, {
-        at: this.#at,
-        hint: RESTORE,
-      });
-    }
-    const event = this.#parse(line, number);
-    if (event.seq !== number - 1) {
-      const message = `line ${number} has the sequence number ${JSON.stringify(event.seq)} instead of ${number - 1}`;
-      throw new CodedError("NR-EVIDENCE-ORDER", message, { at: this.#at, hint: RESTORE });
+    if (this.#end !== undefined)
+      throw this.#damaged("NR-EVIDENCE-ALTERED", "follows run.ended, which must be the last line");
+    const event = this.#parse(line);
+    const seq = this.#events.length;
+    if (event.seq !== seq) {
+      throw this.#damaged(
+        "NR-EVIDENCE-ORDER",
+        `has the sequence number ${JSON.stringify(event.seq)} instead of ${seq}`,
+      );
     }
     if (event.t < this.#lastT) {
-      const message = `line ${number} has the time ${event.t} ms, but the line before it has ${this.#lastT} ms`;
-      throw new CodedError("NR-EVIDENCE-ORDER", message, { at: this.#at, hint: RESTORE });
+      throw this.#damaged(
+        "NR-EVIDENCE-ORDER",
+        `has the time ${event.t} ms, but the line before it has ${this.#lastT} ms`,
+      );
     }
     this.#lastT = event.t;
     if (event.type === "run.ended") this.#end = event;
     return event;
   }
 
-  #parse(line: string, number: number): RunEvent {
-    let value: Envelope | null;
+  #parse(line: string): RunEvent {
+    let value: Partial<Record<"v" | "t" | "type", unknown>> | null;
     try {
-      value = JSON.parse(line) as Envelope | null;
+      value = JSON.parse(line) as typeof value;
     } catch (thrown) {
       if (!(thrown instanceof SyntaxError)) throw thrown;
-      throw this.#malformed(number, "it is not JSON");
+      throw this.#malformed("it is not JSON");
     }
-    if (typeof value !== "object" || value === null) throw this.#malformed(number, "it is not a JSON object");
-    if (value.v !== 1) throw this.#malformed(number, `its version v is ${JSON.stringify(value.v)}, not 1`);
-    if (typeof value.t !== "number") throw this.#malformed(number, "its time t is not a number");
+    if (typeof value !== "object" || value === null) throw this.#malformed("it is not a JSON object");
+    if (value.v !== 1) throw this.#malformed(`its version v is ${JSON.stringify(value.v)}, not 1`);
+    if (typeof value.t !== "number") throw this.#malformed("its time t is not a number");
     const form = EVENT_FORMS.get(value.type as string);
-    if (!form) throw this.#malformed(number, `${JSON.stringify(value.type)} is not an event type`);
-    if (!form.check(value)) throw this.#malformed(number, whatIsWrong(form.type, value));
-    this.#share(value as Record<string, unknown>, form);
+    if (!form) throw this.#malformed(`${JSON.stringify(value.type)} is not an event type`);
+    if (!form.check(value)) throw this.#malformed(whatIsWrong(form.type, value));
+    this.#internNames(value as Record<string, unknown>, form);
     return value as RunEvent;
   }
 
   /**
-   * Replaces names and ids that repeat in many events by one shared string. That saves a third of the memory and makes
-   * comparisons faster.
+   * Interns the names and ids that repeat in many events. That saves a third of the memory and speeds up comparisons.
    */
-  #share(event: Record<string, unknown>, { type, names }: EventForm): void {
+  #internNames(event: Record<string, unknown>, { type, names }: EventForm): void {
     event["type"] = type;
-    for (const name of names) event[name] = this.#shared(event[name] as string);
-    if (type === "block.seen") event["txs"] = (event["txs"] as string[]).map((tx) => this.#shared(tx));
+    for (const name of names) event[name] = this.#intern(event[name] as string);
+    if (type === "block.seen") event["txs"] = (event["txs"] as string[]).map((tx) => this.#intern(tx));
   }
 
-  #shared(text: string): string {
-    const known = this.#texts.get(text);
-    if (known !== undefined) return known;
-    this.#texts.set(text, text);
-    return text;
+  #intern(text: string): string {
+    return getOrMake(this.#texts, text, (first) => first);
   }
 
-  #malformed(number: number, why: string): CodedError {
-    return new CodedError("NR-EVIDENCE-LINE", `line ${number} is not an event: ${why}`, {
-      at: this.#at,
-      hint: RESTORE,
-    });
+  /** Creates an error about the line that is being read. */
+  #damaged(code: ErrorCode, problem: string): CodedError {
+    return new CodedError(code, `line ${this.#events.length + 1} ${problem}`, { at: this.#at, hint: RESTORE });
+  }
+
+  #malformed(why: string): CodedError {
+    return this.#damaged("NR-EVIDENCE-LINE", `is not an event: ${why}`);
   }
 
   #cut(why: string): CodedError {
@@ -131,7 +123,7 @@ export const RESTORE = "Restore the file as the run wrote it. A changed file is 
 
 type Check = (value: unknown) => boolean;
 
-/** Fields that contain sentences. */
+/** Fields with free text, which isn't worth interning. */
 const PROSE: readonly string[] = ["why", "reason", "seen", "text", "message", "summary"];
 
 /** The schema of one type of event, prepared for reading. */
@@ -155,11 +147,10 @@ export const EVENT_FORMS: ReadonlyMap<string, EventForm> = new Map(
   }),
 );
 
-/** The parts of schemas that event schemas use. For anything else, the check calls valibot. */
+/** The schema properties that the fast check reads. It falls back to valibot for other kinds of schema. */
 type Shape = v.GenericSchema & {
   readonly entries?: Readonly<Record<string, v.GenericSchema>>;
   readonly item?: v.GenericSchema;
-  readonly value?: v.GenericSchema;
   readonly wrapped?: v.GenericSchema;
   readonly options?: readonly unknown[];
   readonly literal?: unknown;

@@ -1,5 +1,6 @@
 import * as v from "valibot";
-import { MAX_UNHEALTHY_PERCENT } from "../../evidence/folds/generator-health.ts";
+import { MAX_UNHEALTHY_PERCENT } from "../../evidence/folds/start.ts";
+import { smallestPassing } from "../../evidence/judgement/bisect.ts";
 import { notNegative, positive, wholeFromOne } from "../../plan/limits.ts";
 
 /** Inscriptions and blobs on channels. */
@@ -12,41 +13,41 @@ export const DataAvailabilityOptionsSchema = v.strictObject({
   blobRate: v.optional(positive, 1),
   /** Size of a blob in bytes: 248 is eight of the code's 31-byte symbols. */
   blobSize: v.optional(wholeFromOne, 248),
-  /** Most messages in flight per channel. Only matters for node kinds with predictable message ids. */
+  /** Maximum number of messages in flight per channel. Only matters for node kinds with predictable message ids. */
   pipeline: v.optional(v.pipe(wholeFromOne, v.maxValue(64)), 4),
 });
 export type DataAvailabilityOptions = v.InferOutput<typeof DataAvailabilityOptionsSchema>;
 
 /**
- * Messages per block on a channel whose next message needs the id of the last one in a block. Real nodes take about five
- * blocks for each blob.
+ * Throughput of a channel that must wait for each message to be in a block before it can send the next. Real nodes take
+ * about five blocks per blob.
  */
 export const SERIAL_MESSAGES_PER_BLOCK = 0.15;
 /** The probability with which a run must keep up with a rate. */
 const CERTAINTY = 0.95;
 /** Longest time until the run sees a new block, in slots: it polls nodes five times a slot. */
 const SIGHT_SLOTS = 0.2;
-/** Slots that a blob may start late before it counts as missed. */
+/** A blob counts as missed if it starts more than this many slots late. */
 const PATIENCE_SLOTS = 1;
 /** Resolution of the backlog: steps per slot of arrivals. */
 const STEPS = 16;
-/** The largest window to compute. Beyond it, capacity grows in proportion. */
+/** Capacity is computed for up to this many messages in flight, and extrapolated linearly beyond that. */
 const WIDEST_WINDOW = 512;
 /** With more bad gaps or missed blobs than this, their sum is close to a normal distribution. */
 const MANY_GAPS = 500;
 const MANY_MISSED = 5_000;
 /** A normal variable stays within this many standard deviations above its mean with {@link CERTAINTY}. */
 const CERTAIN_DEVIATIONS = 1.645;
-/** Less likely gaps between blocks are ignored. */
+/** Gaps between blocks that are less likely than this are ignored. */
 const NEGLIGIBLE = 1e-12;
 /** Ratio between the lengths of long gaps. Gaps in between count as the longer one, which errs on the safe side. */
 const GAP_GROWTH = 1.02;
 
-/** The chain that carries the channels. */
+/** The properties of the chain that limit the throughput of channels. */
 export interface CarryingChain {
   /** Probability that a slot has a block. */
   readonly p: number;
-  /** Slots in which blobs are sent. */
+  /** Number of slots in which blobs are sent. */
   readonly slots: number;
   /** True if a channel can send its next message before the last one is in a block. */
   readonly predictableIds: boolean;
@@ -78,16 +79,7 @@ export function sustainableBlobRate(options: Channels, chain: CarryingChain): nu
 
 /** Returns the fewest channels to request for the blob rate, headroom included. */
 export function channelsFor(options: DataAvailabilityOptions, chain: CarryingChain): number {
-  const carries = (channels: number) => sustainableBlobRate({ ...options, channels }, chain) >= options.blobRate;
-  let most = 1;
-  while (!carries(most)) most *= 2;
-  let fewest = Math.floor(most / 2) + 1;
-  while (fewest < most) {
-    const middle = Math.floor((fewest + most) / 2);
-    if (carries(middle)) most = middle;
-    else fewest = middle + 1;
-  }
-  return most;
+  return smallestPassing((channels) => sustainableBlobRate({ ...options, channels }, chain) >= options.blobRate);
 }
 
 /**
@@ -125,7 +117,7 @@ function gapsBetweenBlocks(p: number): Gap[] {
 }
 
 interface Missed {
-  /** Whole blobs. */
+  /** Number of missed blobs, rounded up. */
   readonly count: number;
   /** Probability that a gap misses this many. */
   readonly chance: number;

@@ -8,20 +8,18 @@ import { must } from "../../core/errors.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
 
 /**
- * Blocks to wait for the inclusion of a delivered message before it is delivered again. With predictable ids, that
- * repeats the same transaction and happens soon, because all later messages of the channel wait for it. Otherwise, an
- * inclusion takes about three blocks.
+ * A delivered message is resent if this many blocks pass without including it. With predictable ids the wait is short,
+ * because resending is harmless and all later messages of the channel are blocked. Otherwise, inclusion normally takes
+ * about three blocks.
  */
 const PATIENCE_BLOCKS = { predictable: 2, unpredictable: 8 } as const;
 
-/** The content of a message. */
 export type Content =
   | { readonly type: "inscription"; readonly inscription: Uint8Array }
   | { readonly type: "blob"; readonly n: number; readonly data: Uint8Array }
-  /** Buried so deep in the chain that it is never delivered again, so its bytes are dropped. */
+  /** The message is final and will never be resent, so its bytes have been dropped. */
   | { readonly type: "buried" };
 
-/** One message of a channel. */
 export interface Message {
   /** Position in the channel, from 0. Messages must enter the chain in this order. */
   readonly index: number;
@@ -30,7 +28,7 @@ export interface Message {
   readonly intended: number;
   /** Id of the previous message. */
   parent: MessageId;
-  /** Null until it is known. */
+  /** The message's id; null until it is known. */
   id: MessageId | null;
   /** Id of the blob; null for an inscription, or until it is known. */
   blob: BlobId | null;
@@ -44,20 +42,20 @@ export interface Message {
   lastError: string | null;
 }
 
-/** Numbers of shares, from which a blob's id can be computed; null if only the executor knows the id. */
+/** The share counts that are needed to compute a blob's id; null if only the executor can compute it. */
 export type BlobLayout = { readonly shares: number; readonly needed: number } | null;
 
 /**
- * A channel from the view of its only writer: a list of messages that each name the previous one. The order never
- * changes, so message i of the list is message i of the canonical channel. Delivering a message again makes the same
- * transaction, so it does no harm if an earlier dispersal succeeded without an answer.
+ * A channel as its only writer sees it: a list of messages, each of which refers to its predecessor. The order never
+ * changes, so message i of the list is also message i in the canonical chain. Resending a message produces the same
+ * transaction, so it is harmless if an earlier dispersal succeeded but its response was lost.
  */
 export class Channel {
   readonly id: ChannelId;
   readonly #window: number;
   readonly #layout: BlobLayout;
   readonly #messages: Message[] = [];
-  /** Most messages that the blocks within reach of a reorganisation can hold. */
+  /** Maximum number of messages that a reorganisation can remove. */
   readonly #reachable: number;
   #buried = 0;
   #unanswered: Message[] = [];
@@ -65,7 +63,7 @@ export class Channel {
   #canonical: MessageId[] = [];
 
   /**
-   * @param window most messages outside the chain at once; more than one requires a layout
+   * @param window maximum number of pending messages; more than one requires a layout
    * @param finalityDepth the chain's security parameter
    */
   constructor(id: ChannelId, window: number, layout: BlobLayout, finalityDepth: number) {
@@ -75,7 +73,6 @@ export class Channel {
     this.#reachable = this.#window * (finalityDepth + 1);
   }
 
-  /** Returns true if another message may be sent. */
   hasRoom(): boolean {
     return this.#messages.length - this.#confirmed() < this.#window;
   }
@@ -115,7 +112,7 @@ export class Channel {
     );
   }
 
-  /** Returns messages that are in the chain although no node confirmed them. Each is returned only once. */
+  /** Returns messages that reached the chain although no node acknowledged them. Each is returned only once. */
   takeUnanswered(): readonly Message[] {
     const taken = this.#unanswered;
     this.#unanswered = [];
@@ -159,7 +156,6 @@ export class Channel {
     }
   }
 
-  /** Links a message to the previous one. */
   #link(message: Message): void {
     const before = this.#messages[message.index - 1];
     const parent = before ? (before.id ?? ZERO_ID) : ZERO_ID;

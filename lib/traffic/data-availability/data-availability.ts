@@ -1,11 +1,12 @@
 import * as v from "valibot";
 import { MAX_BLOB_BYTES } from "../../chain/blob.ts";
-import { formatDuration } from "../../core/duration.ts";
+import { counted } from "../../evidence/text.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection, RosterEntry, WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs, healthyNetwork } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
+import { tooRare } from "../too-rare.ts";
 import {
   channelsFor,
   channelsOpened,
@@ -36,14 +37,9 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
 
   attach(_options, _plan, { withoutTesting }) {
     if (withoutTesting.length === 0) return [];
-    return [
-      {
-        code: "NR-ATTACH-WRITES",
-        path: "",
-        message: `reading blobs back needs each node's testing port, which is unknown for ${withoutTesting.join(", ")}`,
-        hint: `Add the port: --testing ${withoutTesting[0]}=PORT.`,
-      },
-    ];
+    const message = `reading blobs back needs each node's testing port, which is unknown for ${withoutTesting.join(", ")}`;
+    const hint = `Add the port: --testing ${withoutTesting[0]}=PORT.`;
+    return [{ code: "NR-ATTACH-WRITES", path: "", message, hint }];
   },
 
   describe(options, plan, { blockIntervalMs, p, driveSlots: slots }, { predictableMessageIds: predictableIds }) {
@@ -64,14 +60,9 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
 /** Checks that the network has an executor to disperse blobs. */
 function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): Objection[] {
   if (nodes.some(({ role }) => role === "executor")) return [];
-  return [
-    {
-      code: "NR-PLAN-NO-EXECUTOR",
-      path: "",
-      message: "only executors can disperse blobs, but the network has none",
-      hint: "Call executors(1) in topologyWith.",
-    },
-  ];
+  const message = "only executors can disperse blobs, but the network has none";
+  const hint = "Call executors(1) in topologyWith.";
+  return [{ code: "NR-PLAN-NO-EXECUTOR", path: "", message, hint }];
 }
 
 /** Checks that the channels can carry the blobs. */
@@ -81,20 +72,14 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
   const chain = { p, slots, predictableIds: nodeKind.predictableMessageIds };
   const sustainable = sustainableBlobRate(options, chain);
   if (options.blobRate <= sustainable) return [];
-  const opened = channelsOpened(options);
-  return [
-    {
-      code: "NR-PLAN-BLOB-RATE",
-      path: "options.blobRate",
-      message:
-        `${figure(options.blobRate)} ${options.blobRate === 1 ? "blob per block is" : "blobs per block are"} more than ` +
-        `${opened} ${opened === 1 ? "channel" : "channels"} can carry: ` +
-        (chain.predictableIds
-          ? `at most ${options.pipeline} messages of each may wait for a block, which allows ${figure(sustainable)} over ${slots} slots`
-          : `each carries ${SERIAL_MESSAGES_PER_BLOCK} a block, which allows ${figure(sustainable)}`),
-      hint: `Use channelRate(${channelsFor(options, chain)}), or blobRate(${figure(sustainable)}).`,
-    },
-  ];
+  const message =
+    `${figure(options.blobRate)} ${options.blobRate === 1 ? "blob per block is" : "blobs per block are"} more than ` +
+    `${counted(channelsOpened(options), "channel")} can carry: ` +
+    (chain.predictableIds
+      ? `at most ${options.pipeline} messages of each may wait for a block, which allows ${figure(sustainable)} over ${slots} slots`
+      : `each carries ${SERIAL_MESSAGES_PER_BLOCK} a block, which allows ${figure(sustainable)}`);
+  const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${figure(sustainable)}).`;
+  return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint }];
 }
 
 /** Checks that blobs fit into requests, and that the drive is long enough for two of them. */
@@ -118,13 +103,5 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
       hint: `Use blobSize(${step * Math.ceil(blobSize / step)}).`,
     });
   }
-  if (plan.durationMs < distance) {
-    found.push({
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.blobRate",
-      message: `at ${blobRate} blobs per block, the second one is due after ${formatDuration(distance)}, but the run duration is only ${formatDuration(plan.durationMs)}`,
-      hint: "Use a higher rate or a longer withRunDuration.",
-    });
-  }
-  return found;
+  return [...found, ...tooRare("options.blobRate", `${blobRate} blobs per block`, distance, plan)];
 }

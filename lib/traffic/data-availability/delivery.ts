@@ -1,44 +1,87 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { txHash } from "../../chain/suite.ts";
-import type { SignedTx } from "../../chain/types.ts";
+import type { BlobId, MessageId, SignedTx } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import { CodedError, must } from "../../core/errors.ts";
+import { must } from "../../core/errors.ts";
 import type { Random } from "../../core/random.ts";
+import { TaskSet } from "../../core/task-set.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { followChain } from "../follow-chain.ts";
 import { inscribe } from "../inscribe.ts";
-import { offerTx } from "../offer.ts";
-import type { Channel, Message } from "./channel.ts";
+import { offerTx, requestError } from "../offer.ts";
+import type { Channel, Content, Message } from "./channel.ts";
 
 /**
- * Returns the longest wait for a dispersal before another executor is asked, ms: five slots, plus 2 s for work that
- * doesn't scale with them. An executor answers once every subnetwork has its share, which takes milliseconds while all
- * are up.
+ * Returns the timeout for a dispersal: five slots, plus 2 s for work that doesn't scale with the slot length. An
+ * executor responds once every subnetwork has its share, which takes milliseconds while all nodes are up.
  */
 function dispersalTimeoutMs(slotMs: number): number {
   return 5 * slotMs + 2_000;
 }
 
-/** Delivers messages to nodes and records the outcome. */
+type BlobContent = Extract<Content, { type: "blob" }>;
+
+/** Delivers the channels' messages to nodes during one stage, and records the outcome. */
 export class Delivery {
   readonly #workload: string;
   readonly #ctx: RunContext;
+  readonly #channels: readonly Channel[];
   readonly #nodes: Random;
   readonly #executors: Random;
+  readonly #tasks: TaskSet;
 
-  constructor(workload: string, ctx: RunContext) {
+  constructor(workload: string, ctx: RunContext, channels: readonly Channel[]) {
     this.#workload = workload;
     this.#ctx = ctx;
+    this.#channels = channels;
     this.#nodes = ctx.random("nodes");
     this.#executors = ctx.random("executors");
+    this.#tasks = new TaskSet(ctx.signal);
   }
 
-  /**
-   * Delivers a message, retrying every half slot until a node accepts it or the chain turns out to have it. Rejects
-   * only if the run's signal aborts.
-   */
-  async deliver(channel: Channel, message: Message): Promise<void> {
+  /** Follows the chain while `main` runs. Calls `moved` after each change of the canonical chain. */
+  during(main: () => Promise<void>, moved?: () => void): Promise<void> {
+    for (const channel of this.#channels) {
+      channel.resync(this.#ctx.feed);
+      this.#recordUnanswered(channel);
+    }
+    return followChain(this.#ctx, this.#tasks, main, (change) => {
+      for (const channel of this.#channels) {
+        channel.follow(change);
+        this.#recordUnanswered(channel);
+        this.resume(channel);
+      }
+      moved?.();
+    });
+  }
+
+  /** Delivers a message in the background. */
+  send(channel: Channel, message: Message): void {
+    this.#tasks.add(this.#deliver(channel, message));
+  }
+
+  /** Resends the messages that no node has accepted, or that a node has probably lost. */
+  resume(channel: Channel): void {
+    for (const message of channel.due(this.#ctx.feed.head().height)) this.send(channel, message);
+  }
+
+  /** Records the messages that were never delivered. */
+  giveUp(): void {
+    const { events } = this.#ctx;
+    for (const channel of this.#channels) {
+      for (const { content, deliveredAt, lastError } of channel.underWay()) {
+        if (deliveredAt !== null) continue;
+        const why = lastError ?? "no node answered before the run settled";
+        if (content.type === "inscription") events.emit("inscription.failed", { channel: channel.id, why });
+        if (content.type === "blob") events.emit("blob.failed", { workload: this.#workload, n: content.n, why });
+      }
+    }
+  }
+
+  /** Retries every half slot until a node accepts the message or it appears in the chain. */
+  async #deliver(channel: Channel, message: Message): Promise<void> {
     const { clock, feed, plan, signal } = this.#ctx;
     message.sending = true;
     try {
@@ -54,36 +97,32 @@ export class Delivery {
     }
   }
 
-  /** Records messages that are in the chain although no node confirmed them. */
-  recordUnanswered(channel: Channel): void {
+  /** Records messages that reached the chain although no node acknowledged them. */
+  #recordUnanswered(channel: Channel): void {
     const { events, feed } = this.#ctx;
     for (const message of channel.takeUnanswered()) {
       const { content, id, blob, askedOf: node } = message;
       message.deliveredAt = feed.head().height;
       if (id === null || node === null) continue;
       if (content.type === "inscription") events.emit("inscription.accepted", { channel: channel.id, message: id });
-      if (content.type !== "blob" || blob === null) continue;
-      const { n, data } = content;
-      events.emit("blob.dispersed", {
-        workload: this.#workload,
-        n,
-        blob,
-        message: id,
-        node,
-        data: digestOfData(data),
-      });
+      if (content.type === "blob" && blob !== null) this.#recordDispersed(content, blob, id, node);
     }
   }
 
+  #recordDispersed({ n, data }: BlobContent, blob: BlobId, message: MessageId | null, node: string): void {
+    const digest = bytesToHex(blake2b256(data));
+    this.#ctx.events.emit("blob.dispersed", { workload: this.#workload, n, blob, message, node, data: digest });
+  }
+
   /**
-   * Tries once to deliver a message. A blob goes to an executor. After its dispersal, the holders have the shares and
-   * only the transaction can get lost, so just that is offered to another node.
+   * Makes one attempt to deliver a message. A blob is first dispersed by an executor. After that the holders have its
+   * shares, so a retry only resubmits the transaction.
    */
   async #deliverOnce(channel: Channel, message: Message): Promise<boolean> {
     const { content, deliveredAt } = message;
     if (content.type === "buried") return true;
     if (content.type === "inscription" && this.#ctx.nodeKind.keptWallets) {
-      return this.#letInscribe(channel, message, content.inscription);
+      return this.#inscribeByNode(channel, message, content.inscription);
     }
     const signed = channel.transactionOf(message);
     if (content.type === "inscription") return signed !== null && this.#inscribe(channel, message, signed);
@@ -96,16 +135,16 @@ export class Delivery {
   async #inscribe(channel: Channel, message: Message, signed: SignedTx): Promise<boolean> {
     const { events } = this.#ctx;
     const id = must(message.id, `the id of the inscription of channel ${channel.id}`);
-    const particulars = { workload: this.#workload, channel: channel.id, message: id, tx: txHash(signed.tx) };
+    const fields = { workload: this.#workload, channel: channel.id, message: id, tx: txHash(signed.tx) };
     const taken = await this.#offer(message, signed, (node) =>
-      events.emit("inscription.submitted", { ...particulars, node, intended: message.intended }),
+      events.emit("inscription.submitted", { ...fields, node, intended: message.intended }),
     );
     if (taken) events.emit("inscription.accepted", { channel: channel.id, message: id });
     return taken;
   }
 
   /** Asks each running node once, in random order, to write an inscription from its own wallet. */
-  async #letInscribe(channel: Channel, message: Message, inscription: Uint8Array): Promise<boolean> {
+  async #inscribeByNode(channel: Channel, message: Message, inscription: Uint8Array): Promise<boolean> {
     const { cluster, events, signal } = this.#ctx;
     const id = must(message.id, `the id of the inscription of channel ${channel.id}`);
     const { parent, intended } = message;
@@ -115,16 +154,14 @@ export class Delivery {
       try {
         const made = await inscribe(node, { channel: channel.id, parent, inscription }, this.#ctx, signal);
         if (made.accepted) {
-          const particulars = { workload: this.#workload, channel: channel.id, message: id, tx: made.tx };
-          events.emit("inscription.submitted", { ...particulars, node: name, intended });
+          const fields = { workload: this.#workload, channel: channel.id, message: id, tx: made.tx };
+          events.emit("inscription.submitted", { ...fields, node: name, intended });
           events.emit("inscription.accepted", { channel: channel.id, message: id });
           return true;
         }
         message.lastError = `${name}: ${made.status}: ${made.reason}`;
       } catch (thrown) {
-        signal.throwIfAborted();
-        if (!(thrown instanceof CodedError)) throw thrown;
-        message.lastError = `${name}: ${thrown.code}: ${thrown.message}`;
+        message.lastError = `${name}: ${requestError(thrown, signal)}`;
       }
     }
     return false;
@@ -132,32 +169,24 @@ export class Delivery {
 
   #offerAgain(channel: Channel, message: Message, n: number, signed: SignedTx): Promise<boolean> {
     const { intended } = message;
-    const particulars = { workload: this.#workload, n, channel: channel.id, intended };
-    return this.#offer(message, signed, (node) => this.#ctx.events.emit("blob.submitted", { ...particulars, node }));
+    const fields = { workload: this.#workload, n, channel: channel.id, intended };
+    return this.#offer(message, signed, (node) => this.#ctx.events.emit("blob.submitted", { ...fields, node }));
   }
 
-  async #offer(message: Message, signed: SignedTx, submitting: (node: string) => void): Promise<boolean> {
-    const node = await offerTx(
-      this.#ctx,
-      this.#nodes,
-      {
-        tx: signed,
-        avoid: message.askedOf ?? undefined,
-        submitting: (name) => {
-          message.askedOf = name;
-          submitting(name);
-        },
-        refused: (name, reason) => {
-          message.lastError = `${name}: ${reason}`;
-        },
-      },
-      this.#ctx.signal,
-    );
-    return node !== null;
+  async #offer(message: Message, tx: SignedTx, record: (node: string) => void): Promise<boolean> {
+    const submitting = (node: string) => {
+      message.askedOf = node;
+      record(node);
+    };
+    const refused = (node: string, reason: string) => {
+      message.lastError = `${node}: ${reason}`;
+    };
+    const offer = { tx, avoid: message.askedOf ?? undefined, submitting, refused };
+    return (await offerTx(this.#ctx, this.#nodes, offer, this.#ctx.signal)) !== null;
   }
 
   /** Asks each running executor once, in random order. */
-  async #disperse(channel: Channel, message: Message, content: { n: number; data: Uint8Array }): Promise<boolean> {
+  async #disperse(channel: Channel, message: Message, content: BlobContent): Promise<boolean> {
     const { cluster } = this.#ctx;
     const executors = cluster.running().filter(({ planned }) => planned.role === "executor");
     if (executors.length === 0) message.lastError = "no executor is running";
@@ -168,35 +197,22 @@ export class Delivery {
     return false;
   }
 
-  async #disperseOn(
-    executor: RunningNode,
-    channel: Channel,
-    message: Message,
-    { n, data }: { n: number; data: Uint8Array },
-  ): Promise<boolean> {
+  async #disperseOn(executor: RunningNode, channel: Channel, message: Message, content: BlobContent): Promise<boolean> {
     const { events, plan, signal } = this.#ctx;
     const node = executor.planned.name;
-    const workload = this.#workload;
     const { intended, parent } = message;
     message.askedOf = node;
-    events.emit("blob.submitted", { workload, n, channel: channel.id, node, intended });
+    events.emit("blob.submitted", { workload: this.#workload, n: content.n, channel: channel.id, node, intended });
     try {
       const { blob } = await executor.client.disperse(
-        { channel: channel.id, parent, signer: channelSigner().key, data },
+        { channel: channel.id, parent, signer: channelSigner().key, data: content.data },
         { timeoutMs: dispersalTimeoutMs(plan.consensus.slotMs), signal },
       );
-      events.emit("blob.dispersed", { workload, n, blob, message: message.id, node, data: digestOfData(data) });
+      this.#recordDispersed(content, blob, message.id, node);
       return true;
     } catch (thrown) {
-      signal.throwIfAborted();
-      if (!(thrown instanceof CodedError)) throw thrown;
-      message.lastError = `${node}: ${thrown.code}: ${thrown.message}`;
+      message.lastError = `${node}: ${requestError(thrown, signal)}`;
       return false;
     }
   }
-}
-
-/** Returns the BLAKE2b-256 of a blob's data, in hex. */
-export function digestOfData(data: Uint8Array): string {
-  return bytesToHex(blake2b256(data));
 }

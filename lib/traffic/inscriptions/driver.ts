@@ -38,7 +38,7 @@ export class InscriptionsWorkload implements Workload {
 }
 
 function channel(id: ChannelId, size: number, ctx: RunContext): TxSender {
-  // Each attempt gets new bytes: nodes of December 2025 never take a transaction of an abandoned block again.
+  // Each retry gets new bytes: the December 2025 nodes never accept a transaction again once its block was orphaned.
   const streams = new Map<number, Random>();
   return {
     async send(node, { n }, signal) {
@@ -50,7 +50,7 @@ function channel(id: ChannelId, size: number, ctx: RunContext): TxSender {
   };
 }
 
-/** Returns the latest message of a channel in the canonical chain, which the next one must name. */
+/** Returns a channel's latest message in the canonical chain. The next message must have it as its parent. */
 function lastMessage(feed: BlockFeed, channel: ChannelId): MessageId {
   for (let block = feed.block(feed.head().id); block; block = feed.block(block.parent)) {
     const last = block.messages.findLast((message) => message.channel === channel);

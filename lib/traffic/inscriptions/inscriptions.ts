@@ -1,8 +1,8 @@
 import * as v from "valibot";
-import { formatDuration } from "../../core/duration.ts";
 import type { Objection, WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
+import { tooRare } from "../too-rare.ts";
 import { ratePerBlock, ratePerMs } from "../transactions/load.ts";
 import { InscriptionsWorkload } from "./driver.ts";
 import { channelCount, channelsFor, type InscriptionsOptions, InscriptionsOptionsSchema } from "./options.ts";
@@ -39,16 +39,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
         hint: `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or fewer wallets: they leave room for more notes.`,
       });
     }
-    const distance = 1 / ratePerMs(rate, per, interval);
-    if (plan.durationMs < distance) {
-      found.push({
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: "options.rate",
-        message: `at ${wanted}, the second one is due after ${formatDuration(Math.round(distance))}, but the run duration is only ${formatDuration(plan.durationMs)}`,
-        hint: "Use a higher rate or a longer withRunDuration.",
-      });
-    }
-    return found;
+    return [...found, ...tooRare("options.rate", wanted, 1 / ratePerMs(rate, per, interval), plan)];
   },
 
   attach: () => [],

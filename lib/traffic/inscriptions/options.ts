@@ -1,20 +1,20 @@
 import * as v from "valibot";
 import { positive, wholeFromOne } from "../../plan/limits.ts";
-import { SENDERS_PER_TX } from "../senders.ts";
-import { ratePerBlock } from "../transactions/load.ts";
+import { ratePerBlock, SENDERS_PER_TX } from "../transactions/load.ts";
+import { RATE_UNIT } from "../transactions/options.ts";
 
-/** Largest message. Its hexadecimal form must fit into a request to a node. */
-export const MOST_INSCRIPTION_BYTES = 1_000_000;
+/** Maximum size of a message. Its hex encoding must fit into a request to a node. */
+export const MAX_INSCRIPTION_BYTES = 1_000_000;
 
 /** Messages in channels, at a steady rate. */
 export const InscriptionsOptionsSchema = v.strictObject({
-  /** Inscriptions per `per` over all channels; can be a fraction. */
+  /** Rate across all channels, in the unit `per`. It can be fractional. */
   rate: v.optional(positive, 1),
-  per: v.optional(v.picklist(["block", "second"]), "block"),
+  per: v.optional(RATE_UNIT.entries.per, "block"),
   /** Number of channels; null means twice as many as the rate needs. */
   channels: v.optional(v.nullable(v.pipe(wholeFromOne, v.maxValue(10_000))), null),
   /** Size of each message in bytes. */
-  size: v.optional(v.pipe(wholeFromOne, v.maxValue(MOST_INSCRIPTION_BYTES)), 100),
+  size: v.optional(v.pipe(wholeFromOne, v.maxValue(MAX_INSCRIPTION_BYTES)), 100),
 });
 export type InscriptionsOptions = v.InferOutput<typeof InscriptionsOptionsSchema>;
 
@@ -26,7 +26,7 @@ export function channelCount({ channels, rate, per }: InscriptionsOptions, block
   return channels ?? 2 * channelsFor(ratePerBlock(rate, per, blockIntervalMs));
 }
 
-/** Returns how many channels carry this many inscriptions per block: each has only one outside the chain. */
+/** Returns the number of channels that this rate needs, given that each can have only one pending message. */
 export function channelsFor(perBlock: number): number {
   return Math.ceil(perBlock * SENDERS_PER_TX);
 }

@@ -3,7 +3,9 @@ import { formatDuration } from "../../core/duration.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
+import { tooRare } from "../too-rare.ts";
 import {
+  BUSY_BLOCKS,
   type LoadStage,
   limitTimes,
   loadStages,
@@ -31,89 +33,54 @@ export function checkWallets(
 ): Objection[] {
   const stages = loadStages(options).filter(({ per }) => per === "block" || blockIntervalMs !== null);
   const perBlock = (stage: LoadStage) => ratePerBlock(peakRate(stage), stage.per, blockIntervalMs ?? Number.NaN);
+  const users = options.users ?? wallets;
+  const refuse = (path: string, message: string, hint: string): Objection[] => [
+    { code: "NR-PLAN-WALLETS", path, message, hint },
+  ];
   if (wallets === 0) {
     const enough = Math.max(1, options.users ?? 1, ...stages.map((stage) => usersFor(perBlock(stage))));
-    return [
-      {
-        code: "NR-PLAN-WALLETS",
-        path: "",
-        message: "transactions need wallets, but the plan has none",
-        hint: `Call wallets(${enough}).`,
-      },
-    ];
+    return refuse("", "transactions need wallets, but the plan has none", `Call wallets(${enough}).`);
   }
-  if (options.users !== null && options.users > wallets) {
-    return [
-      {
-        code: "NR-PLAN-WALLETS",
-        path: "options.users",
-        message: `${options.users} users need as many wallets, but there are only ${wallets}`,
-        hint: `Call wallets(${options.users}), or users(${wallets}).`,
-      },
-    ];
+  if (users > wallets) {
+    const message = `${users} users need as many wallets, but there are only ${wallets}`;
+    return refuse("options.users", message, `Call wallets(${users}), or users(${wallets}).`);
   }
-  const grouped = options.groups.reduce((sum, { users }) => sum + users, 0);
-  if (grouped > (options.users ?? wallets)) {
-    return [
-      {
-        code: "NR-PLAN-WALLETS",
-        path: "options.groups",
-        message: `the groups of mix have ${grouped} users, but only ${options.users ?? wallets} wallets take part`,
-        hint: `Call ${options.users === null ? "wallets" : "users"}(${grouped}), or make the groups smaller.`,
-      },
-    ];
+  const grouped = options.groups.reduce((sum, group) => sum + group.users, 0);
+  if (grouped > users) {
+    const message = `the groups of mix have ${grouped} users, but only ${users} wallets take part`;
+    const hint = `Call ${options.users === null ? "wallets" : "users"}(${grouped}), or make the groups smaller.`;
+    return refuse("options.groups", message, hint);
   }
-  if (paysOthers(options) && (options.users ?? wallets) === 1) {
-    return [
-      {
-        code: "NR-PLAN-WALLETS",
-        path: "options.othersPercent",
-        message: "transfers to other wallets need at least two wallets, but only one takes part",
-        hint: options.users === null ? "Call wallets(2)." : "Use users(2), or remove mix.",
-      },
-    ];
+  if (paysOthers(options) && users === 1) {
+    const message = "transfers to other wallets need at least two wallets, but only one takes part";
+    const hint = options.users === null ? "Call wallets(2)." : "Use users(2), or remove mix.";
+    return refuse("options.othersPercent", message, hint);
   }
   if (options.limit !== null) return checkLimit(options, options.limit, wallets, blockIntervalMs);
-  const silent = loadStages(options).every((stage) => peakRate(stage) === 0);
-  if (silent) {
-    return [
-      {
-        code: "NR-PLAN-VALUE",
-        path: "options.stages",
-        message: "every stage has the rate 0, so nothing would be sent",
-        hint: "Set at least one rate above 0.",
-      },
-    ];
+  if (loadStages(options).every((stage) => peakRate(stage) === 0)) {
+    const message = "every stage has the rate 0, so nothing would be sent";
+    return [{ code: "NR-PLAN-VALUE", path: "options.stages", message, hint: "Set at least one rate above 0." }];
   }
-  return stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets) ?? []);
+  return stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
 }
 
-function tooFast(
-  stage: LoadStage,
-  perBlock: number,
-  options: TransactionsOptions,
-  wallets: number,
-): Objection | undefined {
+function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOptions, wallets: number): Objection[] {
   const users = options.users ?? wallets;
   const sustainable = sustainableTxRate(users);
-  if (perBlock <= sustainable) return undefined;
-  const busy = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
+  if (perBlock <= sustainable) return [];
   const peak = peakRate(stage);
   const rate = `${figure(peak)} transactions per ${stage.per}${stage.per === "second" ? ` (${figure(perBlock)} per block)` : ""}`;
   const where = stage.path === "rate" ? "" : `stage ${Number(stage.path.split(".")[1]) + 1}: `;
   const method = stage.path !== "rate" ? "a rate of " : stage.per === "second" ? "ratePerSecond(" : "rate(";
   const most = `${method}${floored((sustainable * peak) / perBlock)}${stage.path === "rate" ? ")" : " at most"}`;
-  return {
-    code: "NR-PLAN-TX-RATE",
-    path: `options.${stage.path}`,
-    message:
-      `${where}${users} wallets can't send ${rate}: ` +
-      `each is busy for ${busy} blocks (${MEAN_INCLUSION_BLOCKS} until inclusion, ${REUSE_DEPTH_BLOCKS} more before it sends again), which allows ${figure(sustainable)}${stage.per === "second" ? " per block" : ""}`,
-    hint: `Use ${enough(usersFor(perBlock), options, wallets)}, or ${most}.`,
-  };
+  const message =
+    `${where}${users} wallets can't send ${rate}: ` +
+    `each is busy for ${BUSY_BLOCKS} blocks (${MEAN_INCLUSION_BLOCKS} until inclusion, ${REUSE_DEPTH_BLOCKS} more before it sends again), which allows ${figure(sustainable)}${stage.per === "second" ? " per block" : ""}`;
+  const hint = `Use ${enough(usersFor(perBlock), options, wallets)}, or ${most}.`;
+  return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint }];
 }
 
-/** Returns the calls that provide enough wallets for the load. */
+/** Returns the builder calls that would provide enough wallets, for a hint. */
 export function enough(needed: number, { users }: TransactionsOptions, wallets: number): string {
   if (users === null) return `wallets(${needed})`;
   return needed <= wallets ? `users(${needed})` : `wallets(${needed}) and users(${needed})`;
@@ -133,14 +100,9 @@ function checkLimit(
 ): Objection[] {
   const { per } = options;
   if (limit.to <= limit.from) {
-    return [
-      {
-        code: "NR-PLAN-VALUE",
-        path: "options.limit.to",
-        message: `the search needs a range, but goes from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per}`,
-        hint: "Use a `to` above `from`.",
-      },
-    ];
+    const message = `the search needs a range, but goes from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per}`;
+    const hint = "Use a `to` above `from`.";
+    return [{ code: "NR-PLAN-VALUE", path: "options.limit.to", message, hint }];
   }
   if (blockIntervalMs === null) return [];
   const users = options.users ?? wallets;
@@ -148,16 +110,11 @@ function checkLimit(
   if (users >= needed) return [];
   const most = floored(triableRate(limit, per, users, blockIntervalMs));
   const lower = most > limit.from ? `, or to: ${most}` : "";
-  return [
-    {
-      code: "NR-PLAN-TX-RATE",
-      path: "options.limit.to",
-      message:
-        `${users} wallets are too few for a search up to ${figure(limit.to)} transactions per ${per}: ` +
-        `each wallet can be busy for ${formatDuration(limit.withinMs)} (${figure(limit.withinMs / blockIntervalMs)} blocks) until inclusion and ${REUSE_DEPTH_BLOCKS} more blocks`,
-      hint: `Use ${enough(needed, options, wallets)}${lower}, or a shorter time limit (within).`,
-    },
-  ];
+  const message =
+    `${users} wallets are too few for a search up to ${figure(limit.to)} transactions per ${per}: ` +
+    `each wallet can be busy for ${formatDuration(limit.withinMs)} (${figure(limit.withinMs / blockIntervalMs)} blocks) until inclusion and ${REUSE_DEPTH_BLOCKS} more blocks`;
+  const hint = `Use ${enough(needed, options, wallets)}${lower}, or a shorter time limit (within).`;
+  return [{ code: "NR-PLAN-TX-RATE", path: "options.limit.to", message, hint }];
 }
 
 /** Checks that the load fits into the chain's blocks and into the drive. */
@@ -166,39 +123,18 @@ export function checkLoad(options: TransactionsOptions, plan: Plan, blockInterva
   const crowded = stages.flatMap((stage): Objection[] => {
     const peak = ratePerBlock(peakRate(stage), stage.per, blockIntervalMs);
     if (peak <= MAX_BLOCK_TXS) return [];
-    return [
-      {
-        code: "NR-PLAN-IMPOSSIBLE",
-        path: `options.${stage.path}`,
-        message: `${figure(peak)} transactions per block don't fit: a block holds ${MAX_BLOCK_TXS}`,
-        hint: `Use a rate of at most ${MAX_BLOCK_TXS}${stage.per === "block" ? "" : " per block"}.`,
-      },
-    ];
+    const message = `${figure(peak)} transactions per block don't fit: a block holds ${MAX_BLOCK_TXS}`;
+    const hint = `Use a rate of at most ${MAX_BLOCK_TXS}${stage.per === "block" ? "" : " per block"}.`;
+    return [{ code: "NR-PLAN-IMPOSSIBLE", path: `options.${stage.path}`, message, hint }];
   });
-  return [
-    ...crowded,
-    ...(options.limit !== null
-      ? tooLongASearch(options.limit, options, plan, blockIntervalMs)
-      : options.stages.length === 0
-        ? tooRare(options, plan, blockIntervalMs)
-        : tooLong(stages, plan)),
-  ];
+  if (options.limit !== null) return [...crowded, ...tooLongASearch(options.limit, options, plan, blockIntervalMs)];
+  if (options.stages.length > 0) return [...crowded, ...tooLong(stages, plan)];
+  const { rate, per } = options;
+  const distanceMs = 1 / ratePerMs(rate, per, blockIntervalMs);
+  return [...crowded, ...tooRare("options.rate", `${rate} transactions per ${per}`, distanceMs, plan)];
 }
 
-function tooRare({ rate, per }: TransactionsOptions, { durationMs }: Plan, blockIntervalMs: number): Objection[] {
-  const distance = 1 / ratePerMs(rate, per, blockIntervalMs);
-  if (durationMs >= distance) return [];
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.rate",
-      message: `at ${rate} transactions per ${per}, the second one is due after ${formatDuration(distance)}, but the run duration is only ${formatDuration(durationMs)}`,
-      hint: "Use a higher rate or a longer withRunDuration.",
-    },
-  ];
-}
-
-/** Refuses a search that the end of the drive might cut off: it would take all that time and give no answer. */
+/** Refuses a search that might not finish before the drive ends, since it would use up the time without a result. */
 function tooLongASearch(
   limit: LimitOptions,
   { per }: TransactionsOptions,
@@ -208,14 +144,9 @@ function tooLongASearch(
   const { probes, totalMs } = limitTimes(limit, per, consensus.slotMs, blockIntervalMs);
   if (durationMs >= totalMs) return [];
   const written = Math.ceil(totalMs / timeScale / 60_000);
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.limit",
-      message: `the search tries up to ${probes} rates and may take ${formatDuration(Math.ceil(totalMs / 1_000) * 1_000)}, but the drive lasts only ${formatDuration(durationMs)}`,
-      hint: `Use withRunDuration("${written}m"), a shorter time until inclusion, a narrower range, or a lower precision.`,
-    },
-  ];
+  const message = `the search tries up to ${probes} rates and may take ${formatDuration(Math.ceil(totalMs / 1_000) * 1_000)}, but the drive lasts only ${formatDuration(durationMs)}`;
+  const hint = `Use withRunDuration("${written}m"), a shorter time until inclusion, a narrower range, or a lower precision.`;
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.limit", message, hint }];
 }
 
 /** Refuses stages that the end of the drive would cut off. */
@@ -223,12 +154,7 @@ function tooLong(stages: readonly LoadStage[], { durationMs }: Plan): Objection[
   const length = stages.reduce((sum, { forMs }) => sum + forMs, 0);
   // Scaling can add a fraction of a millisecond.
   if (length <= durationMs + 1) return [];
-  return [
-    {
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.stages",
-      message: `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`,
-      hint: `Use a run of at least ${formatDuration(length)}, or shorter stages.`,
-    },
-  ];
+  const message = `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`;
+  const hint = `Use a run of at least ${formatDuration(length)}, or shorter stages.`;
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: "options.stages", message, hint }];
 }

@@ -16,7 +16,7 @@ export interface Forgery {
   readonly signed: SignedTx;
 }
 
-/** Chooses what each start sends. The seed alone decides which starts are invalid. */
+/** Chooses what each start sends. Which starts are invalid depends only on the seed. */
 export class Content {
   readonly #options: TransactionsOptions;
   readonly #lanes: Lanes;
@@ -44,11 +44,7 @@ export class Content {
     if (random.float() * 100 >= percent) return null;
     const kind = kinds[this.#forged++ % kinds.length] as InvalidKind;
     const material = this.#lanes.material(random);
-    return {
-      kind,
-      refusedFrom: refusedFrom(kind, material),
-      signed: invalidTransaction(kind, material, random),
-    };
+    return { kind, refusedFrom: refusedFrom(kind, material), signed: invalidTransaction(kind, material, random) };
   }
 
   /** Chooses the recipient of a transfer; undefined if it goes back to its owner. */
@@ -90,18 +86,18 @@ function invalidTransaction(kind: InvalidKind, material: Material, random: Rando
   const paid = [{ value, pk: stranger.pk }];
   switch (kind) {
     case "wrong-signature":
-      return withSpoiltSignature(signTransfer(owner, [note], paid));
+      return withCorruptSignature(signTransfer(owner, [note], paid));
     case "overspend":
       return signTransfer(owner, [note], [{ value: value + 1n, pk: stranger.pk }]);
     case "double-spend":
       // A note spent in a final block stays spent. Until there is one, spend the same note twice in one transaction.
       return spent ? signTransfer(spent.owner, [spent.note], paid) : signTransfer(owner, [note, note], paid);
     case "unknown-note":
-      return signTransfer(owner, [noteOfNobody(stranger, note, value)], paid);
+      return signTransfer(owner, [nonexistentNote(stranger, note, value)], paid);
   }
 }
 
-function withSpoiltSignature(signed: SignedTx): SignedTx {
+function withCorruptSignature(signed: SignedTx): SignedTx {
   const ledgerProof = Uint8Array.from(signed.ledgerProof);
   // Byte 40 belongs to the signature, which follows the key's 32 bytes.
   ledgerProof[40] = (ledgerProof[40] ?? 0) ^ 1;
@@ -109,6 +105,6 @@ function withSpoiltSignature(signed: SignedTx): SignedTx {
 }
 
 /** Returns the output note of a transfer that is never sent. */
-function noteOfNobody(stranger: Wallet, note: NoteId, value: bigint): NoteId {
+function nonexistentNote(stranger: Wallet, note: NoteId, value: bigint): NoteId {
   return must(outputNotes(signSelfTransfer(stranger, note, value).tx.ledger)[0], "the note of a self transfer").id;
 }

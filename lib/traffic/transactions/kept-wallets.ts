@@ -3,17 +3,17 @@ import { must } from "../../core/errors.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
-import { SENDERS_PER_TX, type TxSender } from "../senders.ts";
+import { type TxSender } from "../senders.ts";
 import { enough, floored } from "./checks.ts";
-import { loadStages, peakRate, ratePerBlock } from "./load.ts";
+import { loadStages, peakRate, ratePerBlock, SENDERS_PER_TX } from "./load.ts";
 import { groupedShares, type TransactionsOptions } from "./options.ts";
 
-/** Amount of each transfer, in units of the nodes' money. It exceeds a fee, so that the recipient can spend it. */
+/** Amount of each transfer. It exceeds the fee, so that the recipient can spend it. */
 const AMOUNT = 10_000n;
 
 /**
- * Returns a function that gives the amount for each attempt of a start. The attempts differ, because nodes of December
- * 2025 never take a transaction again that was in an abandoned block.
+ * Returns a function that picks a different amount for each retry of a start. The December 2025 nodes never accept a
+ * transaction again once it was in an orphaned block.
  */
 export function amounts(): (start: number) => bigint {
   const next = new Map<number, bigint>();
@@ -24,7 +24,7 @@ export function amounts(): (start: number) => bigint {
   };
 }
 
-/** Returns wallets that the nodes keep, as senders of transfers. */
+/** Returns a sender for each wallet that is managed by the nodes. */
 export function walletSenders(
   keys: readonly NotePublicKey[],
   options: TransactionsOptions,
@@ -49,7 +49,7 @@ export function keptTxRate(users: number): number {
   return users / SENDERS_PER_TX;
 }
 
-/** Finds what wallets that nodes keep can't do. @param kind the nodes' kind, for messages */
+/** Checks the options against the limits of node-managed wallets. @param kind the node kind, for messages */
 export function checkKeptWallets(
   options: TransactionsOptions,
   wallets: number,
@@ -60,18 +60,12 @@ export function checkKeptWallets(
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
   if (options.invalid.percent > 0) {
-    refuse(
-      "options.invalid",
-      `nodes of the kind ${kind} make the transactions themselves, so none can be invalid`,
-      "Remove invalid(...).",
-    );
+    const message = `nodes of the kind ${kind} make the transactions themselves, so none can be invalid`;
+    refuse("options.invalid", message, "Remove invalid(...).");
   }
   if (options.limit !== null) {
-    refuse(
-      "options.limit",
-      `findLimit can't search with nodes of the kind ${kind}: they make the transactions themselves`,
-      "Use stages([...]) with rising rates.",
-    );
+    const message = `findLimit can't search with nodes of the kind ${kind}: they make the transactions themselves`;
+    refuse("options.limit", message, "Use stages([...]) with rising rates.");
   }
   if (found.length > 0 || wallets === 0) return found;
   const users = options.users ?? wallets;
@@ -81,13 +75,8 @@ export function checkKeptWallets(
     const needed = Math.ceil(perBlock * SENDERS_PER_TX);
     if (users >= needed) return [];
     const most = floored((keptTxRate(users) * peak) / perBlock);
-    return [
-      {
-        code: "NR-PLAN-TX-RATE",
-        path: `options.${stage.path}`,
-        message: `${figure(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`,
-        hint: `Use ${enough(needed, options, wallets)}, or at most ${most} per ${stage.per}.`,
-      },
-    ];
+    const message = `${figure(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`;
+    const hint = `Use ${enough(needed, options, wallets)}, or at most ${most} per ${stage.per}.`;
+    return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint }];
   });
 }

@@ -1,12 +1,13 @@
 import type { NoteId, SignedTx, TxHash } from "../../chain/types.ts";
 import { type Wallet as KeyedWallet, type RowTransfer, signRowTransfer, walletWithKeys } from "../../chain/wallet.ts";
 import type { SignedAhead, Wallet } from "../../model/sign-ahead.ts";
+import type { PlannedStart } from "../open-loop.ts";
 import type { Material, OwnedNote } from "./content.ts";
 
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
 export interface Transfer {
   readonly lane: Lane;
-  /** The note that it creates. Computed only once, because an id costs as much as a signature. */
+  /** The note that it creates. Cached, because computing the id costs as much as signing. */
   readonly note: NoteId;
   readonly owner: KeyedWallet;
   /** Number in the workload's schedule. */
@@ -16,9 +17,7 @@ export interface Transfer {
   readonly tx: TxHash;
   /** Height of the canonical block that holds it; null if none does. */
   height: number | null;
-  /** True once a node has accepted it. */
-  accepted: boolean;
-  /** The last node that accepted it. */
+  /** The last node that accepted it; undefined if none has. */
   node: string | undefined;
   /** True while it is being offered to nodes. */
   offering: boolean;
@@ -36,11 +35,10 @@ export class Lane {
   /** The note that the first of `#transfers` spends. */
   #base: OwnedNote;
   readonly #ahead: ((index: number) => SignedAhead | undefined) | undefined;
-  /** Number of transfers made so far, without withdrawn ones. */
+  /** Number of transfers made so far, not counting withdrawn ones. */
   #length = 0;
-  /** The note spent by the latest final transfer, which is in the block at height `#spentAt`. */
-  #spent: OwnedNote | null = null;
-  #spentAt = 0;
+  /** The note that the latest final transfer spent. */
+  #spent: Material["spent"] = null;
 
   /**
    * @param ahead returns the transfer of a given number if it has already been signed; only for lanes whose notes all
@@ -54,17 +52,14 @@ export class Lane {
     this.#ahead = ahead;
   }
 
-  /**
-   * Returns the height of the block with the last transfer; null if a transfer is outside the chain, -1 if there is
-   * none.
-   */
+  /** Returns the block height of the last transfer; null if any transfer is pending, -1 if there are no transfers. */
   height(): number | null {
     if (this.#transfers.some(({ height }) => height === null)) return null;
     return this.#transfers.at(-1)?.height ?? -1;
   }
 
   /** Signs the next transfer, which sends the whole latest note back to its owner or to `to`. */
-  next(start: { readonly n: number; readonly intended: number }, to?: KeyedWallet): Transfer {
+  next(start: PlannedStart, to?: KeyedWallet): Transfer {
     const recipient = to ?? this.#latest().owner;
     const { signed, tx, note } = this.#signed(recipient);
     const transfer: Transfer = {
@@ -76,7 +71,6 @@ export class Lane {
       tx,
       note,
       height: null,
-      accepted: false,
       node: undefined,
       offering: false,
       offeredAt: 0,
@@ -95,9 +89,8 @@ export class Lane {
 
   /** Returns the notes from which invalid transactions are made. */
   material(): Material {
-    const spent = this.#spent && { ...this.#spent, height: this.#spentAt };
     const { note, owner } = this.#latest();
-    return { note, owner, value: this.#value, spent };
+    return { note, owner, value: this.#value, spent: this.#spent };
   }
 
   #latest(): OwnedNote {
@@ -113,18 +106,13 @@ export class Lane {
 
   /** Removes and returns transfers in blocks up to `height`, which no reorganisation can reach any more. */
   forget(height: number): readonly Transfer[] {
-    const forgotten: Transfer[] = [];
-    for (
-      let first = this.#transfers[0];
-      first && first.height !== null && first.height <= height;
-      first = this.#transfers[0]
-    ) {
-      this.#spent = this.#base;
-      this.#spentAt = first.height;
-      this.#base = { note: first.note, owner: first.owner };
-      forgotten.push(first);
-      this.#transfers.shift();
+    let count = 0;
+    for (const transfer of this.#transfers) {
+      if (transfer.height === null || transfer.height > height) break;
+      this.#spent = { ...this.#base, height: transfer.height };
+      this.#base = { note: transfer.note, owner: transfer.owner };
+      count++;
     }
-    return forgotten;
+    return this.#transfers.splice(0, count);
   }
 }

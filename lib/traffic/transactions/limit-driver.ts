@@ -1,8 +1,7 @@
 import { CodedError } from "../../core/errors.ts";
-import { waitFor } from "../../core/wait.ts";
+import type { SlotClock } from "../../evidence/folds/window.ts";
 import {
   isLost,
-  type LimitSearch,
   nextRate,
   oneOfEachSlot,
   type Probed,
@@ -12,29 +11,21 @@ import {
 } from "../../evidence/judgement/limit-search.ts";
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { type PlannedStart, type Schedule, steady } from "../open-loop.ts";
+import { blockIntervalMs } from "../../plan/forecast.ts";
+import { allIncluded } from "../follow-chain.ts";
+import { type OpenLoop, type PlannedStart, type Stretch, steady } from "../open-loop.ts";
 import type { Lanes } from "./lanes.ts";
 import { countedMs, drainMs, ratePerMs, warmUpOf } from "./load.ts";
 import type { LimitOptions, RateUnit } from "./options.ts";
-
-/** One part of the generator's schedule. */
-export interface Stretch {
-  /** Number of the first start. */
-  readonly first: number;
-  readonly from: number;
-  readonly until: number;
-  readonly schedule: Schedule;
-}
 
 export interface LimitDriverOptions {
   readonly workload: string;
   readonly ctx: RunContext;
   readonly limit: LimitOptions;
   readonly per: RateUnit;
-  readonly blockIntervalMs: number;
   readonly lanes: Lanes;
-  /** Sends a stretch of the schedule until it ends or the signal aborts. @returns the number of scheduled starts */
-  send(stretch: Stretch, signal: AbortSignal): Promise<number>;
+  /** Creates the loop that sends one rate, and reports its starts to the watch. */
+  loopOver(stretch: Stretch, watch: ProbeWatch): OpenLoop;
 }
 
 /**
@@ -44,29 +35,21 @@ export interface LimitDriverOptions {
  */
 export class LimitDriver {
   readonly #options: LimitDriverOptions;
-  #watch: ProbeWatch | undefined;
-  #stop = new AbortController();
-  #samples = 0;
+  readonly #samples: number;
+  /** The rate that is being tried. */
+  #current: { readonly watch: ProbeWatch; readonly loop: OpenLoop; readonly stop: AbortController } | undefined;
 
   constructor(options: LimitDriverOptions) {
     this.#options = options;
     this.#samples = samplesNeeded(options.limit);
   }
 
-  planned(start: PlannedStart): void {
-    this.#watch?.planned(start);
-  }
-
-  /** Excludes a start that sends an invalid transaction. */
-  forget({ n }: PlannedStart): void {
-    this.#watch?.forget(n);
-  }
-
   /** Handles a change of the canonical chain. */
   moved({ added }: HeadChange): void {
+    if (!this.#current) return;
     const { ctx, lanes } = this.#options;
-    const watch = this.#watch;
-    if (!watch) return;
+    const { watch, loop, stop } = this.#current;
+    loop.dispatch();
     const now = ctx.clock.now();
     for (const { txs } of added) {
       for (const tx of txs) {
@@ -74,10 +57,11 @@ export class LimitDriver {
         if (n !== undefined) watch.included(n, now);
       }
     }
-    if (watch.isLost(now, this.#samples)) this.#stop.abort(new TooMuch());
+    if (!watch.isLost(now, this.#samples)) return;
+    stop.abort(new CodedError("NR-CORE-INTERRUPTED", "the rate is known to be too high"));
   }
 
-  /** Searches until there is an answer, there can't be one, or the drive has no time left for another rate. */
+  /** Searches until it finds the limit, no further rate would help, or the drive has no time left for another rate. */
   async run(): Promise<void> {
     const { limit } = this.#options;
     const done: Probed[] = [];
@@ -100,39 +84,37 @@ export class LimitDriver {
     const { chainStart } = ctx;
     const from = ctx.clock.now();
     const countFrom = from + warmUpOf(limit);
-    const distance = 1 / ratePerMs(rate, per, this.#options.blockIntervalMs);
+    const distance = 1 / ratePerMs(rate, per, blockIntervalMs(ctx.plan, ctx.nodeKind));
     const until = countFrom + countedMs(limit, 1 / distance, slotMs);
     if (until + limit.withinMs > ctx.driveEnds) return null;
     const watch = new ProbeWatch(limit, { chainStart, slotMs }, countFrom);
-    this.#watch = watch;
-    this.#stop = new AbortController();
-    const signal = AbortSignal.any([ctx.signal, this.#stop.signal]);
-    const starts = await this.#options.send({ first, from, until, schedule: steady(distance) }, signal);
+    const loop = this.#options.loopOver({ first, from, until, schedule: steady(distance) }, watch);
+    const stop = new AbortController();
+    this.#current = { watch, loop, stop };
+    const signal = AbortSignal.any([ctx.signal, stop.signal]);
+    try {
+      await loop.run(signal);
+    } catch (thrown) {
+      if (!signal.aborted) throw thrown;
+    }
     ctx.signal.throwIfAborted();
-    // After an early stop, count only starts that had their full time while the load was still on.
-    const countUntil = this.#stop.signal.aborted ? ctx.clock.now() - limit.withinMs : until;
+    // After an early stop, count only the starts whose time limit expired while the load was still running.
+    const countUntil = stop.signal.aborted ? ctx.clock.now() - limit.withinMs : until;
     const drained = await this.#drained();
     ctx.events.emit("limit.probe", { workload, probe, rate, per, from, countFrom, countUntil, drained });
-    this.#watch = undefined;
-    return { outcome: watch.outcome(countUntil), drained, starts };
+    this.#current = undefined;
+    return { outcome: watch.outcome(countUntil), drained, starts: loop.intended };
   }
 
   /** Waits for the chain to include every transaction sent. @returns false if that takes too long */
   async #drained(): Promise<boolean> {
     const { ctx, limit, lanes } = this.#options;
-    const { slotMs } = ctx.plan.consensus;
+    const pending = () => {
+      const left = lanes.underWay().length;
+      return left === 0 ? null : `${left} are missing`;
+    };
     try {
-      await waitFor({
-        clock: ctx.clock,
-        what: "every transaction to be in the chain",
-        timeoutMs: drainMs(limit, slotMs),
-        intervalMs: slotMs / 4,
-        signal: ctx.signal,
-        look() {
-          const left = lanes.underWay().length;
-          return left === 0 ? { done: true, value: undefined } : { done: false, seen: `${left} are missing` };
-        },
-      });
+      await allIncluded(ctx, "transaction", pending, drainMs(limit, ctx.plan.consensus.slotMs));
       return true;
     } catch (thrown) {
       if (thrown instanceof CodedError && thrown.code === "NR-CORE-DEADLINE") return false;
@@ -141,31 +123,20 @@ export class LimitDriver {
   }
 }
 
-/** Ends a stretch early, once its rate is known to be too high. */
-class TooMuch extends CodedError {
-  constructor() {
-    super("NR-CORE-INTERRUPTED", "the rate is known to be too high");
-  }
-}
-
 interface Watched {
   readonly intended: number;
   includedAt: number | null;
 }
 
-/** Tracks the starts that count for one tried rate. The judgement counts them again, from the evidence. */
-class ProbeWatch {
-  readonly #search: LimitSearch & { readonly withinMs: number };
-  readonly #chain: { readonly chainStart: number; readonly slotMs: number };
+/** Tracks the starts that count for one rate. The final judgement recounts them from the recorded events. */
+export class ProbeWatch {
+  readonly #search: LimitOptions;
+  readonly #chain: SlotClock;
   readonly #countFrom: number;
   readonly #starts = new Map<number, Watched>();
 
   /** @param countFrom earlier starts don't count */
-  constructor(
-    search: LimitSearch & { readonly withinMs: number },
-    chain: { readonly chainStart: number; readonly slotMs: number },
-    countFrom: number,
-  ) {
+  constructor(search: LimitOptions, chain: SlotClock, countFrom: number) {
     this.#search = search;
     this.#chain = chain;
     this.#countFrom = countFrom;
@@ -175,7 +146,7 @@ class ProbeWatch {
     if (intended >= this.#countFrom) this.#starts.set(n, { intended, includedAt: null });
   }
 
-  /** Excludes a start whose transaction must not be included. */
+  /** Excludes a start that sent a deliberately invalid transaction. */
   forget(n: number): void {
     this.#starts.delete(n);
   }

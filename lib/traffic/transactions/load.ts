@@ -4,20 +4,17 @@ import type { LimitOptions, RateUnit, TransactionsOptions } from "./options.ts";
 
 /** A part of a load, with a constant rate or one that changes linearly. */
 export interface LoadStage {
-  /** Path of the rate in the options: `rate`, `stages.0`. */
+  /** Path of the rate in the options, such as `rate` or `stages.0`. */
   readonly path: string;
   /** Duration in ms; infinite if it lasts for the whole drive. */
   readonly forMs: number;
-  /** Rates at the start and at the end, per `per`. */
+  /** The rates at the start and the end of the stage, in the unit `per`. */
   readonly rate: number;
   readonly to: number;
   readonly per: RateUnit;
 }
 
-/**
- * Returns the parts of a load in order: its stages, or a single part with the constant rate. For a search, that is the
- * highest rate that it may try.
- */
+/** Returns the stages of a load. A constant rate is a single stage, and so is a search, at its highest rate. */
 export function loadStages(load: Pick<TransactionsOptions, "rate" | "per" | "stages" | "limit">): LoadStage[] {
   const { rate, per, stages, limit } = load;
   if (limit) return [{ path: "limit.to", forMs: Number.POSITIVE_INFINITY, rate: limit.to, to: limit.to, per }];
@@ -30,12 +27,10 @@ export function peakRate({ rate, to }: Pick<LoadStage, "rate" | "to">): number {
   return Math.max(rate, to);
 }
 
-/** Converts a rate to transactions per block. */
 export function ratePerBlock(rate: number, per: RateUnit, blockIntervalMs: number): number {
   return per === "block" ? rate : (rate * blockIntervalMs) / 1_000;
 }
 
-/** Converts a rate to transactions per ms. */
 export function ratePerMs(rate: number, per: RateUnit, blockIntervalMs: number): number {
   return rate / (per === "block" ? blockIntervalMs : 1_000);
 }
@@ -66,7 +61,7 @@ export function staged(stages: readonly LoadStage[], blockIntervalMs: number): S
       const first = ratePerMs(rate, per, blockIntervalMs);
       const last = ratePerMs(to, per, blockIntervalMs);
       const within = Number.isFinite(forMs) ? ((first + last) / 2) * forMs : Number.POSITIVE_INFINITY;
-      // Rounding must neither lose the start at a boundary nor repeat it: it belongs to the next stage.
+      // A start on a boundary belongs to the next stage. The tolerance keeps rounding from dropping or repeating it.
       if (n - before < within - 1e-9) return from + reaches(Math.max(0, n - before), first, (last - first) / forMs);
       from += forMs;
       before += within;
@@ -83,11 +78,17 @@ function reaches(count: number, rate: number, slope: number): number {
 
 /** Mean number of blocks until a transaction is included: it waits for the next one. */
 export const MEAN_INCLUSION_BLOCKS = 1;
-/** Blocks on top of a wallet's last transaction before it sends again. Deeper reorgs are very rare. */
+/** A wallet sends again once its last transaction is this many blocks deep. Deeper reorganisations are very rare. */
 export const REUSE_DEPTH_BLOCKS = 2;
 
 /** Mean number of blocks that a transaction keeps its wallet busy. */
-const BUSY_BLOCKS = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
+export const BUSY_BLOCKS = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
+
+/**
+ * The number of wallets or channels that each transaction per block requires, if each can have only one pending. Blocks
+ * arrive at random: with 6, one start in 400 finds none free.
+ */
+export const SENDERS_PER_TX = 6;
 
 /** Returns the highest number of transactions per block for this many wallets: `users / (mean inclusion + 2 blocks)`. */
 export function sustainableTxRate(users: number): number {
@@ -99,18 +100,9 @@ export function usersFor(rate: number): number {
   return Math.ceil(rate * BUSY_BLOCKS);
 }
 
-/** The longest duration of a search, and its parts. */
-export interface LimitTimes {
-  readonly probes: number;
-  /** Transactions that each probe samples. */
-  readonly samples: number;
-  readonly warmUpMs: number;
-  readonly totalMs: number;
-}
-
 /**
- * Returns the time at a new rate before transactions count. A network that is overloaded by the fraction `precision` falls
- * behind by that fraction of the time, so after `withinMs / precision` every transaction is late.
+ * Returns the warm-up time at each new rate. A network that is overloaded by the fraction `precision` falls behind by
+ * that fraction of the elapsed time, so after `withinMs / precision` every transaction is late.
  */
 export function warmUpOf({ warmUpMs, withinMs, precision }: LimitOptions): number {
   return warmUpMs ?? withinMs / precision;
@@ -128,7 +120,8 @@ export function drainMs({ withinMs }: LimitOptions, slotMs: number): number {
 /** A healthy chain never goes this many slots without a block. */
 const DRAIN_SLOTS = 20;
 
-export function limitTimes(options: LimitOptions, per: RateUnit, slotMs: number, blockIntervalMs: number): LimitTimes {
+/** Returns the maximum duration of a search, with its number of probes and the samples and warm-up of each. */
+export function limitTimes(options: LimitOptions, per: RateUnit, slotMs: number, blockIntervalMs: number) {
   const probes = mostProbes(options);
   const warmUpMs = warmUpOf(options);
   const slowest = countedMs(options, ratePerMs(options.from, per, blockIntervalMs), slotMs);
@@ -137,8 +130,8 @@ export function limitTimes(options: LimitOptions, per: RateUnit, slotMs: number,
 }
 
 /**
- * Returns the highest rate that this many wallets can try, even if every inclusion takes as long as allowed. So if no
- * wallet is free, the network is too slow.
+ * Returns the highest rate that this many wallets can send, even if every inclusion takes as long as allowed. Up to
+ * that rate, running out of free wallets proves that the network is too slow.
  */
 export function triableRate(options: LimitOptions, per: RateUnit, users: number, blockIntervalMs: number): number {
   const perBlock = Math.min(sustainableTxRate(users), users / blocksBusy(options, blockIntervalMs));

@@ -1,17 +1,18 @@
+import { orAbort } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { SignAhead, Wallet } from "../../model/sign-ahead.ts";
 import { loadStages, peakRate, ratePerMs } from "./load.ts";
 import { paysOthers, type TransactionsOptions } from "./options.ts";
 
 /**
- * Transactions per second from which they are signed ahead. Signing one takes about 25 us of the generator's time,
- * which is at most 0.5 % of it below this rate.
+ * Transactions are pre-signed from this rate on. Signing takes about 25 us, so lower rates cost the generator at most
+ * 0.5 % of its time.
  */
 const AHEAD_FROM_PER_SECOND = 200;
 
-const LOOK_MS = 10;
-/** Longest wait for the first stock of signed transfers. */
-const FIRST_STOCK_MS = 2_000;
+const POLL_MS = 10;
+/** Timeout for the first batch of pre-signed transfers. */
+const FIRST_BATCH_MS = 2_000;
 
 /**
  * Starts signing transfers ahead if the rate calls for it and the run supports it. This works only if every note stays
@@ -29,10 +30,10 @@ export async function signingAhead(
   const ahead = ctx.signAhead?.(wallets);
   if (!ahead) return undefined;
   const { clock, signal } = ctx;
-  const until = clock.now() + FIRST_STOCK_MS;
+  const until = clock.now() + FIRST_BATCH_MS;
   const enough = Math.min(wallets.length, perSecond / 2);
   while (ahead.waiting < enough && clock.now() < until && !ahead.failed.aborted && !signal.aborted) {
-    await clock.sleep(LOOK_MS);
+    await clock.sleep(POLL_MS);
   }
   return ahead;
 }
@@ -48,15 +49,10 @@ function peakPerSecond(options: TransactionsOptions, blockIntervalMs: number): n
  */
 export async function whileSigning(ahead: SignAhead | undefined, work: () => Promise<void>): Promise<void> {
   if (!ahead) return await work();
-  const { failed } = ahead;
-  const failure = Promise.withResolvers<never>();
-  const fail = () => failure.reject(failed.reason);
-  failed.addEventListener("abort", fail, { once: true });
   try {
-    failed.throwIfAborted();
-    await Promise.race([work(), failure.promise]);
+    ahead.failed.throwIfAborted();
+    await orAbort(work(), ahead.failed);
   } finally {
-    failed.removeEventListener("abort", fail);
     await ahead.close();
   }
 }

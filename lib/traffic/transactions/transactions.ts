@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
+import { duration } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
@@ -40,14 +41,9 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   attach({ users }, plan, { wallets }) {
     const needed = users ?? plan.wallets.count;
     if (wallets >= needed) return [];
-    return [
-      {
-        code: "NR-ATTACH-WALLETS",
-        path: "",
-        message: `the workload transactions sends from ${needed} wallets, but there are keys for only ${wallets}`,
-        hint: `Pass ${needed} keys with --keys FILE, or use fewer wallets: users(${Math.max(1, wallets)}).`,
-      },
-    ];
+    const message = `the workload transactions sends from ${needed} wallets, but there are keys for only ${wallets}`;
+    const hint = `Pass ${needed} keys with --keys FILE, or use fewer wallets: users(${Math.max(1, wallets)}).`;
+    return [{ code: "NR-ATTACH-WALLETS", path: "", message, hint }];
   },
 
   describe(options, plan, { blockIntervalMs }, nodeKind) {
@@ -58,19 +54,16 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
     if (options.limit !== null)
       return [...searchText(options.limit, options, plan, blockIntervalMs, carried), ...contentOf(options)];
     const count = Math.ceil(intendedWithin(stages, plan.durationMs, blockIntervalMs));
-    if (options.stages.length === 0) {
-      return [
-        `${ratesText(stages[0] as LoadStage, blockIntervalMs, `${count} in all`)} ${carried}`,
-        ...contentOf(options),
-      ];
-    }
-    return [
-      `${count} transactions in ${stages.length} stages ${carried}`,
-      ...stages.map(
-        (stage, i) => `stage ${i + 1}: ${formatDuration(stage.forMs)}, ${ratesText(stage, blockIntervalMs)}`,
-      ),
-      ...contentOf(options),
-    ];
+    const load =
+      options.stages.length === 0
+        ? [`${ratesText(stages[0] as LoadStage, blockIntervalMs, `${count} in all`)} ${carried}`]
+        : [
+            `${count} transactions in ${stages.length} stages ${carried}`,
+            ...stages.map(
+              (stage, i) => `stage ${i + 1}: ${formatDuration(stage.forMs)}, ${ratesText(stage, blockIntervalMs)}`,
+            ),
+          ];
+    return [...load, ...contentOf(options)];
   },
 
   expectations({ limit }) {
@@ -96,24 +89,20 @@ function searchText(
   const { probes, samples, warmUpMs, totalMs } = limitTimes(limit, per, consensus.slotMs, blockIntervalMs);
   return [
     `searches for the highest rate, from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per} ${by}`,
-    `at most ${probes} rates, each with a warm-up of ${formatDuration(Math.round(warmUpMs))} and ${samples} counted slots: up to ${formatDuration(Math.round(totalMs))} in all`,
+    `at most ${probes} rates, each with a warm-up of ${duration(warmUpMs)} and ${samples} counted slots: up to ${duration(totalMs)} in all`,
   ];
 }
 
 function contentOf({ othersPercent, groups, invalid }: TransactionsOptions): string[] {
-  const grouped = groups.map(
+  const lines = groups.map(
     (group) => `${figure(group.othersPercent)} % of the transfers of ${group.users} wallets go to others`,
   );
   const rest = groups.length > 0 ? " of the rest" : "";
-  const others = [
-    ...grouped,
-    ...(othersPercent === 0 ? [] : [`${figure(othersPercent)} % of the transfers${rest} go to other wallets`]),
-  ];
-  if (invalid.percent === 0) return others;
-  return [
-    ...others,
-    `${figure(invalid.percent)} % of the transactions are invalid, cycling through: ${invalid.kinds.join(", ")}`,
-  ];
+  if (othersPercent > 0) lines.push(`${figure(othersPercent)} % of the transfers${rest} go to other wallets`);
+  const { percent, kinds } = invalid;
+  if (percent > 0)
+    lines.push(`${figure(percent)} % of the transactions are invalid, cycling through: ${kinds.join(", ")}`);
+  return lines;
 }
 
 /** Returns text such as `5 transactions per block (2.26 per second)`, with both ends of a changing rate. */

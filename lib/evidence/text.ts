@@ -1,0 +1,27 @@
+import { formatDuration } from "../core/duration.ts";
+
+/** Formats a number with its noun: `1 blob`, `2 blobs`. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${count === 1 ? noun : `${noun}s`}`;
+}
+
+/** Formats a duration to the nearest tenth of a second. */
+export function seconds(ms: number): string {
+  return formatDuration(Math.round(ms / 100) * 100);
+}
+
+/** Formats a duration to the nearest millisecond. */
+export function duration(ms: number): string {
+  return formatDuration(Math.round(ms));
+}
+
+/** Formats a time on the run's clock: `at 12.3s`. */
+export function atTime(ms: number): string {
+  return `at ${seconds(ms)}`;
+}
+
+/** Lists names for a sentence, without duplicates: `a`, `a and b`, `a, b and c`. */
+export function names(list: readonly string[]): string {
+  const each = [...new Set(list)];
+  return each.length < 2 ? each.join("") : `${each.slice(0, -1).join(", ")} and ${each.at(-1)}`;
+}
