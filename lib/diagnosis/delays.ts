@@ -20,7 +20,7 @@ interface Delay {
 /** Delays shorter than this many slots are normal, and are not reported. */
 const NOTABLE_SLOTS = 0.5;
 
-/** Returns what a transaction waited for, the longest wait first. */
+/** Describes what delayed a transaction, longest delay first. */
 export function txDelays(tx: TxHistory, history: History): readonly string[] {
   const { sentAt, acceptances, refusals, askedOf } = tx;
   if (sentAt === null) return [];
@@ -28,7 +28,7 @@ export function txDelays(tx: TxHistory, history: History): readonly string[] {
   const asking = { from: sentAt, to: first?.t ?? refusals.at(-1)?.t ?? sentAt };
   const [refusal] = refusals;
   const answer = refusal
-    ? `${refusal.node} didn't take it (${refusal.reason})`
+    ? `${refusal.node} refused it (${refusal.reason})`
     : `${few(askedOf.slice(0, 1))} took ${duration(asking.to - asking.from)} to answer`;
   const delays = [
     { ms: asking.to - asking.from, text: answer + during(faultsDuring(asking, history.faults, askedOf)) },
@@ -39,13 +39,13 @@ export function txDelays(tx: TxHistory, history: History): readonly string[] {
   const last = acceptances.findLast(({ duplicate, t }) => !duplicate && t < until) ?? first;
   if (last !== first) {
     const faults = during(faultsDuring({ from: first.t, to: last.t }, history.faults));
-    const text = `${first.node} accepted it but didn't pass it on${faults}, so it was new to ${last.node} ${atTime(last.t)}`;
+    const text = `${first.node} accepted it but didn't forward it${faults}, so it was new to ${last.node} ${atTime(last.t)}`;
     delays.push({ ms: last.t - first.t, text });
   }
   return longestFirst(tx, [...delays, ...chainDelays(tx, last.t, tx.abandonedIn, history)], history);
 }
 
-/** Returns what a blob waited for, the longest wait first. */
+/** Describes what delayed a blob, longest delay first. */
 export function blobDelays(blob: BlobHistory, history: History): readonly string[] {
   const { sentAt: from, dispersedAt: to, askedOf } = blob;
   if (from === null || to === null) return [];
@@ -87,7 +87,7 @@ function chainDelays(
   if (next) {
     const more = without.length > 1 ? ` and ${counted(without.length - 1, "later block")}` : "";
     const rival = abandonedIn.flatMap((place) => blocks[place] ?? []).find(({ slot }) => startOf(slot) < wait.to);
-    const abandoned = rival ? `; ${blockName(rival)} had it, but the chain took another branch` : "";
+    const abandoned = rival ? `; ${blockName(rival)} included it, but that block was orphaned` : "";
     const inForce = during(faultsDuring({ from: since, to: wait.to }, faults));
     delays.push({
       ms: without.length * slotMs,

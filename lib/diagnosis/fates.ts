@@ -47,13 +47,13 @@ export function blobFate(blob: BlobHistory, history: History): string {
   if (!read || read.ok) return `${name} took ${duration(latency)} to reach a block${waits}`;
   const faults = faultsDuring({ from: dispersedAt, to: read.t }, history.faults, read.lacking);
   const after = faults.length === 0 ? "" : ` after ${few(faults.map(faultName))}`;
-  const why = read.lacking.length === 0 ? read.why : `${few(read.lacking)} gave no good share${after}`;
+  const why = read.lacking.length === 0 ? read.why : `${few(read.lacking)} returned no valid share${after}`;
   return `${name} is in the chain, but could not be read back: ${why}`;
 }
 
 /** Describes how far a node fell behind. */
 export function nodeFate({ name, lag }: NodeHistory, { faults, end }: History): string {
   if (!lag) return `${name} was never seen behind the other nodes`;
-  const how = lag.to === end ? `still lacked height ${lag.height}` : `reached height ${lag.height}`;
+  const how = lag.to === end ? `still hadn't reached height ${lag.height}` : `reached height ${lag.height}`;
   return `${name} ${how} ${duration(lag.to - lag.from)} after the other nodes had it ${atTime(lag.from)}${during(faultsDuring(lag, faults))}`;
 }

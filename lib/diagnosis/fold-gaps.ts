@@ -18,7 +18,7 @@ const PLAUSIBLE = 0.001;
 /** A gap is put down to missing stake if that made it at least this many times as likely. */
 const DECISIVE = 2;
 
-/** Finds the judged slots without a block, and what explains them. */
+/** Finds the gaps between blocks in the judged window, and the cause of each. */
 export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, window: Window): readonly Gap[] {
   const { nodes } = plan.topology;
   const total = stakeOf(nodes);
@@ -51,17 +51,17 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
     const faults = faultsDuring(gap, known.faults);
     const lost = outside.find(({ slot }) => slot >= gap.fromSlot && slot <= gap.toSlot);
     if (lost) {
-      const fate = lost.isShared ? "lost against another branch" : `stayed on ${lost.seenBy} alone`;
+      const fate = lost.isShared ? "lost to another branch" : `was only ever seen on ${lost.seenBy}`;
       const cause = faults.length > 0 ? "fault" : lost.isShared ? "fork" : "withheld";
       return [cause, `${blockName(lost)} ${fate}${during(faults)}`];
     }
     const slots = slotsOf(gap);
     const pEmpty = slots.reduce((p, slot) => p * (1 - occupancy(alive.stakes(slot), total)), 1);
-    // A gap can begin after each block of the run.
+    // Compute the chance of such a gap anywhere in the run: one can begin after any block.
     const inSomeRun = -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1));
     if (inSomeRun < PLAUSIBLE) {
       if (faults.length > 0) return ["fault", `that is too long for chance, and happened${during(faults)}`];
-      return ["unknown", `that is too long for chance, and no fault was in force${idleText(gap, known)}`];
+      return ["unknown", `that is too long for chance, and no fault was active${idleText(gap, known)}`];
     }
     const missing = slots.map(missingIn).filter(({ size }) => size > 0);
     if (missing.reduce((times, absent) => (times * (1 - occupancyWithout(absent))) / (1 - whole), 1) < DECISIVE) {
@@ -98,9 +98,9 @@ function emptySlots({ blocks }: Known, { fromSlot, toSlot, chainStart, slotMs }:
 
 function troubleOf(event: RunEvent): readonly (Span & { readonly text: string })[] {
   const { t } = event;
-  if (event.type === "machine.stalled") return [{ from: t - event.ms, to: t, text: "the machine stood still" }];
+  if (event.type === "machine.stalled") return [{ from: t - event.ms, to: t, text: "the machine stalled" }];
   if (event.type === "machine.clock")
-    return [{ from: t, to: t + Math.abs(event.stepMs), text: "the machine's clock was set" }];
+    return [{ from: t, to: t + Math.abs(event.stepMs), text: "the machine's clock jumped" }];
   if (event.type !== "machine.waits" || event.percent < STARVED_PERCENT) return [];
   return [{ from: t - event.ms, to: t, text: `the nodes waited ${event.percent} % of the time for a processor` }];
 }

@@ -119,7 +119,7 @@ function faultsOf(events: readonly RunEvent[], end: number): readonly FaultHisto
     return {
       name,
       kind,
-      // Some targets are chosen only at the start.
+      // Some faults don't choose their target until they start.
       target: own.find((event) => event.type === "fault.started")?.target ?? target,
       intended,
       state,

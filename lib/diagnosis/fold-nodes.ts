@@ -62,11 +62,11 @@ function stepOf(event: RunEvent): readonly string[] {
     case "node.clock":
       return [
         event.offsetMs === 0
-          ? "got the right time again"
-          : `got a clock that is off by ${duration(Math.abs(event.offsetMs))}`,
+          ? "had its clock corrected"
+          : `had its clock skewed by ${duration(Math.abs(event.offsetMs))}`,
       ];
     case "node.contradiction":
-      return [`said ${event.said} about its ${event.about}, but its blocks show ${event.seen}`];
+      return [`reported its ${event.about} as ${event.said}, but its blocks show ${event.seen}`];
     default:
       return [];
   }

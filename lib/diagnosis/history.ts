@@ -31,7 +31,7 @@ export interface NodeHistory {
   readonly starts: number;
   readonly steps: readonly Step[];
   readonly absences: readonly Absence[];
-  /** Each change of its chain's height, or of the height of its last final block. */
+  /** Each change of the node's chain height or finalised height. */
   readonly heights: readonly (readonly [t: number, height: number, final: number | null])[];
   /** Each switch to another branch, with the number of blocks that the node rolled back. */
   readonly reorganisations: readonly (readonly [t: number, depth: number])[];
@@ -47,7 +47,7 @@ export interface BlockHistory {
   readonly leader: string | null;
   readonly seenAt: number;
   readonly seenBy: string;
-  /** True if a second node had it in its chain. */
+  /** True if at least two nodes had the block in their chain. */
   readonly isShared: boolean;
   readonly isCanonical: boolean;
   readonly finalAt: number | null;
@@ -107,7 +107,7 @@ export interface Gap extends Span {
   readonly fromSlot: number;
   readonly toSlot: number;
   readonly cause: "machine" | "withheld" | "fault" | "missing stake" | "fork" | "chance" | "unknown";
-  /** The slots and their cause, in a sentence. */
+  /** A sentence that names the slots and the cause. */
   readonly text: string;
 }
 

@@ -108,7 +108,7 @@ function blobLife(blob: BlobHistory, history: History): Life {
 function blockLife(block: BlockHistory, { blocks, chainStart, slotMs }: History): Life {
   const { id, height, slot, seenBy, isCanonical } = block;
   const winner = blocks.find((other) => other.isCanonical && other.height === height);
-  const place = isCanonical ? "is in the chain" : winner ? `lost against ${blockName(winner)}` : "is not in the chain";
+  const place = isCanonical ? "is in the chain" : winner ? `lost to ${blockName(winner)}` : "is not in the chain";
   const steps = [
     ...step(chainStart + slot * slotMs, `slot ${slot} began`),
     ...step(block.seenAt, `was seen on ${seenBy}, after block ${shortId(block.parent)}`),
@@ -129,7 +129,7 @@ function nodeLife(node: NodeHistory, history: History): Life {
   const steps = [
     ...faults.flatMap((fault) => step(fault.inForce?.from, `was hit by ${faultName(fault)}`)),
     ...node.steps,
-    ...deep.flatMap(([t, depth]) => step(t, `gave up ${depth} blocks for another branch`)),
+    ...deep.flatMap(([t, depth]) => step(t, `rolled back ${depth} blocks to switch to another branch`)),
   ];
   return { kind: "node", id: node.name, fate: nodeFate(node, history), steps };
 }

@@ -67,7 +67,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       const held = divergence.blocks.map((block) => `${block.id.slice(0, 8)} on ${names(block.nodes)}`);
       return {
         outcome: "failed",
-        summary: `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}; in a healthy network they do with probability ${natural.toExponential(1)}`,
+        summary: `nodes differ at or below their LIB, first at height ${divergence.height}: ${held.join(", ")}; in a healthy network this happens with probability ${natural.toExponential(1)}`,
         figures: { ...figures, firstConflict: divergence.height },
         limits: { conflicts: 0 },
         findings: listed(findings),
@@ -80,7 +80,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     }
     const silent = foldSilent(evidence.events, window);
     if (silent.length > 0) {
-      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so the final blocks there are unknown; those seen on ${counted(nodes.size, "node")} agree up to height ${figures.highestFinal}`;
+      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to height ${figures.highestFinal}`;
       const findings = silent.map((one) => `${one.node} has not answered since ${formatDuration(one.t)}: ${one.why}`);
       return { ...undecided(why), figures, findings };
     }

@@ -13,13 +13,13 @@ import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 import { samplesFor } from "./percentiles.ts";
 
-/** The endpoints of nodes answer in time, under load and idle. */
+/** Limits on the latency of the nodes' endpoints, both under load and idle. */
 const schema = v.strictObject({
   /** Any of `info`, `headers`, `block`, `network` and `mempool`. */
   endpoints: v.optional(v.pipe(v.array(v.picklist(Object.keys(ENDPOINTS) as Endpoint[])), v.minLength(1)), ["info"]),
   /** The nodes to measure; null means the first. */
   nodes: v.optional(v.nullable(v.pipe(v.array(v.string()), v.minLength(1))), null),
-  /** Requests for each node, endpoint and phase, from 100 to 2,000. */
+  /** Number of requests per node, endpoint and phase, from 100 to 2,000. */
   samples: v.optional(v.pipe(v.number(), v.integer(), v.minValue(100), v.maxValue(2_000)), 200),
   /** Limit on the p95 of every node, endpoint and phase; null means none. */
   p95Ms: v.optional(v.nullable(positive), null),

@@ -29,7 +29,7 @@ export function explainBlob(blob: BlobLife): string {
     return `${what} was dispersed by ${dispersed.node} ${atTime(dispersed.t)} as ${dispersed.blob} but is in no canonical block`;
   }
   const asked = names(askedOf);
-  return `${what} was never dispersed: asked ${asked}${failed === null ? "" : `; ${failed}`}`;
+  return `${what} was never dispersed: tried ${asked}${failed === null ? "" : `; ${failed}`}`;
 }
 
 /** Explains why a blob in the chain could not be recovered, and which of its shares were lost with a wiped disk. */
@@ -46,7 +46,7 @@ export function explainRead(blob: BlobLife, wipes: readonly Wipe[]): string {
   return `blob ${dispersed?.blob} could not be recovered: ${read?.why.replace(`blob ${read.blob}`, "it")}${details.join("")}`;
 }
 
-/** Returns one line for each holder with missing, corrupt or unreachable shares, with their number. */
+/** Summarises each holder's missing, corrupt and unreachable shares, one line per holder and problem. */
 export function explainBadShares(blobs: readonly BlobLife[]): readonly string[] {
   const bad = blobs.flatMap(({ read }) =>
     (read?.holders ?? [])
@@ -95,7 +95,7 @@ export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLif
   const sent = new Map(blobs.flatMap((blob) => (blob.dispersed ? [[blob.dispersed.blob, blob]] : [])));
   const samples = events.filter((event) => event.type === "blob.sampled").filter(({ blob }) => sent.has(blob));
   const isIntact = ({ ok, data, blob }: Sample) => ok && data === sent.get(blob)?.dispersed?.data;
-  /** Returns the number of subnetworks with a member that answered and has no excuse for a missing share. */
+  /** Counts the subnetworks that have a reachable holder that should have had its share. */
   const sharesInReach = ({ blob, holders, t }: Sample) => {
     const life = sent.get(blob);
     const bound = holders.filter(
@@ -132,7 +132,7 @@ function survivors({ holders }: Sample): string {
 function explainSample({ t, blob, ok, why, holders }: Sample): string {
   const bad = holders.filter(({ outcome }) => outcome === "missing" || outcome === "corrupt");
   const blamed = bad.map(({ node, share, outcome }) => `share ${share} ${outcome} on ${node}`);
-  const what = ok ? "gave back other data" : `did not give it back: ${why}`;
+  const what = ok ? "returned different data" : `did not return it: ${why}`;
   return `blob ${blob} ${atTime(t)}: its surviving holders ${what}${blamed.length > 0 ? `; ${names(blamed)}` : ""}`;
 }
 

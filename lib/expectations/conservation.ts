@@ -29,7 +29,9 @@ export const conservation: BuiltInExpectation<typeof noOptions> = {
   object(_options, { wallets }) {
     if (wallets.count > 0) return [];
     const message = "conservation has nothing to judge: the plan has no wallets";
-    return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Add wallets, or leave it out." }];
+    return [
+      { code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Add wallets, or remove expectConservation." },
+    ];
   },
 
   whyNotAttached: () => "needs every block since genesis, but an attached run only sees new ones",
@@ -57,7 +59,7 @@ function judge({ events }: Evidence): Judgement {
   );
   const unanswered = balances.flatMap((read) => Object.values(read.balances)).filter((one) => one === null).length;
   const end = totals.find((total) => total !== start) ?? start;
-  const facts = `${funded.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${funded.length * balances.length} wrong, ${counted(violations.length, "transfer")} against the rules, ${counted(full.length, "mempool")} not empty`;
+  const facts = `${funded.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${funded.length * balances.length} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
   const failed = violations.length + wrong.length + full.length > 0 || end !== start;
   const doubt = unanswered > 0 ? `${counted(unanswered, "balance")} missing from the nodes' answers` : null;
   return {
@@ -89,6 +91,8 @@ function wrongBalances(
     const reported = balances[wallet] ?? null;
     const expected = ledger?.balances.get(pk) ?? 0n;
     if (reported === null || BigInt(reported) === expected) return [];
-    return [`${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers leave ${expected}`];
+    return [
+      `${node} reports ${reported} tokens for ${wallet} at block ${tip}, but the transfers add up to ${expected}`,
+    ];
   });
 }

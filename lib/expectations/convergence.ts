@@ -10,13 +10,13 @@ import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
-/** All nodes return to one chain after every fault. */
+/** The time that nodes get to converge on one chain after a fault. */
 const schema = v.strictObject({
   /** Longest time from the end of a fault until all running nodes share one chain: at least two slots. */
   withinMs: v.optional(positive, 10_000),
 });
 
-/** Minimum time limit in slots. A healthy network needs one slot to exchange blocks and one to show them. */
+/** The time limit must be at least two slots: one for nodes to exchange blocks, and one to report them. */
 const MIN_SLOTS = 2;
 
 /**
@@ -44,7 +44,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       ...(makesFaults(plan)
         ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended`]
         : []),
-      `every node under no fault is at most ${lag} behind the others`,
+      `unless a fault affects it, no node is more than ${lag} behind the others`,
     ];
   },
 
@@ -52,11 +52,11 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     const { slotMs, tieBreak } = plan.consensus;
     if (tieBreak !== "smaller-id" && makesFaults(plan)) {
       const message = `nodes may disagree for a long time after a fault when ties break by ${tieBreak}: branches of equal height grow side by side until they merge by chance`;
-      const hint = "Break ties by the smaller id, or leave out expectConvergence.";
+      const hint = "Break ties by the smaller id, or remove expectConvergence.";
       return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
     }
     if (withinMs >= MIN_SLOTS * slotMs) return [];
-    const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, in which nodes hear of each other's blocks`;
+    const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, which nodes need to exchange their blocks`;
     const hint = `Use at least ${formatDuration((MIN_SLOTS * slotMs) / plan.timeScale)}.`;
     return [{ code: "NR-PLAN-VALUE", path: "options.withinMs", message, hint }];
   },
@@ -106,7 +106,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;
       return result("inconclusive", summary);
     }
-    const summary = `all nodes shared a chain again after each of ${faults}, the slowest time after ${duration(slowest)}; ${limit}`;
+    const summary = `all nodes shared a chain again after each of ${faults}, the slowest after ${duration(slowest)}; ${limit}`;
     return result("passed", summary);
   }),
 };
@@ -122,7 +122,7 @@ function slotsText(ms: number, slotMs: number): string {
 
 function staleText({ node, height, seenAt, reachedAt, lagMs }: Stale, inSlots: (ms: number) => string): string {
   const then = reachedAt === null ? "but it had not by the end of the window" : `and it did ${atTime(reachedAt)}`;
-  return `${node} was ${inSlots(lagMs)} behind: others showed height ${height} ${atTime(seenAt)}, ${then}`;
+  return `${node} was ${inSlots(lagMs)} behind: the others reached height ${height} ${atTime(seenAt)}, ${then}`;
 }
 
 function took({ sharedAt, endedAt }: Convergence): number {
@@ -131,11 +131,13 @@ function took({ sharedAt, endedAt }: Convergence): number {
 
 function convergenceText(one: Convergence): string {
   const { fault, endedAt, sharedAt, apart } = one;
-  const what = `${fault.fault} (${fault.kind} of ${fault.target}), over ${atTime(endedAt)}`;
+  const what = `${fault.fault} (${fault.kind} of ${fault.target}), ended ${atTime(endedAt)}`;
   if (sharedAt !== null) return `${what}: all nodes shared a chain ${duration(took(one))} later`;
   return `${what}: ${apart.length === 0 ? "nodes were not seen to share a chain" : apart.map(apartText).join(", ")}`;
 }
 
 function apartText({ node, tip, height }: Apart): string {
-  return tip === null ? `${node} showed no chain` : `${node} was apart at height ${height} on block ${tip.slice(0, 8)}`;
+  return tip === null
+    ? `${node} reported no chain`
+    : `${node} had not converged: it was at height ${height} on block ${tip.slice(0, 8)}`;
 }

@@ -13,11 +13,13 @@ import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
-/** Faults happened, and the network was up. */
+/** Limits on skipped faults and on outages of the whole network. */
 const schema = v.strictObject({
   /** Maximum percentage of planned faults that may be skipped. */
   maxSkippedPercent: v.optional(percent, 50),
-  /** Longest time without a network. `maxOutageMs: null` means no limit. The default allows a restart of all nodes. */
+  /**
+   * Longest allowed outage of all nodes. `maxOutageMs: null` means no limit. The default allows restarting all nodes.
+   */
   maxOutageMs: v.optional(v.nullable(notNegative), 3_000),
 });
 
@@ -47,7 +49,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
 
   describe({ maxSkippedPercent, maxOutageMs }) {
     const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;
-    return [`at most ${maxSkippedPercent} % of the faults skipped${up}; else inconclusive`];
+    return [`at most ${maxSkippedPercent} % of the faults skipped${up}; otherwise the run is inconclusive`];
   },
 
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {
@@ -62,7 +64,9 @@ export const coverage: BuiltInExpectation<typeof schema> = {
     const percent = Math.ceil(skippedPercent);
     const facts = [
       ...(faults.length === 0 ? [] : [skippedText(faults, skipped)]),
-      ...(tooMany ? [`at most ${maxSkippedPercent} % may be, unless ${optIn("maxSkippedPercent", percent)}`] : []),
+      ...(tooMany
+        ? [`at most ${maxSkippedPercent} % may be skipped, unless ${optIn("maxSkippedPercent", percent)}`]
+        : []),
       outagesText(outages),
       ...(tooLong ? [allowance(maxOutageMs, longestOutageMs)] : []),
     ];
@@ -88,18 +92,18 @@ export const coverage: BuiltInExpectation<typeof schema> = {
 };
 
 /** The reason to report for a fault that was still pending when the workload ended. */
-const NEVER = "its time never came";
+const NEVER = "the run ended before it was due";
 
 /** Explains which setting would let such a run pass. */
 function optIn(option: string, value: string | number): string {
   const short = option.replace(/Ms$/, "");
-  return `the scenario asks for it: .expect("coverage", { ${short}: ${JSON.stringify(value)} }) or --set expectations.coverage.options.${option}=${value}`;
+  return `you raise the limit: .expect("coverage", { ${short}: ${JSON.stringify(value)} }) or --set expectations.coverage.options.${option}=${value}`;
 }
 
 function allowance(maxOutageMs: number, longestMs: number): string {
   // Add a margin, since the next run's outage may be a little longer.
   const enough = `${Math.ceil(longestMs / 1_000 + Math.max(1, longestMs / 20_000))}s`;
-  return `at most ${formatDuration(maxOutageMs)} may be, unless ${optIn("maxOutageMs", enough)}`;
+  return `at most ${formatDuration(maxOutageMs)} is allowed, unless ${optIn("maxOutageMs", enough)}`;
 }
 
 /** Returns text such as `3 of 9 planned faults were skipped (validator-3 is down ...; and 2 more)`. */
@@ -119,7 +123,7 @@ function skippedText(all: readonly FaultLife[], skipped: readonly FaultLife[]): 
 }
 
 function outagesText(outages: readonly Outage[]): string {
-  if (outages.length === 0) return "a node was up all the time";
+  if (outages.length === 0) return "at least one node was always up";
   const longest = outages.reduce((a, b) => (b.to - b.from > a.to - a.from ? b : a));
   const more = outages.length === 1 ? "" : `, the longest of ${outages.length} such periods`;
   return `${whatText(longest)}${more}`;
@@ -139,14 +143,14 @@ function outageText(outage: Outage, events: readonly RunEvent[]): string {
 
 function causeText(event: RunEvent, { what }: Outage): string | null {
   if (event.type === "links.set" && what === "apart") return "the links between them were cut";
-  if (event.type === "node.ended") return `${event.node}, the last, ended: ${event.why}`;
-  if (event.type === "node.paused" && event.paused) return `${event.node}, the last, was paused`;
+  if (event.type === "node.ended") return `the last node, ${event.node}, ended: ${event.why}`;
+  if (event.type === "node.paused" && event.paused) return `the last node, ${event.node}, was paused`;
   if (event.type === "node.reachable" && !event.reachable)
-    return `${event.node}, the last, stopped answering: ${event.why}`;
+    return `the last node, ${event.node}, stopped answering: ${event.why}`;
   return null;
 }
 
-/** A period of the judged window in which there was no network to judge. */
+/** A period of the judged window in which the whole network was down. */
 interface Outage extends Span {
   /** `nobody`: no node was responsive. `apart`: several nodes were up, but none could reach another. */
   readonly what: "nobody" | "apart";

@@ -26,7 +26,7 @@ import { marginsOf } from "./margins.ts";
 import type { Sample } from "./percentiles.ts";
 import { readBack, sampleBlobs } from "./read-back.ts";
 
-/** Inscriptions and blobs are in the chain, and blobs can be read back from their holders. */
+/** Limits on lost inscriptions, lost blobs and bad shares. */
 const schema = v.strictObject({
   /** Minimum percentage of channels whose inscription must be in the chain. */
   minInscribedPercent: v.optional(percent, 100),
@@ -102,11 +102,11 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const shares = checked.reduce((sum, blob) => sum + (blob.read?.holders.length ?? 0), 0);
   const badSharesPercent = shares === 0 ? 0 : percentOf(bad.length, shares);
   const spoiled = bad.length > 0 && badSharesPercent > limits.maxBadSharesPercent;
-  const blame = `; ${bad.length} of ${counted(shares, "share")} lost or spoilt by ${names(bad)} (at most ${limits.maxBadSharesPercent} % allowed)`;
+  const blame = `; ${bad.length} of ${counted(shares, "share")} lost or corrupted by ${names(bad)} (at most ${limits.maxBadSharesPercent} % allowed)`;
 
   const samples = judgeSamples(evidence, blobs, excused);
   const unsampled = samples.findings.length;
-  const missingSamples = `; ${counted(unsampled, "blob")} not given back by surviving holders in mid-run`;
+  const missingSamples = `; ${counted(unsampled, "blob")} not returned by the surviving holders during the run`;
   const facts =
     `${inscribed.length} of ${counted(channels.length, "inscription")} included (at least ${limits.minInscribedPercent} % needed), ` +
     `${included.length} of ${counted(sent.length, "blob")} included (${percentText(includedPercent)}, at least ${limits.minIncludedPercent} % needed), ` +
@@ -175,7 +175,7 @@ function whyInconclusive(channels: number, sent: number, unread: number, unhealt
   if (channels === 0) return "no channel was opened";
   if (sent === 0) return "no blob was sent";
   if (unread > 0) return `${counted(unread, "included blob")} not read back, because the run ended first`;
-  if (unhealthy > 0) return `${counted(unhealthy, "workload")} did not keep the planned rate`;
+  if (unhealthy > 0) return `${counted(unhealthy, "workload")} could not sustain the planned rate`;
   return null;
 }
 

@@ -14,14 +14,14 @@ import { runMs } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";
 
-/** Every leader makes its fair share of the blocks, by stake. */
+/** Options for checking that each leader's share of the blocks matches its stake. */
 const schema = v.strictObject({
   /** Highest probability that a fair network fails. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), 1e-6),
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** One leader's number of blocks, and the range that chance explains. */
+/** A leader's block count, and the range in which it should be. */
 interface Led extends ShareLimits {
   readonly name: string;
   readonly blocks: number;
@@ -41,7 +41,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
     const slots = fairShareSlots(plan, forecast, falseAlarm);
     return [
       `each of ${counted(plan.topology.nodes.length, "node")} leads a share of the blocks that matches its stake; false alarm ${falseAlarm} in total`,
-      `a node that never leads is caught from about ${slots} slots on, and ${forecast.windowSlots} are judged`,
+      `a node that never leads is detected after about ${slots} slots; the run judges ${forecast.windowSlots}`,
     ];
   },
 
@@ -68,7 +68,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   const blocks = canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot);
   const anonymous = blocks.filter(({ leader }) => leader === undefined).length;
   if (blocks.length === 0) return undecided("no block of the canonical chain was seen in the window");
-  if (anonymous > 0) return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't show who led`);
+  if (anonymous > 0) return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't name their leader`);
 
   const led = ledBy(evidence, window, blocks, falseAlarm);
   const unfair = led.filter((one) => one.blocks < one.minimum || one.blocks > one.maximum);
@@ -126,8 +126,8 @@ function fairShareAlpha({ topology }: Plan, falseAlarm: number): number {
 }
 
 /**
- * Returns the number of slots after which a node that never leads is caught, for the node with the least stake: then
- * `(1 - share)^slots` drops below the alpha of one limit.
+ * Returns how many slots it takes to detect that the node with the least stake never leads. By then, `(1 -
+ * share)^slots` is below the false-alarm probability of one limit.
  */
 function fairShareSlots(plan: Plan, { p }: Forecast, falseAlarm: number): number {
   const stakes = plan.topology.nodes.map(({ stake }) => stake);
@@ -135,7 +135,7 @@ function fairShareSlots(plan: Plan, { p }: Forecast, falseAlarm: number): number
   return Math.ceil(Math.log(fairShareAlpha(plan, falseAlarm)) / Math.log1p(-share));
 }
 
-/** Range of blocks that one leader can make by chance. */
+/** The range of block counts that is statistically plausible for one leader. */
 interface ShareLimits {
   readonly expected: number;
   readonly minimum: number;

@@ -51,7 +51,7 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
     }
     if (started === 0) return result("inconclusive", `no fault was started; ${facts}`);
     if (never.length === 0) return result("passed", facts);
-    const kinds = never.map(({ kind, why }) => `${kind} (${why || "its time never came"})`).join("; ");
+    const kinds = never.map(({ kind, why }) => `${kind} (${why || "the run ended before it was due"})`).join("; ");
     return result("inconclusive", `no fault of this kind was started: ${kinds}; ${facts}`);
   }),
 };

@@ -29,7 +29,7 @@ export function inWindow<Options>(
   };
 }
 
-/** Returns `part` of `whole` in percent. 100 when `whole` is 0, because nothing is missing then. */
+/** Returns `part` as a percentage of `whole`. If `whole` is 0, the result is 100, because nothing is missing. */
 export function percentOf(part: number, whole: number): number {
   return whole === 0 ? 100 : (100 * part) / whole;
 }

@@ -24,8 +24,8 @@ export function unhealthyGenerators(
     const [commonest] = [...Map.groupBy(reasons, (reason) => reason)].sort(([, a], [, b]) => b.length - a.length);
     const why = commonest ? `; mostly: ${commonest[0]}` : "";
     return (
-      `workload ${workload} did not keep its rate: of ${own.length} starts ${reasons.length} were missed and ${late} were over a slot late ` +
-      `(worst ${formatDuration(largest(delays, 0))}), ${percentText(percent)} where ${maxPercent} % are allowed${why}${machineText(events)}`
+      `workload ${workload} could not sustain its rate: of ${own.length} starts, ${reasons.length} were missed and ${late} were over a slot late ` +
+      `(worst ${formatDuration(largest(delays, 0))}), which is ${percentText(percent)} (at most ${maxPercent} % allowed)${why}${machineText(events)}`
     );
   });
 }
@@ -35,7 +35,7 @@ function machineText(events: readonly RunEvent[]): string {
   const load = events.find((event) => event.type === "machine.load");
   if (!load) return "";
   const { cores, busyPercent, stolenPercent } = load;
-  const stolen = stolenPercent >= STOLEN_PERCENT ? ` and its host took ${stolenPercent} % away` : "";
+  const stolen = stolenPercent >= STOLEN_PERCENT ? ` and steal time was ${stolenPercent} %` : "";
   if (busyPercent + stolenPercent < BUSY_PERCENT && stolen === "") return "";
   return `; during the drive this machine's processors (${cores}) were ${busyPercent} % busy${stolen}`;
 }

@@ -61,7 +61,7 @@ export function slowness(
         limit: option,
         ms,
         outcome: "inconclusive",
-        text: `nothing shows the ${name} until inclusion ${allowed}`,
+        text: `there are no samples for the ${name} until inclusion ${allowed}`,
       };
     }
     const limit = { of: "transaction-inclusion", op: "<=", limit: ms, minSamples: limits.minSamples } as const;
@@ -85,7 +85,7 @@ export function inclusionSamples(included: readonly TxLife[]): readonly Sample[]
   });
 }
 
-/** Returns the transactions whose latencies count. */
+/** Returns the valid transactions that were sent and included in the chain. */
 export function includedIn({ events }: Evidence, window: Window): readonly TxLife[] {
   return foldTransactions(events, window.closedSeq).filter(
     ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,

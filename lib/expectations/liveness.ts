@@ -12,7 +12,7 @@ import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
-/** The chain grows as fast as its stake allows. */
+/** The error probabilities of the liveness tests. */
 const schema = v.strictObject({
   /** Highest probability that a healthy chain fails each of the two tests. */
   falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1)), LIVENESS_PROMISE.falseAlarm),
@@ -77,11 +77,11 @@ export const liveness: BuiltInExpectation<typeof schema> = {
       .sort((a, b) => b.slots - a.slots)
       .map(
         ({ name, slots }) =>
-          `${name} did not count in ${slots} of ${judgement.figures.slots} slots: down, silent or cut off`,
+          `${name} was down, unresponsive or cut off in ${slots} of ${judgement.figures.slots} slots`,
       );
     // No blocks are expected in such slots, so a pass says nothing about them.
     const empty = slotsOf(window).filter((slot) => alive.stakes(slot).length === 0).length;
-    const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make one`;
+    const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make a block`;
     const findings = listed([...judgement.findings, ...down]);
     return { ...judgement, summary: judgement.summary + without, findings };
   }),

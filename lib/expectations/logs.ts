@@ -59,14 +59,13 @@ export const logs: BuiltInExpectation<typeof schema> = {
       ? null
       : {
           message: "the logs were searched during the run",
-          hint: "Only a rule's must can be set: true requires a matching line, false forbids it.",
+          hint: "You can only change a rule's option `must`: true requires a matching line, false forbids it.",
         },
 
   collect: search,
   judge,
 };
 
-/** Searches the nodes' logs and records the matches. */
 async function search({ cluster, events, plan }: RunContext, { rules }: Options): Promise<void> {
   if (!cluster.log) return;
   for (const { name } of plan.topology.nodes) {
@@ -97,7 +96,7 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
     const nodes = rule.nodes ?? plan.topology.nodes.map(({ name }) => name);
     return { rule, nodes, own, broken: nodes.filter((node) => breaks(rule, own.get(node))) };
   });
-  if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend shows none");
+  if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend provides no logs");
   const broken = searched.filter((one) => one.broken.length > 0);
   const unread = searched.flatMap(({ nodes, own }) => nodes.filter((node) => (own.get(node)?.lines ?? 0) === 0));
   const matches = found.reduce((sum, one) => sum + one.matches, 0);
@@ -108,7 +107,8 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
   const result = resultWith({ figures, limits, findings: [] });
   if (broken.length > 0) {
     const facts = broken.map(
-      ({ rule, broken: nodes }) => `the log of ${names(nodes)} ${rule.must ? "never has" : "has"} ${patternText(rule)}`,
+      ({ rule, broken: nodes }) =>
+        `the log of ${names(nodes)} ${rule.must ? "never matches" : "matches"} ${patternText(rule)}`,
     );
     const findings = broken.flatMap(({ rule, own, broken: nodes }) =>
       nodes.flatMap((node) => linesOf(rule, node, own.get(node))),
@@ -130,12 +130,12 @@ function breaks(rule: LogRule, found: EventOf<"log.searched"> | undefined): bool
 }
 
 function linesOf(rule: LogRule, node: string, found: EventOf<"log.searched"> | undefined): readonly string[] {
-  if (rule.must) return [`${node}: no line of ${found?.lines ?? 0} has ${patternText(rule)}`];
+  if (rule.must) return [`${node}: no line of ${found?.lines ?? 0} matches ${patternText(rule)}`];
   return (found?.first ?? []).map(({ line, text }) => `${node}, line ${line}: ${text}`);
 }
 
 function wanted(rule: LogRule): string {
-  return `${rule.must ? "must" : "must not"} have ${patternText(rule)}`;
+  return `${rule.must ? "must" : "must not"} match ${patternText(rule)}`;
 }
 
 function patternText({ pattern, flags }: LogRule): string {

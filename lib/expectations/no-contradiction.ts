@@ -40,13 +40,13 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
       const findings = listed([...equivocations.map(equivocationText), ...statements.map(statementText)]);
       return { outcome: "failed", summary: facts.join("; "), figures, limits, findings };
     }
-    if (looks === 0) return { ...undecided("no node showed its chain"), figures };
-    const summary = `${counted(signed.length, "signed block")} and ${counted(looks, "look")} at a node's chain without a contradiction`;
+    if (looks === 0) return { ...undecided("no node reported its chain"), figures };
+    const summary = `${counted(signed.length, "signed block")} and ${counted(looks, "status report")} were checked, with no contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
   },
 };
 
-/** Returns `validator-1 signed two blocks for one slot, 3 slots`, or nothing. */
+/** Returns a sentence such as `validator-1 signed two blocks for one slot, 3 slots`, if anything was found. */
 function offenders<T>(found: readonly T[], who: (one: T) => string, did: string, noun: string): readonly string[] {
   if (found.length === 0) return [];
   return [`${names(found.map(who))} ${did}, ${counted(found.length, noun)}`];
@@ -60,7 +60,7 @@ function equivocationText({ leader, slot, blocks }: Equivocation): string {
 }
 
 function statementText({ node, about, tip, said, seen, t }: EventOf<"node.contradiction">): string {
-  if (about === "block") return `${node} called ${tip} its tip ${atTime(t)}, but ${seen}`;
+  if (about === "block") return `${node} reported ${tip} as its tip ${atTime(t)}, but ${seen}`;
   const what = about === "lib" ? `the last final block under its tip ${tip}` : `the ${about} of its tip ${tip}`;
   return `${node} reported ${what} as ${said} ${atTime(t)}, but its blocks show ${seen}`;
 }

@@ -12,7 +12,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: false,
 
   figures: () => ["starts", "ends", "unexpected"],
-  describe: () => ["no node ends unless a fault of the plan ends it"],
+  describe: () => ["no node exits unless a planned fault stops it"],
 
   judge({ events }) {
     const starts = events.filter((event) => event.type === "node.started").length;
@@ -24,7 +24,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
       outcome: unexpected.length === 0 ? "passed" : "failed",
       summary:
         unexpected.length === 0
-          ? `${counted(starts, "start")}, ${counted(ends.length, "end")}, all caused by the run`
+          ? `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused by the run`
           : `${names(nodes)} ended unexpectedly`,
       figures: { starts, ends: ends.length, unexpected: unexpected.length },
       limits: { unexpected: 0 },

@@ -6,8 +6,8 @@ import type { ExpectationName } from "./built-in.ts";
 import { keepsTo, type ThresholdLimit } from "./threshold.ts";
 
 /**
- * Fewest samples for judging a percentile. The default, null, means enough that the percentile isn't simply the largest
- * sample: 5 for p50, 10 for p90, 20 for p95, 100 for p99, 1,000 for p99.9.
+ * Minimum number of samples for judging a percentile. The default, null, requires enough that the percentile isn't
+ * simply the largest sample: 5 for p50, 10 for p90, 20 for p95, 100 for p99, 1,000 for p99.9.
  */
 export const minSamples = v.optional(v.nullable(wholeFromOne), null);
 
@@ -59,7 +59,7 @@ export function judgePercentile(
   const setting = `.expect("${of}", { minSamples: ${samples.length} }) or --set expectations.${of}.options.minSamples=${samples.length}`;
   return {
     outcome: "inconclusive",
-    few: `of ${counted(samples.length, "sample")}, but p${percent} needs ${needed}, unless the scenario asks for fewer: ${setting}`,
+    few: `of ${counted(samples.length, "sample")}, but p${percent} needs ${needed}, unless you lower the minimum: ${setting}`,
   };
 }
 

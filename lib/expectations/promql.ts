@@ -44,7 +44,8 @@ export const promql: BuiltInExpectation<typeof schema> = {
     const refuse = (message: string, hint: string): Objection[] => [
       { code: "NR-PLAN-EXPECTATION", path: "", message, hint },
     ];
-    if (rules.length === 0) return refuse("promql has no query", 'Call expectPromql("up", "==", 1), or leave it out.');
+    if (rules.length === 0)
+      return refuse("promql has no query", 'Call expectPromql("up", "==", 1), or remove the expectation.');
     if (deployer === "sim")
       return refuse(
         "Prometheus can't follow the virtual time of a simulation",

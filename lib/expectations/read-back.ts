@@ -77,7 +77,7 @@ function includedBlobs(feed: BlockFeed, depth = 0): BlobId[] {
  * @throws CodedError the last node's error
  */
 async function subnetworks({ cluster, signal }: RunContext): Promise<readonly (readonly string[])[]> {
-  let failure: unknown = new CodedError("NR-NODE-UNREACHABLE", "no running node can tell who holds shares");
+  let failure: unknown = new CodedError("NR-NODE-UNREACHABLE", "no running node could list the holders of shares");
   for (const { client } of cluster.running()) {
     try {
       const { assignations } = await client.daMembership(0, { timeoutMs: SHARE_TIMEOUT_MS, signal });

@@ -90,7 +90,7 @@ function limited(options: Options) {
 
 /** A node's resource use in the judged window. */
 interface NodeUsage {
-  /** Processor time during the observed time, in percent of one core. */
+  /** Mean processor use while the node was measured, in percent of one core. */
   readonly cpuPercent: number;
   /** Peak memory use. */
   readonly residentMiB: number;

@@ -36,7 +36,8 @@ export const sometimes: BuiltInExpectation<typeof schema> = {
 
   figures: ({ states }) => states.map(({ name }) => name),
 
-  describe: ({ states }) => states.map((state) => `at least once ${stateText(state)}, else the run is inconclusive`),
+  describe: ({ states }) =>
+    states.map((state) => `at least once ${stateText(state)}; otherwise the run is inconclusive`),
 
   async observe(ctx, { states }) {
     if (states.some(({ state }) => state === "mempool")) await recordMempools(ctx);

@@ -124,7 +124,7 @@ export function readThreshold(text: unknown): { readonly value: ThresholdLimit }
   return { value: { ...base, limitMs: durationMs(`${number}${unit}` as Duration) } };
 }
 
-/** Returns the name of the limited value if it is a time, that is, if it ends in `Ms`; else null. */
+/** Returns the subject's name if it is a duration, which is the case if it ends in `Ms`. */
 function timeOf(subject: ThresholdSubject): string | null {
   if (subject.kind === "figure" && subject.figure.endsWith("Ms")) return subject.figure;
   return subject.kind === "sample" && subject.over !== "count" && subject.metric.endsWith("Ms") ? subject.metric : null;
@@ -145,8 +145,8 @@ export function worstValue(values: readonly number[], op: ThresholdLimit["op"]):
 }
 
 /**
- * Returns the percentage of a latency figure: 99.9 for `inclusionP999Ms`, whose first two digits are whole percents. Null
- * for the maximum, undefined for all other figures.
+ * Returns the percentile that a latency figure stands for, such as 99.9 for `inclusionP999Ms`. Returns null for the
+ * maximum, and undefined for all other figures.
  */
 export function latencyPercent(figure: string): number | null | undefined {
   if (figure === LONGEST) return null;
@@ -176,7 +176,7 @@ export function whyUnknown(
   if (subject.kind === "usage") return undefined;
   const name = parseSelector(subject.metric)?.name ?? subject.metric;
   if (!metrics || metrics.includes(name)) return undefined;
-  return notFound(`is about the metric ${name}, which no node shows`, name, metrics);
+  return notFound(`refers to the metric ${name}, which no node exports`, name, metrics);
 }
 
 function whyNoFigure(
@@ -191,7 +191,10 @@ function whyNoFigure(
     const message = `can't be checked: the plan has no expectation ${expectation}`;
     if (!factories.has(expectation))
       return notFound(message, expectation, [...new Set([...names, ...factories.keys()])]);
-    return { message, hint: `Have the plan judge ${expectation} too; it judges ${names.join(", ")}.` };
+    return {
+      message,
+      hint: `Add the expectation ${expectation} to the scenario. It currently has ${names.join(", ")}.`,
+    };
   }
   // The figures of a custom expectation are only known at run time.
   const factory = piece.custom ? undefined : factories.get(piece.kind);
@@ -209,7 +212,7 @@ function whyNoSample(
   const own = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom);
   const pieces = own.filter((one) => one.name === name);
   if (pieces.length === 0) {
-    const message = `is about ${name}, but the plan has no custom workload or expectation of that name`;
+    const message = `refers to ${name}, but the plan has no custom workload or expectation of that name`;
     const known = own.map((one) => one.name);
     return notFound(message, name, known);
   }
@@ -217,14 +220,14 @@ function whyNoSample(
   if (declared.includes(metric)) return undefined;
   if (declared.length === 0) {
     return {
-      message: `is about a metric of ${name}, which declares none`,
-      hint: `Give ${name} metrics: ["${metric}"].`,
+      message: `refers to a metric of ${name}, which declares no metrics`,
+      hint: `Add metrics: ["${metric}"] to ${name}.`,
     };
   }
-  return notFound(`is about the metric ${metric}, which ${name} doesn't declare`, metric, declared);
+  return notFound(`refers to the metric ${metric}, which ${name} doesn't declare`, metric, declared);
 }
 
 function notFound(message: string, name: string, known: readonly string[]): ThresholdRefusal {
-  if (known.length === 0) return { message, hint: "There is none; leave the threshold out." };
+  if (known.length === 0) return { message, hint: "Remove the threshold." };
   return { message, hint: `${didYouMean(name, known)}There are ${known.join(", ")}.` };
 }

@@ -87,7 +87,7 @@ export function createThresholds(
 
     object({ limits }, plan, _forecast, nodeKind) {
       if (limits.length === 0) {
-        const hint = 'Call expectThreshold("max(mempool_transactions_pending) <= 100"), or leave it out.';
+        const hint = 'Call expectThreshold("max(mempool_transactions_pending) <= 100"), or remove the expectation.';
         return [{ code: "NR-PLAN-VALUE", path: "options.limits", message: "thresholds has no limits", hint }];
       }
       return limits.flatMap((limit, i) => {
@@ -192,7 +192,7 @@ function checkSamples(limit: ThresholdLimit, { over, piece, metric }: Subject<"s
     .map(({ value, node, t }) => ({ value, of: node === undefined ? atTime(t) : `${node} ${atTime(t)}` }));
   const values = samples.map((one) => one.value);
   const value = aggregate(over, values);
-  if (value === null) return undecided(limit, `${piece} recorded none`);
+  if (value === null) return undecided(limit, `${piece} recorded no samples`);
   return checkValue(limit, value, percentOf(over), samples, context);
 }
 
@@ -239,7 +239,7 @@ function checkNodes(limit: ThresholdLimit, subject: Subject<"metric" | "usage">,
     const why =
       subject.kind === "usage" && found.length === 0
         ? "the backend doesn't report the nodes' resource use"
-        : `${missing.join(", ")} did not show it`;
+        : `${missing.join(", ")} did not report it`;
     return undecided(limit, why, value);
   }
   const decisive = found.filter((one) => one.outcome === outcome);

@@ -92,7 +92,7 @@ export function droppersOf(
   const dropped = new Map<string, Dropped[]>();
   for (const life of accepted) {
     for (const [i, { node, t, duplicate }] of life.acceptances.entries()) {
-      // The transaction may have arrived after its slot began.
+      // Skip the current slot: its block may have been made before the transaction arrived.
       const from = (t - window.chainStart) / window.slotMs;
       const block = firstAfter(led.get(node) ?? [], from);
       const again = life.acceptances[i + 1];
@@ -121,13 +121,13 @@ function firstAfter(blocks: readonly SeenEvent[], slot: number): SeenEvent | und
 
 export function dropperText({ node, due, dropped }: Dropper, maxPercent: number): string {
   const part = percentText(percentOf(dropped.length, due));
-  return `${node} dropped ${dropped.length} of ${due} transactions that it had accepted and its blocks should have held (${part}, at most ${maxPercent} % allowed)`;
+  return `${node} dropped ${dropped.length} of ${due} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
 }
 
 export function dropTexts({ node, dropped }: Dropper): readonly string[] {
   return dropped.map(({ life, block, newTo }) => {
     const at = life.acceptances.find((one) => one.node === node)?.t ?? life.intended;
-    const after = newTo === null ? "no other node ever took it" : `it was new to ${newTo} afterwards`;
+    const after = newTo === null ? "no other node ever accepted it" : `it was new to ${newTo} afterwards`;
     return `${txName(life)} was accepted by ${node} ${atTime(at)} and is not in its block ${block.block} of slot ${block.slot}; ${after}`;
   });
 }

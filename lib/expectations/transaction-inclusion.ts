@@ -20,7 +20,7 @@ import { judgeInvalid } from "./transaction-invalid.ts";
 /** A limit in ms, or none. */
 const latencyLimit = v.optional(v.nullable(positive), null);
 
-/** Accepted transactions are in the chain, and few were refused. */
+/** Limits on lost, refused, dropped and slow transactions. */
 const schema = v.strictObject({
   /** Minimum percentage of accepted transactions that must be in the chain. */
   minIncludedPercent: v.optional(percent, 100),
@@ -125,7 +125,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const whyInconclusive = () => {
     if (started.length === 0) return "no transaction was sent";
     if (accepted.length === 0) return "no transaction was accepted";
-    if (unhealthy.length > 0) return `${counted(unhealthy.length, "workload")} did not keep the planned rate`;
+    if (unhealthy.length > 0) return `${counted(unhealthy.length, "workload")} could not sustain the planned rate`;
     return worstOutcome(slow) === "inconclusive" ? "too few transactions for a percentile" : forged.undecided;
   };
   const ends = evidence.events

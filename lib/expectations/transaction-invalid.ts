@@ -43,7 +43,7 @@ export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[
     facts: [
       `${included.length} of ${counted(sent.length, "invalid transaction")} included (none allowed)`,
       ...(wrongly.length > 0
-        ? [`${wrongly.length} taken by ${names(wrongly.map(({ node }) => node))}, which had to refuse (none allowed)`]
+        ? [`${wrongly.length} wrongly accepted by ${names(wrongly.map(({ node }) => node))} (none allowed)`]
         : []),
     ],
     figures: {
@@ -101,8 +101,8 @@ function notRefused({ life, node, t, libHeight }: WrongAcceptance): string {
   const why =
     refusedFrom === 0
       ? "which is invalid in every state of the ledger"
-      : `whose note a block at height ${refusedFrom} had spent, with its LIB at height ${libHeight}`;
-  return `${node} took the invalid transaction ${tx} (${workload} ${n}, ${invalid}) ${atTime(t)}, ${why}`;
+      : `whose note was already spent at height ${refusedFrom}, while its LIB was at height ${libHeight}`;
+  return `${node} accepted the invalid transaction ${tx} (${workload} ${n}, ${invalid}) ${atTime(t)}, ${why}`;
 }
 
 /**
@@ -117,5 +117,5 @@ function includedText(life: TxLife): string {
   const { tx, workload, n, invalid, block, orphanedIn, acceptances } = life;
   const where = block ? `${block.block} at height ${block.height}` : `${names(orphanedIn)}, which left the chain`;
   const by = acceptances.length > 0 ? names(acceptances.map(({ node }) => node)) : "nobody";
-  return `the invalid transaction ${tx} (${workload} ${n}, ${invalid}) is in block ${where}; taken by ${by}`;
+  return `the invalid transaction ${tx} (${workload} ${n}, ${invalid}) is in block ${where}; accepted by ${by}`;
 }

@@ -22,7 +22,7 @@ import { type RateUnit, transactionsIn } from "../traffic/transactions/options.t
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, undecided } from "./findings.ts";
 
-/** The highest rate that a search found. By default, it is judged by the search's own settings. */
+/** Options for judging the result of `findLimit`. They default to the search's settings. */
 const schema = v.strictObject({
   /** Percentage of transactions that must be included in time; null means the search's. */
   percentile: v.optional(v.nullable(v.pipe(v.number(), v.minValue(1), v.maxValue(99.9))), null),
@@ -65,7 +65,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
     const settings = settingsIn(plan, options);
     if (settings === null) {
       const message = "transaction-limit has nothing to judge: the plan doesn't search for a limit";
-      const hint = "Call findLimit on the transactions, or leave out the expectation.";
+      const hint = "Call findLimit on the transactions, or remove the expectation.";
       return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
     }
     const { search, per, atLeast } = settings;
@@ -130,7 +130,7 @@ function outcomeOf(
 
 function placeOf(low: number | null, high: number | null): string {
   if (low === null)
-    return high === null ? "nothing is known about the limit in" : `the limit lies below ${figure(high)}`;
+    return high === null ? "the search found no bound for the limit in" : `the limit lies below ${figure(high)}`;
   return high === null
     ? `the limit lies above ${figure(low)}`
     : `the limit lies between ${figure(low)} and ${figure(high)}`;
@@ -148,11 +148,12 @@ function openBecause(
     ({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > MAX_UNHEALTHY_PERCENT,
   );
   if (probes.length === 0) return "the run ended during the first rate";
-  if (spoilt) return `the generator could not keep ${figure(spoilt.rate)} per ${per}`;
+  if (spoilt) return `the generator could not sustain ${figure(spoilt.rate)} per ${per}`;
   const stuck = probes.find(({ event }) => !event.drained);
   if (stuck) return `the network did not recover from ${figure(stuck.rate)} per ${per}, so no other rate was tried`;
   if (low === null) return `not even ${figure(search.from)}, the lowest rate, was shown to be sustained`;
-  if (high === null) return `${figure(search.to)}, the highest rate, was not shown to be too much; search higher`;
+  if (high === null)
+    return `${figure(search.to)}, the highest rate, was not shown to overload the network; search up to a higher rate`;
   return nextRate(search, probes) === null
     ? "the rates within this range were inconclusive; search with a lower precision"
     : "the drive ended before the search did";
@@ -173,7 +174,7 @@ interface ProbeEvidence {
   readonly of: number;
   /** Number of judged transactions that were included in time. */
   readonly inTime: number;
-  /** Transactions that the generator itself missed or started more than a slot late, in percent of all counted ones. */
+  /** Percentage of the counted transactions that the generator itself missed or started more than a slot late. */
   readonly generatorPercent: number;
   readonly outcome: ProbeOutcome;
 }

@@ -13,9 +13,9 @@ import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
-/** Transactions get into the chain at this rate. */
+/** The minimum rate at which transactions must be included in the chain. */
 const schema = v.strictObject({
-  /** Lowest number of transactions that the chain includes, on average over the drive. */
+  /** Minimum rate of included transactions, averaged over the drive. */
   atLeast: positive,
   /** Unit of the rate: `"block"`, at the pace of a healthy chain, or `"second"`. */
   per: v.optional(RATE_UNIT.entries.per, "block"),
@@ -42,7 +42,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
     const load = transactionsIn(plan);
     if (!load) {
       const message = "transaction-throughput has nothing to judge: the plan sends no transactions";
-      return [{ code, path: "options", message, hint: "Call transactionsWith, or leave out the expectation." }];
+      return [{ code, path: "options", message, hint: "Call transactionsWith, or remove the expectation." }];
     }
     const stages = loadStages(load);
     const unitMs = per === "second" ? 1_000 : blockIntervalMs;

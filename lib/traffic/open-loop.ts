@@ -15,7 +15,7 @@ export function steady(intervalMs: number): Schedule {
 
 /** A scheduled send of one transaction or blob. */
 export interface PlannedStart {
-  /** Counts from 0, or continues an earlier schedule. */
+  /** Sequence number within the workload, from 0. */
   readonly n: number;
   /** Scheduled time, ms on the run's clock. */
   readonly intended: number;

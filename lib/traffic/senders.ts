@@ -183,7 +183,7 @@ export class Senders {
       const earlier = "tx" in answer ? this.#numbers.get(answer.tx) : undefined;
       if (earlier === undefined || earlier === start.n) return answer;
       // A wallet spends the same note again if its node hasn't seen the block with the first transaction.
-      return { refused: `it lags behind the chain, and made transaction ${earlier} again` };
+      return { refused: `the node lags behind the chain and rebuilt transaction ${earlier}` };
     } catch (thrown) {
       return { refused: requestError(thrown, signal) };
     }

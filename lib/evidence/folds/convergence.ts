@@ -20,7 +20,7 @@ export interface Convergence {
   readonly apart: readonly Apart[];
 }
 
-/** A node that was on another chain than the others, or too far behind. */
+/** A node that was on a different branch from the others, or too far behind. */
 export interface Apart {
   readonly node: string;
   readonly tip: HeaderId | null;
@@ -63,7 +63,7 @@ export function foldConvergence(
   });
 }
 
-/** Finds the event that undid a fault: `fault.ended`, otherwise the start of its target, otherwise `fault.healed`. */
+/** Finds the event that undid a fault: `fault.ended`, or else the restart of its target, or else `fault.healed`. */
 function endsIn(events: readonly RunEvent[]): (fault: FaultLife) => RunEvent | undefined {
   const ended = new Map<string, RunEvent>();
   const healed = new Map<string, RunEvent>();

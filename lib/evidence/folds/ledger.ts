@@ -34,7 +34,7 @@ export function foldValue(events: readonly RunEvent[]): ValueEvidence {
     if (event.type === "block.seen") blocks.set(event.block, event);
     if (event.type === "block.transfers") transfers.set(event.block, event);
     if (event.type === "node.mempool") mempools.set(event.node, event);
-    // Earlier observations say nothing about the end of the run.
+    // The final readings begin with this event, so discard mempool sizes that were polled during the drive.
     if (event.type === "wallets.funded") mempools.clear();
   }
   const funded = events.find((event) => event.type === "wallets.funded")?.wallets ?? null;
@@ -67,14 +67,14 @@ function replay(
         const before = spentIn.get(note);
         if (!spent)
           violations.push(
-            `${where} spends note ${note}, which ${before === undefined ? "never existed" : `${before} had spent`}`,
+            `${where} spends note ${note}, which ${before === undefined ? "never existed" : `${before} had already spent`}`,
           );
         incoming += spent?.value ?? 0n;
         unspent.delete(note);
         spentIn.set(note, tx);
       }
       const outgoing = outputs.reduce((sum, { value }) => sum + BigInt(value), 0n);
-      if (incoming !== outgoing) violations.push(`${where} turns ${incoming} into ${outgoing}`);
+      if (incoming !== outgoing) violations.push(`${where} has inputs of ${incoming} but outputs of ${outgoing}`);
       for (const { note, pk, value } of outputs) unspent.set(note, { pk, value: BigInt(value) });
     }
   }

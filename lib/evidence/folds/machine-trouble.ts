@@ -51,10 +51,10 @@ function stalls(events: readonly RunEvent[], wholeMs: number): string[] {
     const total = own.reduce((sum, { ms }) => sum + ms, 0);
     const longest = largest(own.map(({ ms }) => ms));
     if (longest < LONG_STALL_MS && (total < LONG_STALL_MS || total < MAX_STALLED * wholeMs)) return [];
-    const how = asleep ? "was asleep" : "stood still";
+    const how = asleep ? "was asleep" : "stalled";
     const [only, ...others] = own;
     if (only && others.length === 0) return [`this machine ${how} for ${seconds(only.ms)} (until ${seconds(only.t)})`];
-    return [`this machine ${how} ${own.length} times, for ${seconds(total)} in all, ${seconds(longest)} at most`];
+    return [`this machine ${how} ${own.length} times, for ${seconds(total)} in total (longest: ${seconds(longest)})`];
   });
 }
 
@@ -93,7 +93,7 @@ function loadText({ cores, busyPercent, stolenPercent, quotaCpus, heldBackMs = 0
   const quota =
     quotaCpus === undefined || heldBackMs === 0
       ? []
-      : [`a quota of ${Number(quotaCpus.toFixed(2))} processors held the run back for ${seconds(heldBackMs)}`];
-  const stolen = stolenPercent >= 1 ? [`their host took ${stolenPercent} %`] : [];
+      : [`a quota of ${Number(quotaCpus.toFixed(2))} processors throttled the run for ${seconds(heldBackMs)}`];
+  const stolen = stolenPercent >= 1 ? [`steal time was ${stolenPercent} %`] : [];
   return ` (this machine's ${cores} processors were ${[`${busyPercent} % busy`, ...stolen, ...quota].join(", ")})`;
 }

@@ -69,7 +69,7 @@ export function aggregate(over: string, samples: readonly number[]): number | nu
   }
 }
 
-/** Returns how much a counter has grown. A counter that falls has restarted at 0. */
+/** Returns how much a counter has grown. A decrease is treated as a reset to 0. */
 function increase(samples: readonly number[]): number | null {
   if (samples.length < 2) return null;
   let total = 0;

@@ -44,7 +44,7 @@ export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.
   const lives: Draft<TxLife>[] = [];
   const byWorkload = new Map<string, Map<number, Draft<TxLife>>>();
   const numbered = (workload: string) => getOrMake(byWorkload, workload, () => new Map<number, Draft<TxLife>>());
-  // A transaction that every node refused may be submitted again under a new number. Answers belong to the newest one.
+  // A transaction that every node refused may be submitted again under a new number. Responses belong to the latest.
   const byTx = new Map<TxHash, Draft<TxLife>>();
   for (const event of events) {
     if (event.seq > untilSeq) break;

@@ -94,7 +94,7 @@ function whyInconclusive(limits: LivenessLimits, unseen: number, promise: Livene
     const mean = limits.slots === 0 ? 0 : limits.expectedBlocks / limits.slots;
     const enough = shortestWindow(mean, promise);
     const advice = Number.isFinite(enough) ? `; a window of ${enough} slots is long enough` : "";
-    return `too short to tell: such windows catch ${percent(limits.powerAtHalfSpeed)} of the chains at half speed, but ${percent(promise.power)} are required${advice}`;
+    return `too short to tell: this window detects a chain at half speed with a probability of ${percent(limits.powerAtHalfSpeed)}, but ${percent(promise.power)} is required${advice}`;
   }
   if (unseen === 0) return null;
   return `${counted(unseen, "block")} of the chain ${unseen === 1 ? "was" : "were"} not seen, so gaps can't be judged`;
@@ -107,7 +107,7 @@ function findingsOf(gaps: readonly Gap[], limits: LivenessLimits): string[] {
     .map((gap) => `no block in slots ${span(gap)}: ${gap.slots} slots, at most ${limits.longestGap} allowed`);
   const unseen = gaps
     .filter((gap) => gap.unseen > 0)
-    .map((gap) => `${counted(gap.unseen, "block")} made in slots ${span(gap)} not seen by any observer`);
+    .map((gap) => `${counted(gap.unseen, "block")} made in slots ${span(gap)} went unseen by every observer`);
   return [...tooLong, ...unseen].slice(0, 20);
 }
 

@@ -12,7 +12,7 @@ export interface HealthyNetwork {
   readonly tieBreak: "smaller-id" | "first-seen";
   /** Length of the run, in slots. */
   readonly slots: number;
-  /** {@link LATE_SLOTS} by default. */
+  /** Fraction of slots whose blocks arrive late; {@link LATE_SLOTS} by default. */
   readonly lateSlots?: number;
 }
 

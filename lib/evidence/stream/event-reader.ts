@@ -119,7 +119,7 @@ function whatIsWrong(type: EventType, value: unknown): string {
 }
 
 /** Hint for a stream that was changed after its run. */
-export const RESTORE = "Restore the file as the run wrote it. A changed file is not evidence.";
+export const RESTORE = "Restore the original file. A modified event stream can't be judged.";
 
 type Check = (value: unknown) => boolean;
 

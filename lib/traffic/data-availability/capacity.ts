@@ -3,13 +3,13 @@ import { MAX_UNHEALTHY_PERCENT } from "../../evidence/folds/start.ts";
 import { smallestPassing } from "../../evidence/judgement/bisect.ts";
 import { notNegative, positive, wholeFromOne } from "../../plan/limits.ts";
 
-/** Inscriptions and blobs on channels. */
+/** Options of the workload that writes inscriptions and blobs to channels. */
 export const DataAvailabilityOptionsSchema = v.strictObject({
   /** Total number of channels; `headroomPercent` adds more. */
   channels: v.optional(v.pipe(wholeFromOne, v.maxValue(100_000)), 1),
   /** Additional channels, in percent of `channels`, rounded up. */
   headroomPercent: v.optional(notNegative, 20),
-  /** Blobs per block, which go to the channels in turn. */
+  /** Blobs per block. They are spread over the channels round-robin. */
   blobRate: v.optional(positive, 1),
   /** Size of a blob in bytes: 248 is eight of the code's 31-byte symbols. */
   blobSize: v.optional(wholeFromOne, 248),
@@ -33,7 +33,7 @@ const PATIENCE_SLOTS = 1;
 const STEPS = 16;
 /** Capacity is computed for up to this many messages in flight, and extrapolated linearly beyond that. */
 const WIDEST_WINDOW = 512;
-/** With more bad gaps or missed blobs than this, their sum is close to a normal distribution. */
+/** Above these counts, the total of missed blobs is approximated by a normal distribution. */
 const MANY_GAPS = 500;
 const MANY_MISSED = 5_000;
 /** A normal variable stays within this many standard deviations above its mean with {@link CERTAINTY}. */

@@ -76,8 +76,8 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
     `${figure(options.blobRate)} ${options.blobRate === 1 ? "blob per block is" : "blobs per block are"} more than ` +
     `${counted(channelsOpened(options), "channel")} can carry: ` +
     (chain.predictableIds
-      ? `at most ${options.pipeline} messages of each may wait for a block, which allows ${figure(sustainable)} over ${slots} slots`
-      : `each carries ${SERIAL_MESSAGES_PER_BLOCK} a block, which allows ${figure(sustainable)}`);
+      ? `each can have at most ${options.pipeline} pending messages, which allows ${figure(sustainable)} over ${slots} slots`
+      : `each carries ${SERIAL_MESSAGES_PER_BLOCK} per block, which allows ${figure(sustainable)}`);
   const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${figure(sustainable)}).`;
   return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint }];
 }
@@ -99,7 +99,7 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
     found.push({
       code: "NR-PLAN-NODE-KIND",
       path: "options.blobSize",
-      message: `nodes of the kind ${nodeKind.name} take blobs of whole chunks of ${step} bytes, not ${blobSize} bytes`,
+      message: `nodes of the kind ${nodeKind.name} need a blob size that is a multiple of ${step} bytes, not ${blobSize}`,
       hint: `Use blobSize(${step * Math.ceil(blobSize / step)}).`,
     });
   }

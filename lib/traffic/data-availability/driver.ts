@@ -46,7 +46,7 @@ export class DataAvailabilityWorkload implements Workload {
       },
       begin: ({ n, intended }) => {
         const channel = this.#channelWithRoom();
-        if (!channel) return `no channel is free: all ${count} have reached their limit of messages outside the chain`;
+        if (!channel) return `no channel is free: all ${count} have reached their limit of pending messages`;
         const data = ctx.random(`payload ${n}`).bytes(blobSize);
         delivery.send(channel, channel.append({ type: "blob", n, data }, intended));
         return null;
@@ -63,7 +63,7 @@ export class DataAvailabilityWorkload implements Workload {
     await delivery.during(main, () => loop.dispatch());
   }
 
-  /** Returns the next channel in turn that has room for another message. */
+  /** Returns the next channel, in round-robin order, that has room for another message. */
   #channelWithRoom(): Channel | undefined {
     for (let i = 0; i < this.#channels.length; i++) {
       const channel = this.#channels[(this.#next + i) % this.#channels.length] as Channel;

@@ -7,7 +7,7 @@ import { ratePerBlock, ratePerMs } from "../transactions/load.ts";
 import { InscriptionsWorkload } from "./driver.ts";
 import { channelCount, channelsFor, type InscriptionsOptions, InscriptionsOptionsSchema } from "./options.ts";
 
-/** Writes messages to channels. It works with every kind of node that makes a chain. */
+/** Writes messages to channels. It works with every node kind that has a blockchain. */
 export const inscriptions: WorkloadKind<InscriptionsOptions> = {
   kind: "inscriptions",
   options: InscriptionsOptionsSchema,
@@ -35,8 +35,8 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
       found.push({
         code: "NR-PLAN-TX-RATE",
         path: "options.rate",
-        message: `${wanted} ${need} ${needed} notes that pay for them, but the nodes have only ${payable}`,
-        hint: `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or fewer wallets: they leave room for more notes.`,
+        message: `${wanted} ${need} ${needed} notes to pay their fees, but the nodes have only ${payable}`,
+        hint: `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or use fewer wallets to leave room for more notes.`,
       });
     }
     return [...found, ...tooRare("options.rate", wanted, 1 / ratePerMs(rate, per, interval), plan)];
@@ -49,7 +49,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     const count = Math.ceil(plan.durationMs * ratePerMs(rate, per, interval));
     const used = channelCount(options, interval);
     return [
-      `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} of ${size} bytes per ${per} on ${used} channels, ${count} in all`,
+      `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} of ${size} bytes per ${per} on ${used} channels, ${count} in total`,
     ];
   },
 

@@ -6,7 +6,7 @@ import { RATE_UNIT } from "../transactions/options.ts";
 /** Maximum size of a message. Its hex encoding must fit into a request to a node. */
 export const MAX_INSCRIPTION_BYTES = 1_000_000;
 
-/** Messages in channels, at a steady rate. */
+/** Options of the workload that writes messages to channels at a steady rate. */
 export const InscriptionsOptionsSchema = v.strictObject({
   /** Rate across all channels, in the unit `per`. It can be fractional. */
   rate: v.optional(positive, 1),

@@ -42,12 +42,12 @@ export function checkWallets(
     return refuse("", "transactions need wallets, but the plan has none", `Call wallets(${enough}).`);
   }
   if (users > wallets) {
-    const message = `${users} users need as many wallets, but there are only ${wallets}`;
+    const message = `${users} users need one wallet each, but there are only ${wallets}`;
     return refuse("options.users", message, `Call wallets(${users}), or users(${wallets}).`);
   }
   const grouped = options.groups.reduce((sum, group) => sum + group.users, 0);
   if (grouped > users) {
-    const message = `the groups of mix have ${grouped} users, but only ${users} wallets take part`;
+    const message = `the groups in mix(...) have ${grouped} users, but only ${users} wallets take part`;
     const hint = `Call ${options.users === null ? "wallets" : "users"}(${grouped}), or make the groups smaller.`;
     return refuse("options.groups", message, hint);
   }
@@ -101,7 +101,7 @@ function checkLimit(
   const { per } = options;
   if (limit.to <= limit.from) {
     const message = `the search needs a range, but goes from ${figure(limit.from)} to ${figure(limit.to)} transactions per ${per}`;
-    const hint = "Use a `to` above `from`.";
+    const hint = "Make `to` larger than `from`.";
     return [{ code: "NR-PLAN-VALUE", path: "options.limit.to", message, hint }];
   }
   if (blockIntervalMs === null) return [];
@@ -152,7 +152,7 @@ function tooLongASearch(
 /** Refuses stages that the end of the drive would cut off. */
 function tooLong(stages: readonly LoadStage[], { durationMs }: Plan): Objection[] {
   const length = stages.reduce((sum, { forMs }) => sum + forMs, 0);
-  // Scaling can add a fraction of a millisecond.
+  // Allow 1 ms for rounding errors from the profile's time scale.
   if (length <= durationMs + 1) return [];
   const message = `the stages last ${formatDuration(length)}, but the drive lasts only ${formatDuration(durationMs)}`;
   const hint = `Use a run of at least ${formatDuration(length)}, or shorter stages.`;

@@ -18,7 +18,7 @@ export class TransactionsWorkload implements Workload {
   readonly name: string;
   readonly #options: TransactionsOptions;
   #lanes: Lanes | undefined;
-  /** Used instead of lanes when the nodes keep the wallets. */
+  /** Used instead of lanes when the nodes manage the wallets. */
   #senders: Senders | undefined;
 
   constructor(name: string, options: TransactionsOptions) {

@@ -60,11 +60,11 @@ export function checkKeptWallets(
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
   if (options.invalid.percent > 0) {
-    const message = `nodes of the kind ${kind} make the transactions themselves, so none can be invalid`;
+    const message = `${kind} nodes build the transactions themselves, so invalid ones can't be sent`;
     refuse("options.invalid", message, "Remove invalid(...).");
   }
   if (options.limit !== null) {
-    const message = `findLimit can't search with nodes of the kind ${kind}: they make the transactions themselves`;
+    const message = `findLimit doesn't work with ${kind} nodes, because they build the transactions themselves`;
     refuse("options.limit", message, "Use stages([...]) with rising rates.");
   }
   if (found.length > 0 || wallets === 0) return found;

@@ -28,7 +28,7 @@ export interface Transfer {
 /** A chain of transfers that begins with a wallet's note. Each one spends the note that the previous one created. */
 export class Lane {
   readonly label: string;
-  /** Owner of the first note. */
+  /** The wallet that owns the lane's first note. */
   readonly wallet: KeyedWallet;
   readonly #value: bigint;
   readonly #transfers: Transfer[] = [];

@@ -11,7 +11,7 @@ const anything = fc.oneof(
   fc.jsonValue(),
 );
 
-test("the fast check of events gives the same result as their schemas", () => {
+test("the fast event validator agrees with the valibot schemas", () => {
   for (const type of Object.keys(EVENT_SCHEMAS) as EventType[]) {
     const schema = EVENT_SCHEMAS[type];
     const form = EVENT_FORMS.get(type);
@@ -23,7 +23,7 @@ test("the fast check of events gives the same result as their schemas", () => {
       }),
       { numRuns: 100 },
     );
-    // Field by field, because random values are hardly ever valid for all fields at once.
+    // Vary one field at a time, because random values are hardly ever valid for all fields at once.
     for (const [key, entry] of Object.entries(schema.entries)) {
       fc.assert(
         fc.property(anything, (value) => {
@@ -37,7 +37,7 @@ test("the fast check of events gives the same result as their schemas", () => {
   }
 });
 
-/** Finds a value that a schema accepts, by trying. */
+/** Finds a value that a schema accepts, by trial and error. */
 function example(schema: v.GenericSchema): unknown {
   if (v.is(schema, undefined)) return undefined;
   const picks = (schema as { options?: readonly unknown[] }).options ?? [];

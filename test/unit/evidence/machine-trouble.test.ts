@@ -22,12 +22,12 @@ const waits = (from: number, seconds: number, percent: number) =>
   Array.from({ length: seconds }, (_, i) => [from + 1_000 * i, "machine.waits", { ms: 1_000, percent }] as const);
 
 const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
-  ["a freeze", run(250, stalled(20_000, 5_000)), /^this machine stood still for 5s \(until 20s\)$/],
-  ["sleep", run(2_000, stalled(20_000, 3_600_000, true)), /^this machine was asleep for 60m \(until 20s\)$/],
+  ["a 5 s freeze", run(250, stalled(20_000, 5_000)), /^this machine stalled for 5s \(until 20s\)$/],
+  ["a suspend", run(2_000, stalled(20_000, 3_600_000, true)), /^this machine was asleep for 60m \(until 20s\)$/],
   [
-    "many short freezes",
+    "a series of short freezes",
     run(250, ...[10, 20, 30, 40].map((s) => stalled(s * 1_000, 400))),
-    /^this machine stood still 4 times, for 1.6s in all, 400ms at most$/,
+    /^this machine stalled 4 times, for 1.6s in total \(longest: 400ms\)$/,
   ],
   ["a clock that is set forward", run(250, stepped(14_000, 30_000)), /clock was set forward by 30s \(at 14s\)$/],
   ["a clock that is set back", run(2_000, stepped(14_000, -1_500)), /clock was set back by 1.5s \(at 14s\)$/],
@@ -46,23 +46,23 @@ const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
     /^the nodes had too little processor time: for 30s of 60s they waited 80 % .* \(this machine's 2 processors were 99 % busy\)$/,
   ],
   [
-    "a quota",
+    "throttling by a CPU quota",
     run(250, ...waits(10_000, 30, 80), [
       50_000,
       "machine.load",
       { cores: 64, busyPercent: 3, stolenPercent: 0, waitedPercent: 60, quotaCpus: 0.5, heldBackMs: 21_000 },
     ]),
-    /\(this machine's 64 processors were 3 % busy, a quota of 0.5 processors held the run back for 21s\)$/,
+    /\(this machine's 64 processors were 3 % busy, a quota of 0.5 processors throttled the run for 21s\)$/,
   ],
   [
-    "a busy machine, in a run of a build that didn't record waiting",
+    "full processor load in a run that recorded no waiting times",
     run(250, [50_000, "machine.load", { cores: 2, busyPercent: 99, stolenPercent: 0 }]),
     /^the processors were fully busy \(this machine's 2 processors were 99 % busy\)$/,
   ],
 ];
 
 for (const [what, events, says] of TROUBLE) {
-  test(`${what} counts as machine trouble`, () => {
+  test(`${what} is reported as a problem of the machine`, () => {
     const [first = "", ...others] = foldMachineTrouble(events);
     assert.match(first, says);
     assert.deepEqual(others, []);
@@ -70,22 +70,22 @@ for (const [what, events, says] of TROUBLE) {
 }
 
 const NONE: readonly [string, RunEvent[]][] = [
-  ["nothing", run(250)],
-  ["a hiccup", run(250, stalled(20_000, 400))],
+  ["an uneventful run", run(250)],
+  ["a single 400 ms freeze", run(250, stalled(20_000, 400))],
   ["a clock that is corrected by less than half a slot", run(2_000, stepped(14_000, 600))],
-  ["nodes that wait while another one starts", run(250, ...waits(10_000, 1, 90))],
+  ["a brief wait for a processor while a node starts", run(250, ...waits(10_000, 1, 90))],
   [
     "a machine that is busy with low-priority programs",
     run(250, [50_000, "machine.load", { cores: 2, busyPercent: 99, stolenPercent: 0, waitedPercent: 4 }]),
   ],
-  ["nodes that wait a little all the time", run(250, ...waits(10_000, 40, 35))],
+  ["constant but moderate waiting for a processor", run(250, ...waits(10_000, 40, 35))],
 ];
 
 for (const [what, events] of NONE) {
-  test(`${what} doesn't count`, () => assert.deepEqual(foldMachineTrouble(events), []));
+  test(`${what} is not reported as a problem of the machine`, () => assert.deepEqual(foldMachineTrouble(events), []));
 }
 
-test("trouble before the chain was scheduled or after the window closed doesn't count", () => {
+test("ignores stalls before the chain is scheduled and after the window closes", () => {
   const events = run(250, stalled(20_000, 5_000));
   const [scheduled, freeze, closed] = events as [RunEvent, RunEvent, RunEvent];
   const reordered = (list: RunEvent[]) => list.map((event, seq) => ({ ...event, seq }));

@@ -19,14 +19,14 @@ const counts = (write: (recording: Recording) => void, slots: readonly number[])
   return slots.map((slot) => fold.stakes(slot).length);
 };
 
-test("counts all nodes while all are up", () => {
+test("counts the stake of every node when no node is down", () => {
   assert.deepEqual(
     counts(() => undefined, [2, 3, 40]),
     [5, 5, 5],
   );
 });
 
-test("counts a restarted node again from the second slot that it is fully up in", () => {
+test("counts a restarted node's stake again after it has been up for a full slot", () => {
   const restart = (recording: Recording) => {
     recording.at(10_100, "node.ended", { node: "validator-1", start: 1, expected: true, why: "" });
     recording.at(10_200, "node.started", { node: "validator-1", start: 2, handle: "", by: "fault" });
@@ -37,7 +37,7 @@ test("counts a restarted node again from the second slot that it is fully up in"
   assert.equal(alive(restart).slotsWithout("validator-1"), 3);
 });
 
-test("counts a node's silence from before an observer noticed it", () => {
+test("backdates the time at which a node stopped responding", () => {
   const silence = (recording: Recording) => {
     recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });
     recording.at(24_500, "node.reachable", { node: "executor-0", reachable: true, why: "answers" });
@@ -56,7 +56,7 @@ test("never counts a node that never answered", () => {
   assert.equal(fold.slotsWithout("validator-0"), 9);
 });
 
-test("counts a single node when the hub of a star is down", () => {
+test("counts only one node's stake when the hub of a star is down", () => {
   const ended = (recording: Recording) => {
     recording.at(10_100, "node.ended", { node: "validator-0", start: 1, expected: true, why: "" });
   };
@@ -100,7 +100,7 @@ test("counts a node again only when all of its overlapping faults have ended", (
   );
 });
 
-test("counts a silent node as up only if an absent API server explains all of its silence", () => {
+test("treats an unresponsive node as up only if an API server outage covers its entire silence", () => {
   const silentUntil = (t: number) => (recording: Recording) => {
     recording.at(20_000, "backend.away", { ms: 1_500 });
     recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });

@@ -15,7 +15,7 @@ const edit = (n: number, change: object) => JSON.stringify({ ...JSON.parse(seale
 const resealed = (altered: readonly string[]) => [...altered, seal(altered)];
 const last = sealed.length;
 
-test("reads a stream as it was recorded, even in several pieces", (t) => {
+test("reads back the recorded events, even if the file spans several chunks", (t) => {
   const path = join(scratch(t), "events.ndjson");
   writeLines(path, sealed);
   const { events, ended } = readEventFile(path);
@@ -25,7 +25,7 @@ test("reads a stream as it was recorded, even in several pieces", (t) => {
   );
   assert.equal(ended.count, lines.length);
 
-  // Longer than one piece, with multi-byte characters at every possible boundary.
+  // The stream is longer than one chunk, and has multi-byte characters at every possible boundary.
   const long = Array.from({ length: 30_000 }, (_, seq) =>
     JSON.stringify({ v: 1, seq, t: 0, type: "warning", text: `ü€𝄞${"x".repeat(seq % 61)}` }),
   );
@@ -34,14 +34,19 @@ test("reads a stream as it was recorded, even in several pieces", (t) => {
 });
 
 const DAMAGES: readonly (readonly [what: string, content: string | Buffer, code: string, says: RegExp])[] = [
-  ["empty", "", "NR-EVIDENCE-CUT", /it is empty$/],
+  ["an empty file", "", "NR-EVIDENCE-CUT", /it is empty$/],
   [
-    "cut after a line",
+    "a file truncated after a line",
     text(sealed.slice(0, 5)),
     "NR-EVIDENCE-CUT",
     /line 5, the last, is node\.started, not run\.ended/,
   ],
-  ["cut within a line", text(sealed).slice(0, -40), "NR-EVIDENCE-CUT", new RegExp(`line ${last} is unfinished`)],
+  [
+    "a file truncated within a line",
+    text(sealed).slice(0, -40),
+    "NR-EVIDENCE-CUT",
+    new RegExp(`line ${last} is unfinished`),
+  ],
   [
     "a missing line",
     text(sealed.toSpliced(3, 1)),
@@ -74,8 +79,18 @@ const DAMAGES: readonly (readonly [what: string, content: string | Buffer, code:
     /line 4 is not an event: it is not a JSON object/,
   ],
   ["an empty line", text(changed(4, "")), "NR-EVIDENCE-LINE", /line 4 is not an event: it is not JSON/],
-  ["another version", text(changed(4, edit(4, { v: 2 }))), "NR-EVIDENCE-LINE", /line 4 .*: its version v is 2, not 1/],
-  ["no time", text(changed(4, edit(4, { t: "x" }))), "NR-EVIDENCE-LINE", /line 4 .*: its time t is not a number/],
+  [
+    "an unknown format version",
+    text(changed(4, edit(4, { v: 2 }))),
+    "NR-EVIDENCE-LINE",
+    /line 4 .*: its version v is 2, not 1/,
+  ],
+  [
+    "a time that is not a number",
+    text(changed(4, edit(4, { t: "x" }))),
+    "NR-EVIDENCE-LINE",
+    /line 4 .*: its time t is not a number/,
+  ],
   [
     "an unknown type",
     text(changed(4, edit(4, { type: "constructor" }))),
@@ -156,7 +171,7 @@ function text(all: readonly string[]): string {
 }
 
 for (const [what, content, code, says] of DAMAGES) {
-  test(`refuses a stream: ${what}`, (t) => {
+  test(`rejects a damaged event stream: ${what}`, (t) => {
     const path = join(scratch(t), "events.ndjson");
     writeFileSync(path, content);
     assert.throws(
@@ -171,7 +186,7 @@ for (const [what, content, code, says] of DAMAGES) {
   });
 }
 
-test("refuses a folder in place of the stream", (t) => {
+test("rejects an event stream path that is a folder", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "events.ndjson"));
   assert.throws(

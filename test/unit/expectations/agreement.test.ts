@@ -70,7 +70,7 @@ test("is inconclusive when a node no longer answers at the end", () => {
   assert.match(judgement.summary, /^validator-0 no longer answered at the end, .* 2 nodes agree up to height 20/);
   assert.deepEqual(judgement.findings, ["validator-0 has not answered since 7s: no answer in 2s"]);
   assert.equal(judged(7_000, 45_000).outcome, "passed");
-  // The window closes at 64 s. A busy machine may miss one or two requests, which says nothing.
+  // The window closes at 64 s. On a busy machine, a healthy node may miss one or two requests.
   assert.equal(judged(59_000).outcome, "inconclusive");
   assert.equal(judged(60_000).outcome, "passed");
 });

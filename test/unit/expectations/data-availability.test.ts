@@ -141,7 +141,7 @@ test("fails when a blob can't be recovered, and names the holders of bad shares"
   );
 });
 
-test("explains a missing share by the wipe that deleted it", () => {
+test("attributes a missing share to the disk wipe that deleted it", () => {
   const holders: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "missing" },
     { node: "validator-1", share: 1, outcome: "missing" },
@@ -166,19 +166,23 @@ test("fails on corrupt shares even if the blobs can be recovered without them", 
   const holders: EventData<"blob.read">["holders"] = [{ node: "validator-1", share: 1, outcome: "corrupt" }];
   const judgement = judge(run(10, { read: () => ({ holders }) }));
   assert.equal(judgement.outcome, "failed");
-  assert.match(judgement.summary, /; 10 of 10 shares lost or spoilt by validator-1 \(at most 0 % allowed\)$/);
+  assert.match(judgement.summary, /; 10 of 10 shares lost or corrupted by validator-1 \(at most 0 % allowed\)$/);
   assert.deepEqual(judgement.findings, ["validator-1: corrupt, 10 of its shares, first blob0 share 1"]);
 });
 
-test("blames a holder for a missing share only if it was up at the dispersal", () => {
+test("blames a holder for a missing share only if it was up during dispersal", () => {
   const holders: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "good" },
     { node: "validator-1", share: 1, outcome: "missing" },
   ];
   const there = run(10, { read: () => ({ holders }), from: 25_000 });
-  assert.match(judge(there).summary, /lost or spoilt by validator-1/);
+  assert.match(judge(there).summary, /lost or corrupted by validator-1/);
   const early = run(10, { read: () => ({ holders }), from: 9_000 });
-  assert.match(judge(early).summary, /lost or spoilt by validator-1/, "startup ended seconds ago, so it is no excuse");
+  assert.match(
+    judge(early).summary,
+    /lost or corrupted by validator-1/,
+    "startup ended seconds ago, so it is no excuse",
+  );
   const away = run(10, { read: () => ({ holders }), from: 25_000 });
   const after = away.events.findIndex(({ type }) => type === "node.answered") + 4;
   const pause = {
@@ -241,7 +245,7 @@ test("fails when surviving holders don't return a sampled blob, and names those 
   assert.equal(judgement.outcome, "failed");
   assert.match(
     judgement.findings[0] ?? "",
-    /blob blob3 at 30s: its surviving holders did not give it back: .*; share 0 missing on validator-0/,
+    /blob blob3 at 30s: its surviving holders did not return it: .*; share 0 missing on validator-0/,
   );
   assert.equal(judgement.figures["from validator-0 validator-1"], "0 of 1 whole");
 });
@@ -249,11 +253,11 @@ test("fails when surviving holders don't return a sampled blob, and names those 
 test("judges the samples when the run ended before blobs were read back", () => {
   const corrupt = { node: "validator-1", share: 1, outcome: "corrupt" as const };
   const judgement = sampled([...GOOD.slice(0, 1), corrupt], {}, { read: () => null });
-  assert.match(judgement.summary, /; 1 of 2 shares lost or spoilt by validator-1 /);
+  assert.match(judgement.summary, /; 1 of 2 shares lost or corrupted by validator-1 /);
   assert.equal(sampled(GOOD, { data: "other" }).outcome, "failed");
 });
 
-test("passes when faults keep the holders of a sampled blob away", () => {
+test("passes when faults make the holders of a sampled blob unreachable", () => {
   const away: EventData<"blob.read">["holders"] = GOOD.map((holder) => ({ ...holder, outcome: "unreachable" }));
   const judgement = sampled(away, { ok: false, why: "2 shares needed, 0 are there", data: null });
   assert.equal(judgement.outcome, "passed", judgement.summary);

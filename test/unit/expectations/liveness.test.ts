@@ -72,7 +72,11 @@ test("expects fewer blocks while nodes are down, and names those nodes", () => {
     if (slot % 5 > 1) recording.block(++height, { slot, parent: `b${height - 1}` });
   const judgement = judge(recording.closed(150, height));
   assert.equal(judgement.outcome, "passed", judgement.summary);
-  assert.ok(judgement.findings.some((finding) => finding.startsWith("validator-1 did not count in 149 of 149 slots")));
+  assert.ok(
+    judgement.findings.some((finding) =>
+      finding.startsWith("validator-1 was down, unresponsive or cut off in 149 of 149 slots"),
+    ),
+  );
 });
 
 test("ignores blocks of abandoned branches", () => {

@@ -30,12 +30,12 @@ test("passes when logs match all rules", () => {
 test("names the node with a forbidden line, and quotes the line", () => {
   const judgement = judge(2, 1);
   assert.equal(judgement.outcome, "failed");
-  assert.equal(judgement.summary, "the log of validator-1 has /panic/i");
+  assert.equal(judgement.summary, "the log of validator-1 matches /panic/i");
   assert.deepEqual(judgement.findings, ["validator-1, line 7: thread PANICked"]);
 });
 
 test("names the node whose log lacks a required line", () => {
-  assert.equal(judge(0, 0).summary, "the log of validator-0 never has /Online/");
+  assert.equal(judge(0, 0).summary, "the log of validator-0 never matches /Online/");
 });
 
 test("is inconclusive when a log was not read", () => {

@@ -18,7 +18,7 @@ test("accepts two leaders in one slot, and one leader in two slots", () => {
   recording.block(11, { slot: 11, branch: "x", parent: "b10", leader: "validator-1", on: ["validator-1"] });
   const judgement = judge(recording);
   assert.equal(judgement.outcome, "passed");
-  assert.match(judgement.summary, /^12 signed blocks and 34 looks at a node's chain without a contradiction$/);
+  assert.match(judgement.summary, /^12 signed blocks and 34 status reports were checked, with no contradiction$/);
 });
 
 test("fails when a leader signs two blocks for one slot, and names both", () => {
@@ -48,7 +48,7 @@ test("fails when a node's blocks contradict its reported height, and names both 
   ]);
 });
 
-test("is inconclusive when no node showed its chain", () => {
+test("is inconclusive when no node reported its chain", () => {
   assert.equal(judge(new Recording(plan).boot()).outcome, "inconclusive");
 });
 

@@ -6,13 +6,13 @@ import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 const plan = planOf({ validators: 2, executors: 0 });
 const judge = (recording: Recording) => noUnexpectedExit.judge(recording.evidence(), optionsOf(noUnexpectedExit));
 
-test("passes when only the run ended nodes", () => {
+test("passes when every node exit was caused by the runner", () => {
   const recording = new Recording(plan).boot();
   recording.at(9_000, "node.ended", { node: "validator-1", start: 1, expected: true, why: "SIGTERM, as asked" });
   assert.equal(judge(recording).outcome, "passed");
 });
 
-test("fails on any other end, and names node, time and cause", () => {
+test("fails on an unexpected exit, and names the node, time and cause", () => {
   const recording = new Recording(plan).boot();
   recording.at(9_000, "node.ended", { node: "validator-1", start: 1, expected: false, why: "SIGSEGV, not by us" });
   const judgement = judge(recording);

@@ -52,11 +52,11 @@ test("is inconclusive when a node was not measured", () => {
   assert.match(judge(recorded([]), { maxCpuPercent: 40 }).summary, /the backend doesn't report/);
 });
 
-test("refuses options without a limit", () => {
+test("refuses options that set no resource limit", () => {
   assert.equal(resources.object?.(optionsOf(resources, NONE), plan, {} as never)[0]?.code, "NR-PLAN-VALUE");
 });
 
-test("measures the same resource use as the process itself", () => {
+test("the measured resource use matches what the process itself reports", () => {
   const before = process.cpuUsage();
   while (process.cpuUsage(before).user < 200_000);
   const cpuSeconds = () => {

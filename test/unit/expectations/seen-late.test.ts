@@ -20,7 +20,7 @@ function seenLate(): BlockTree {
   return tree;
 }
 
-test("finds no contradiction in a chain that was seen only from its last final block on", () => {
+test("finds no contradiction when attaching to a chain whose older blocks were never seen", () => {
   const tree = seenLate();
   for (const height of [126, 127, 140, 167]) assert.equal(tree.ancestorAt("b167", height), `b${height}`);
   tree.add(block(166, "b165", "fork"));

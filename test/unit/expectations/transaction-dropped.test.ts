@@ -48,7 +48,7 @@ test("names a node that drops accepted transactions, even if another node includ
   assert.equal(judgement.outcome, "failed");
   assert.match(
     judgement.summary,
-    /^25 of 25 accepted transactions included .*; validator-1 dropped 8 of 8 transactions that it had accepted and its blocks should have held \(100 %, at most 1 % allowed\)$/,
+    /^25 of 25 accepted transactions included .*; validator-1 dropped 8 of 8 transactions that it had accepted and should have included in its blocks \(100 %, at most 1 % allowed\)$/,
   );
   assert.equal(judgement.figures["dropped"], 8);
   assert.equal(
@@ -57,7 +57,7 @@ test("names a node that drops accepted transactions, even if another node includ
   );
 });
 
-test("accuses no node when chance explains the few dropped transactions", () => {
+test("blames no node when the number of dropped transactions could be due to chance", () => {
   assert.equal(judge(run({ taken: 25, again: 2 })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 4 })).outcome, "failed");
 });
@@ -88,18 +88,18 @@ function doubleSpend(libHeight: number, refusedFrom?: number): Recording {
   return recording.closed(40, 40);
 }
 
-test("names a node that accepts a double spend although its LIB forbids it", () => {
+test("names a node that accepts a double spend of a note that was spent in a final block", () => {
   const judgement = judge(doubleSpend(5, 3));
   assert.equal(judgement.outcome, "failed");
-  assert.match(judgement.summary, /; 1 taken by validator-1, which had to refuse \(none allowed\)/);
+  assert.match(judgement.summary, /; 1 wrongly accepted by validator-1 \(none allowed\)/);
   assert.equal(
     judgement.findings[0],
-    "validator-1 took the invalid transaction bad (transactions 1, double-spend) at 30.9s, whose note a block at height 3 had spent, with its LIB at height 5",
+    "validator-1 accepted the invalid transaction bad (transactions 1, double-spend) at 30.9s, whose note was already spent at height 3, while its LIB was at height 5",
   );
   assert.match(judge(doubleSpend(1, 0)).findings[0] ?? "", /which is invalid in every state of the ledger$/);
 });
 
-test("lets a node accept a double spend that its LIB doesn't forbid yet", () => {
+test("lets a node accept a double spend while the first spend isn't final", () => {
   assert.equal(judge(doubleSpend(2, 3)).outcome, "passed");
   assert.equal(judge(doubleSpend(5)).outcome, "passed");
 });

@@ -49,7 +49,7 @@ test("passes when the chain has all accepted transactions, and measures latency 
   assert.ok(Math.abs(Number(judgement.figures.inclusionP50Ms) - 7_550) < 60);
 });
 
-test("fails when no block has an accepted transaction, and names its node", () => {
+test("fails when an accepted transaction is in no block, and names the node that accepted it", () => {
   const recording = send(opened(), 0, 99).block(2, { slot: 8, txs: numbered(1, 99) });
   const judgement = judge(closed(recording, 3, 30));
   assert.equal(judgement.outcome, "failed");
@@ -68,7 +68,7 @@ test("names the abandoned block that had a lost transaction", () => {
   assert.match(judgement.findings[0] ?? "", /tx4 .* included in x2 at height 2, which left the chain/);
 });
 
-test("names the node that ended with a lost transaction in its memory", () => {
+test("names the node that exited with a lost transaction in its mempool", () => {
   const recording = send(opened(), 0, 9);
   recording.at(5_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "SIGTERM, as asked" });
   recording.block(3, { parent: "b1", txs: numbered(1, 9), on: ["validator-1", "validator-2"] });
@@ -78,7 +78,7 @@ test("names the node that ended with a lost transaction in its memory", () => {
   assert.match(judgement.findings[0] ?? "", /tx0 .* lost from memory: validator-0 ended at 5s/);
 });
 
-test("counts only transactions that every node refused", () => {
+test("counts a transaction as refused only if every node refused it", () => {
   const recording = send(opened(), 0, 199, [0, 1, 2, 3, 4]);
   for (const [n, final] of [
     [0, false],
@@ -130,13 +130,13 @@ test("names a busy machine or host as the cause of a missed rate", () => {
   };
   assert.match(
     findingAt(61.5, 37),
-    /no wallet is free; .* processors \(2\) were 61\.5 % busy and its host took 37 % away$/,
+    /no wallet is free; .* processors \(2\) were 61\.5 % busy and steal time was 37 %$/,
   );
   assert.match(findingAt(97, 0.4), /processors \(2\) were 97 % busy$/);
   assert.match(findingAt(60, 4.9), /mostly: no wallet is free$/);
 });
 
-test("accepts one missed start in a hundred", () => {
+test("tolerates one missed start in a hundred", () => {
   const recording = send(opened(), 0, 98);
   recording.at(intendedOf(99), "tx.planned", { workload: "transactions", n: 99, intended: intendedOf(99) });
   recording.at(16_000, "tx.missed", {
@@ -173,7 +173,7 @@ test("fails when a block has an invalid transaction, and names its kind, block a
   assert.equal(judgement.outcome, "failed");
   assert.match(
     judgement.findings[0] ?? "",
-    /invalid transaction bad1 \(transactions 100, overspend\) is in block b2 at height 2; taken by validator-1/,
+    /invalid transaction bad1 \(transactions 100, overspend\) is in block b2 at height 2; accepted by validator-1/,
   );
   const { invalid, invalidRefused, invalidTaken, invalidIncluded, included } = judgement.figures;
   assert.deepEqual([invalid, invalidRefused, invalidTaken, invalidIncluded, included], [2, 1, 1, 1, 100]);
@@ -206,7 +206,7 @@ test("a percentile passes at its limit and fails above it", () => {
   assert.equal(slow.limits.p90Ms, p90 - 1);
 });
 
-test("accepts another limit for the generator's missed starts", () => {
+test("the limit on the generator's missed starts is configurable", () => {
   const missing = () => {
     const recording = send(opened(), 0, 99);
     for (const n of [100, 101, 102]) {

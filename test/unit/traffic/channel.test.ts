@@ -36,7 +36,7 @@ test("channel ids have the same format as in the Rust framework", () => {
   assert.notEqual(channelIdOf("more-blobs", 0), ID);
 });
 
-test("each message names the previous one, and its id is computed in advance", () => {
+test("each message refers to the previous one, and its id is computed in advance", () => {
   const { row } = channel(2);
   assert.equal(row[0]?.parent, ZERO_ID);
   assert.equal(row[1]?.parent, idOf(row[0]));
@@ -75,7 +75,7 @@ test("messages removed from the chain are sent again in order, with the same ids
   assert.deepEqual(made.underWay().map(idOf), ids.slice(2));
 });
 
-test("a message is due again if two blocks pass without including it", () => {
+test("a message is resent if two blocks pass without including it", () => {
   const { channel: made, row } = channel(1);
   assert.deepEqual(made.due(5), row);
   for (const message of row) message.deliveredAt = 5;
@@ -94,7 +94,7 @@ test("a channel continues after an unexpected message from someone else", () => 
   assert.equal(row[2]?.deliveredAt, null, "its transaction names the wrong parent and must be replaced");
 });
 
-test("a message included without a node's answer is reported once", () => {
+test("a message that is included without being acknowledged is reported once", () => {
   const { channel: made, row } = channel(1);
   (row[0] as Message).deliveredAt = 1;
   made.follow({ removed: [], added: [blockOf(1, row.map(idOf))] });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { amounts } from "../../../lib/traffic/transactions/kept-wallets.ts";
 
-test("a transfer that is sent again differs from its earlier attempts", () => {
+test("each retry of a transfer uses a different amount", () => {
   const amountOf = amounts();
   assert.deepEqual(
     [0, 0, 1, 0, 1].map((n) => amountOf(n)),

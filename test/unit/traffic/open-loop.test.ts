@@ -30,7 +30,7 @@ function loopOn(clock: VirtualClock, changes: Partial<OpenLoopOptions> = {}): { 
 
 const never = new AbortController().signal;
 
-test("makes every start at its scheduled time", async () => {
+test("starts every request at its scheduled time", async () => {
   const clock = new VirtualClock();
   const { loop, log } = loopOn(clock);
   await clock.drive(loop.run(never), 10_000);
@@ -41,7 +41,7 @@ test("makes every start at its scheduled time", async () => {
   assert.equal(clock.now(), 2_000);
 });
 
-test("a start that has to wait delays no other start, and is given up when its patience runs out", async () => {
+test("a blocked start doesn't delay the schedule, and is skipped after a timeout", async () => {
   const clock = new VirtualClock();
   let free = 3;
   const { loop, log } = loopOn(clock, {
@@ -58,7 +58,7 @@ test("a start that has to wait delays no other start, and is given up when its p
   });
   await clock.drive(loop.run(never), 10_000);
   assert.equal(log.planned.length, 10);
-  // Starts 0 to 2 are on time. Start 3 (at 1,300) is given up at 1,600. Starts 4 and 5 are made at 1,620.
+  // Starts 0 to 2 are on time. Start 3 (at 1,300) is skipped at 1,600. Starts 4 and 5 are sent at 1,620.
   assert.deepEqual(
     log.begun.map(({ n, at }) => [n, at]),
     [
@@ -75,14 +75,14 @@ test("a start that has to wait delays no other start, and is given up when its p
       [3, "nothing is free"],
       [6, "nothing is free"],
       [7, "nothing is free"],
-      // The schedule ended before their patience ran out.
+      // The schedule ended before they timed out.
       [8, "nothing is free"],
       [9, "nothing is free"],
     ],
   );
 });
 
-test("a generator that falls behind blames itself for missed starts", async () => {
+test("missed starts are attributed to the generator when it falls behind", async () => {
   const clock = new VirtualClock(1_500);
   const { loop, log } = loopOn(clock);
   await clock.drive(loop.run(never), 10_000);

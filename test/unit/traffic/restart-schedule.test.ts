@@ -47,7 +47,7 @@ test("a longer run starts with the same restarts as a shorter one", () => {
   assert.deepEqual(restartSchedule("a", "chaos", nodes, options, 900_000).slice(0, short.length), short);
 });
 
-test("schedules restarts within any delays, cooldowns and run durations", () => {
+test("restart schedules respect arbitrary delays, cooldowns and run durations", () => {
   fc.assert(
     fc.property(network, delays, fc.string(), (counts, delay, seed) => {
       const { nodes } = planOf(counts).topology;

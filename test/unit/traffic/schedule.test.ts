@@ -34,7 +34,7 @@ test("spaces the starts of each constant-rate stage evenly", () => {
   assert.deepEqual(all([stage(4_000, 1), stage(2_000, 2, 2, "second")]), [0, 2_000, 4_000, 4_500, 5_000, 5_500]);
 });
 
-test("a rate that rises evenly from zero spaces starts by square roots", () => {
+test("with a linear ramp from zero, start times grow with the square root of their number", () => {
   // From 0 to 2 per block over 8 s, t² / 16,000,000 starts are due by time t.
   const climb = all([stage(8_000, 0, 2)]);
   assert.deepEqual(
@@ -48,11 +48,11 @@ test("a rate that rises evenly from zero spaces starts by square roots", () => {
   );
 });
 
-test("a stage with rate zero makes no starts, and they aren't made up for later", () => {
+test("a stage with rate zero sends nothing, and later stages don't catch up", () => {
   assert.deepEqual(all([stage(2_000, 1), stage(6_000, 0), stage(4_000, 1)]), [0, 8_000, 10_000]);
 });
 
-test("for any stages, the rate between two starts adds up to one", () => {
+test("for any stages, the rate integrates to one between consecutive starts", () => {
   const one = fc.record({
     forMs: fc.integer({ min: 100, max: 20_000 }),
     rate: fc.double({ min: 0, max: 20, noNaN: true }),

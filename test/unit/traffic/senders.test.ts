@@ -13,7 +13,7 @@ import { runVirtually } from "../../support/virtual-run.ts";
 /** Drops the events of built-in workloads, which custom ones may not record. */
 const silent = (ctx: RunContext): RunContext => Object.create(ctx, { events: { value: { emit: () => undefined } } });
 
-test("sends a transaction again when the drive ended before a node answered", async () => {
+test("resends a transaction if the drive ended before the node responded", async () => {
   let asked = 0;
   const senders = new Senders("slow", [
     {
@@ -45,7 +45,7 @@ for (const [age, everyMs] of [
   ["recent", 15_000],
   ["final", 45_000],
 ] as const)
-  test(`a node that lags behind may make a ${age} transaction again, which doesn't count as a new one`, async () => {
+  test(`a ${age} transaction that a lagging node rebuilds doesn't count as a new one`, async () => {
     const events: { readonly type: EventType; readonly data: EventData<EventType> }[] = [];
     const made: TxHash[] = [];
     const lagging: TxSender = {
@@ -80,5 +80,5 @@ for (const [age, everyMs] of [
     const reasons = events.flatMap(({ type, data }) =>
       type === "tx.refused" && "reason" in data ? [data.reason] : [],
     );
-    assert.deepEqual(reasons, ["it lags behind the chain, and made transaction 0 again"]);
+    assert.deepEqual(reasons, ["the node lags behind the chain and rebuilt transaction 0"]);
   });

@@ -38,7 +38,7 @@ function close(actual: number, expected: number, relative = 1e-11): void {
 const random = randomStream("statistics");
 const SMALL = Array.from({ length: 12 }, (_, i) => Array.from({ length: i + 1 }, () => random.float()));
 
-test("the distribution of a count matches the sum over all outcomes", () => {
+test("the distribution of a count matches a brute-force enumeration", () => {
   for (const trials of SMALL) {
     const distribution = new CountDistribution(trials);
     for (let limit = 0; limit <= trials.length + 1; limit++) {
@@ -72,7 +72,7 @@ test("computes minimum counts for one false alarm in a million", () => {
   assert.deepEqual([5, 10, 15, 45].map(minimum), [0, 3, 6, 29]);
 });
 
-test("counts certain and impossible trials exactly", () => {
+test("handles trials with probability 0 or 1 exactly", () => {
   const distribution = new CountDistribution([1, 1, 0, 1, 0]);
   assert.equal(distribution.below(3), 0);
   assert.equal(distribution.atLeast(3), 1);
@@ -87,7 +87,7 @@ test("refuses values that are not probabilities", () => {
   }
 });
 
-test("the probability of a long empty run matches the sum over all outcomes", () => {
+test("the probability of a long gap matches a brute-force enumeration", () => {
   for (const trials of SMALL) {
     for (let longest = 0; longest <= trials.length; longest++) {
       let expected = 0;
@@ -97,7 +97,7 @@ test("the probability of a long empty run matches the sum over all outcomes", ()
   }
 });
 
-test("the longest allowed empty run is the smallest that keeps the limit", () => {
+test("the longest allowed gap is the shortest one that meets the false-alarm limit", () => {
   for (const p of [0, 0.01, 0.3, 0.9, 0.999, 1]) {
     for (const n of [0, 1, 5, 45, 2_000]) {
       const trials = Array.from({ length: n }, () => p);
