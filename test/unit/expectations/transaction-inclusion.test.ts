@@ -113,7 +113,7 @@ test("is inconclusive when the generator missed more than 1 % of its starts", ()
   recording.block(8, { parent: "b1", txs: numbered(0, 97) });
   const judgement = judge(closed(recording, 9, 30));
   assert.equal(judgement.outcome, "inconclusive");
-  assert.match(judgement.findings[0] ?? "", /of 100 starts 2 were missed .* mostly: no wallet is free/);
+  assert.match(judgement.findings[0] ?? "", /of 100 starts, 2 were missed .* mostly: no wallet is free/);
 });
 
 test("names a busy machine or host as the cause of a missed rate", () => {
