@@ -1,11 +1,12 @@
 import * as v from "valibot";
+import { counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { cutNote } from "../model/log-limit.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { counted, listed, names, undecided } from "./findings.ts";
+import { listed, resultWith, undecided } from "./findings.ts";
 
 const logRule = v.strictObject({
   /** Source and flags of a regular expression. */
@@ -58,29 +59,22 @@ export const logs: BuiltInExpectation<typeof schema> = {
       ? null
       : {
           message: "the logs were searched during the run",
-          hint: "Only a rule's must can be set: true requires a matching line, false forbids it.",
+          hint: "You can only change a rule's option `must`: true requires a matching line, false forbids it.",
         },
 
   collect: search,
   judge,
 };
 
-/** Searches the nodes' logs and records the matches. */
 async function search({ cluster, events, plan }: RunContext, { rules }: Options): Promise<void> {
   if (!cluster.log) return;
   for (const { name } of plan.topology.nodes) {
-    const own = rules.flatMap((rule, index) =>
-      rule.nodes === null || rule.nodes.includes(name)
-        ? [
-            {
-              index,
-              pattern: new RegExp(rule.pattern, rule.flags),
-              matches: 0,
-              first: [] as { line: number; text: string }[],
-            },
-          ]
-        : [],
-    );
+    const own = [...rules.entries()]
+      .filter(([, { nodes }]) => nodes === null || nodes.includes(name))
+      .map(([index, { pattern, flags }]) => {
+        const first: { line: number; text: string }[] = [];
+        return { index, pattern: new RegExp(pattern, flags), matches: 0, first };
+      });
     let lines = 0;
     let cut = false;
     for (const text of own.length === 0 ? [] : cluster.log(name)) {
@@ -102,7 +96,7 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
     const nodes = rule.nodes ?? plan.topology.nodes.map(({ name }) => name);
     return { rule, nodes, own, broken: nodes.filter((node) => breaks(rule, own.get(node))) };
   });
-  if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend shows none");
+  if (found.length === 0) return undecided("no log was searched: the run ended first, or the backend provides no logs");
   const broken = searched.filter((one) => one.broken.length > 0);
   const unread = searched.flatMap(({ nodes, own }) => nodes.filter((node) => (own.get(node)?.lines ?? 0) === 0));
   const matches = found.reduce((sum, one) => sum + one.matches, 0);
@@ -110,35 +104,24 @@ function judge({ plan, events }: Evidence, { rules }: Options): Judgement {
     rules.map((rule) => [`${rule.must ? "must" : "mustNot"} ${patternText(rule)}`, rule.must ? 1 : 0]),
   );
   const figures = { rules: rules.length, lines: found.reduce((sum, one) => sum + one.lines, 0), matches };
+  const result = resultWith({ figures, limits, findings: [] });
   if (broken.length > 0) {
-    const summary = broken
-      .map(
-        ({ rule, broken: nodes }) =>
-          `the log of ${names(nodes)} ${rule.must ? "never has" : "has"} ${patternText(rule)}`,
-      )
-      .join("; ");
+    const facts = broken.map(
+      ({ rule, broken: nodes }) =>
+        `the log of ${names(nodes)} ${rule.must ? "never matches" : "matches"} ${patternText(rule)}`,
+    );
     const findings = broken.flatMap(({ rule, own, broken: nodes }) =>
       nodes.flatMap((node) => linesOf(rule, node, own.get(node))),
     );
-    return { outcome: "failed", summary, figures, limits, findings: listed(findings) };
+    return { ...result("failed", facts.join("; ")), findings: listed(findings) };
   }
+  if (unread.length > 0) return result("inconclusive", `the log of ${names(unread)} is empty or could not be read`);
   const cut = searched.flatMap(({ nodes, own }) => nodes.filter((node) => own.get(node)?.cut));
-  if (unread.length === 0 && cut.length > 0) {
-    const summary = `the oldest lines of the log of ${names(cut)} are gone, so matches may be missing`;
-    return { outcome: "inconclusive", summary, figures, limits, findings: [] };
-  }
-  if (unread.length > 0) {
-    const who = names(unread);
-    return {
-      outcome: "inconclusive",
-      summary: `the log of ${who} is empty or could not be read`,
-      figures,
-      limits,
-      findings: [],
-    };
+  if (cut.length > 0) {
+    return result("inconclusive", `the oldest lines of the log of ${names(cut)} are gone, so matches may be missing`);
   }
   const summary = `${counted(figures.lines, "log line")} searched by ${counted(rules.length, "rule")}: all satisfied`;
-  return { outcome: "passed", summary, figures, limits, findings: [] };
+  return result("passed", summary);
 }
 
 function breaks(rule: LogRule, found: EventOf<"log.searched"> | undefined): boolean {
@@ -147,12 +130,12 @@ function breaks(rule: LogRule, found: EventOf<"log.searched"> | undefined): bool
 }
 
 function linesOf(rule: LogRule, node: string, found: EventOf<"log.searched"> | undefined): readonly string[] {
-  if (rule.must) return [`${node}: no line of ${found?.lines ?? 0} has ${patternText(rule)}`];
+  if (rule.must) return [`${node}: no line of ${found?.lines ?? 0} matches ${patternText(rule)}`];
   return (found?.first ?? []).map(({ line, text }) => `${node}, line ${line}: ${text}`);
 }
 
 function wanted(rule: LogRule): string {
-  return `${rule.must ? "must" : "must not"} have ${patternText(rule)}`;
+  return `${rule.must ? "must" : "must not"} match ${patternText(rule)}`;
 }
 
 function patternText({ pattern, flags }: LogRule): string {
