@@ -48,7 +48,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
   if (deployer === "k8s" && nodeKind.programOf) {
     throw optionError(
-      `nodes of the kind ${nodeKind.name} can't be exported for Kubernetes: their genesis needs their addresses`,
+      `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
       "Use nomos-run up with --deployer k8s.",
     );
   }

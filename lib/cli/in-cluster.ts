@@ -50,7 +50,7 @@ export function checkInCluster(
   if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Leave out one of them.");
   const kinds = new Set(runs.map(({ resolved }) => resolved.plan.nodeKind));
   if (kinds.has("nomos")) {
-    const message = "--in-cluster can't run nodes of the kind nomos, which need this machine's prover";
+    const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
     throw optionError(message, "Leave out --in-cluster.");
   }
   if (kinds.has("logos") && readEnvironment(env).values.nodeImage === undefined) {

@@ -132,7 +132,7 @@ const FIRST_EXAMPLES: Command["examples"] = [
   ["demo", "boot two nodes, send traffic, judge them, take them down"],
   ["scenarios/chaos.scenario.ts", "run a scenario; exits with 0 if it passes"],
   ["plan scenarios/chaos.scenario.ts", "show what it would do, without starting anything"],
-  ["run chaos.scenario.ts --profile fast --seed 7", "in an eighth of the time, with seed 7"],
+  ["run chaos.scenario.ts --profile fast --seed 7", "eight times as fast, with seed 7"],
   ["run --help", "show a command's flags and more examples"],
 ];
 

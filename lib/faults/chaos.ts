@@ -82,7 +82,7 @@ function checkLeaders(options: ChaosOptions, { name }: Pick<NodeKind, "name">): 
   return leaderTargets(options).map((path) => ({
     code: "NR-PLAN-NODE-KIND",
     path,
-    message: `leaders() can't find its targets: blocks of the kind ${name} don't show who made them`,
+    message: `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`,
     hint: "Use one(), or name the nodes.",
   }));
 }

@@ -91,7 +91,7 @@ export function choose(
     settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(settings, deployerName, deployer, sources);
   const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
-    const message = `nodes of the kind ${nodeKind.name} can't run on the backend ${deployer.name}, which only runs embedded nodes`;
+    const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
     const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`;
     findings.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }

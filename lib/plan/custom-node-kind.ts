@@ -99,7 +99,7 @@ export function nodeKind<Client>(definition: CustomNodeKind<Client>): DefinedNod
       }
       const { own } = node.client;
       if (own?.kind !== definition.name) {
-        throw new CodedError("NR-NODE-KIND", `${name} is not a node of the kind ${definition.name}`, {
+        throw new CodedError("NR-NODE-KIND", `${name} is not a ${definition.name} node`, {
           hint: "Call withNodeKind in the scenario, and run it without --node-kind.",
         });
       }
@@ -134,7 +134,7 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
       try {
         await custom.check?.();
       } catch (cause) {
-        const message = `nodes of the kind ${custom.name} can't run here: ${errorText(cause)}`;
+        const message = `${custom.name} nodes can't run here: ${errorText(cause)}`;
         throw new CodedError("NR-NODE-MISSING", message, { hint: "Install what is missing, then try again.", cause });
       }
     },
@@ -147,7 +147,7 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
 
 function clientOf(custom: CustomNodeKind, node: BoundNode, transport: Transport): NodeClient {
   const refuse = async (): Promise<never> => {
-    throw new CodedError("NR-NODE-KIND", `${node.name} has no blockchain: it is of the kind ${custom.name}`, {
+    throw new CodedError("NR-NODE-KIND", `${node.name} has no blockchain: it is a ${custom.name} node`, {
       hint: "Use the custom kind's client: kind.client(node).",
     });
   };

@@ -60,7 +60,7 @@ export class PieceResolver {
     const path = `${list}.${piece.name}`;
     const kind = this.#kinds[list].get(piece.kind);
     if (!kind) {
-      const message = `there is no ${list === "workloads" ? "workload" : "expectation"} of the kind ${piece.kind}`;
+      const message = `there is no ${list === "workloads" ? "workload" : "expectation"} named ${piece.kind}`;
       const hint = available(piece.kind, [...this.#kinds[list].keys()]);
       this.findings.push({ code: "NR-PLAN-UNKNOWN", path, message, hint });
       return piece;

@@ -81,7 +81,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     fails: "skipped faults and outages are caused by the run or the machine, not by the network",
     inconclusive: {
       run: runs.allDown,
-      says: /no node was up for 2\d(?:\.\d+)?s, from .*: (validator-2), the last, ended: SIGKILL/,
+      says: /no node was up for 2\d(?:\.\d+)?s, from .*: the last node, (validator-2), ended: SIGKILL/,
     },
     tighter: { set: "maxSkippedPercent", value: "0", to: "inconclusive" },
   },
@@ -124,7 +124,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     fails: {
       run: runs.healthy,
       options: { rules: [{ pattern: "panic", flags: "", must: true, nodes: ["validator-2"] }] },
-      says: /the log of (validator-2) never has/,
+      says: /the log of (validator-2) never matches/,
     },
     inconclusive: {
       run: runs.quiet,
@@ -134,12 +134,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     tighter: { set: "rules.0.must", value: "true", to: "failed" },
   },
   "no-contradiction": {
-    passes: { run: runs.healthy, says: /without a contradiction/ },
+    passes: { run: runs.healthy, says: /with no contradiction/ },
     fails: {
       run: runs.equivocated,
       says: /(validator-2) signed 2 blocks for slot \d+: ([0-9a-f]{64}) at height \d+.*; ([0-9a-f]{64}) at height/,
     },
-    inconclusive: { run: runs.cutShort, says: /no node showed its chain/ },
+    inconclusive: { run: runs.cutShort, says: /no node reported its chain/ },
     tighter: "it has no limit",
   },
   "no-unexpected-exit": {
@@ -183,7 +183,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: {
       run: runs.healthy,
       options: { limits: [{ subject: "max(mempool_transactions_pending)", op: "<", limit: 10 }] },
-      says: /(validator-0), .* did not show it/,
+      says: /(validator-0), .* did not report it/,
     },
     tighter: { set: "limits.0.limit", value: "1000000", to: "failed" },
   },

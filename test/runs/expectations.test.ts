@@ -70,6 +70,6 @@ test("names only the node that uses too much memory, and searches the logs", asy
 
   const searched = run.expectations.find(({ kind }) => kind === "logs");
   assert.equal(searched?.outcome, "failed");
-  assert.equal(searched?.summary, "the log of validator-0 and validator-1 has /starts with tip/");
+  assert.equal(searched?.summary, "the log of validator-0 and validator-1 matches /starts with tip/");
   assert.match(searched?.findings[0] ?? "", /^validator-0, line \d+: .*validator-0 starts with tip 0x/);
 });

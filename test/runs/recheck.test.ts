@@ -175,14 +175,14 @@ describe("recheck", { concurrency: 2 }, () => {
         { deployer: "compose" },
         /^error NR-EVIDENCE-ALTERED: the deployer is \S+ in the plan, and compose in run\.json/,
       ],
-      [{ expectations: others }, /^error NR-EVIDENCE-ALTERED: the judgements in run\.json are not those of the event/],
+      [{ expectations: others }, /^error NR-EVIDENCE-ALTERED: the judgements in run\.json don't match the event/],
       [
         { expectations: [{ ...first, summary: "better than it was" }, ...others] },
-        /^error NR-EVIDENCE-ALTERED: the judgements in run\.json are not those of the event stream/,
+        /^error NR-EVIDENCE-ALTERED: the judgements in run\.json don't match the event stream/,
       ],
       [
         { errors: [{ code: "NR-RUN-READY", message: "never", hint: null, stage: stage?.stage }] },
-        /^error NR-EVIDENCE-ALTERED: the errors in run\.json are not those of the event stream/,
+        /^error NR-EVIDENCE-ALTERED: the errors in run\.json don't match the event stream/,
       ],
     ] as const;
     for (const [lie, says] of lies) {
@@ -254,7 +254,7 @@ describe("recheck", { concurrency: 2 }, () => {
       "wallets.count=5",
       `  --set wallets.count=5  NR-PLAN-SET-PATH
     "wallets.count" can't be set for a run that has ended
-    A recorded run can be judged by other limits: expectations.<name>.<option>.`,
+    For a recorded run, you can only change the options of expectations: expectations.<name>.<option>.`,
     ],
     [
       "expectations.livenes.power=0.5",

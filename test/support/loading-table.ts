@@ -172,7 +172,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     written: "caos.scenario.ts",
     code: "NR-HOST-SCENARIO-FILE",
     message: "there is no file caos.scenario.ts",
-    hint: "The nearest in FOLDER is chaos.scenario.ts.",
+    hint: "The closest match in FOLDER is chaos.scenario.ts.",
   },
   "a missing file in a folder without scenarios": {
     files: { "README.md": "" },
@@ -208,7 +208,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
       "Unexpected token `=`. Expected an identifier, void, yield, null, await, break, a string literal, a numeric literal, true, false, `, -, import, this, typeof, {, [, (",
     at: "FOLDER/a.scenario.ts:3:10",
     excerpt: "3 | const x: = 2;\n  |          ^",
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "a syntax error in a file that it imports": {
     files: { "a.scenario.ts": 'import "./b.ts";', "b.ts": "export const a = 1;\nreturn;\n" },
@@ -216,7 +216,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     message: "Return statement is not allowed here",
     at: "FOLDER/b.ts:2:1",
     excerpt: "2 | return;\n  | ^",
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "a name declared twice, which only V8 refuses": {
     files: { "a.scenario.ts": 'import "./b.ts";', "b.ts": "const a: number = 1;\n\nconst a = 2;\n" },
@@ -224,7 +224,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     message: 'The symbol "a" has already been declared',
     at: "FOLDER/b.ts:3:7",
     excerpt: "3 | const a = 2;\n  |       ^",
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "a syntax error beside a decorator": {
     files: { "a.scenario.ts": "\n@mark\nclass A {\n  x: = 1;\n}\n" },
@@ -232,14 +232,14 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     message: 'Unexpected "="',
     at: "FOLDER/a.scenario.ts:4:6",
     excerpt: "4 |   x: = 1;\n  |      ^",
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "an import of a missing file": {
     files: { "a.scenario.ts": `${IMPORT}\nimport { x } from "./helpr.ts";\n`, "helper.ts": "" },
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "./helpr.ts"',
     at: "FOLDER/a.scenario.ts:2",
-    hint: "The nearest in FOLDER is helper.ts.",
+    hint: "The closest match in FOLDER is helper.ts.",
   },
   "an import from a missing folder": {
     files: { "a.scenario.ts": "import '../no/helper.ts';\n" },
@@ -253,7 +253,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "@left/pad/deep"',
     at: "FOLDER/a.scenario.ts:3",
-    hint: "No package.json above it asks for @left/pad, and no paths in tsconfig.json map it. Add the alias, or install the package if you trust its author.",
+    hint: "No package.json lists @left/pad, and tsconfig.json has no path alias for it. Add the alias, or install the package if you trust its author.",
   },
   "an import of a package that package.json lists but isn't installed": {
     files: {
@@ -264,7 +264,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "@left/pad/deep"',
     at: "FOLDER/net/a.scenario.ts:2",
-    hint: "FOLDER/package.json asks for @left/pad: run npm install in that folder.",
+    hint: "FOLDER/package.json lists @left/pad: run npm install in that folder.",
   },
   "a package that isn't installed, if baseUrl could match any import": {
     files: {
@@ -275,7 +275,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "pad"',
     at: "FOLDER/a.scenario.ts:1",
-    hint: "FOLDER/package.json asks for pad: run npm install in that folder.",
+    hint: "FOLDER/package.json lists pad: run npm install in that folder.",
   },
   "an alias that isn't a list": {
     files: {
@@ -283,9 +283,9 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
       "a.scenario.ts": 'import "@net/sizes";',
     },
     code: "NR-HOST-SCENARIO-IMPORT",
-    message: "tsconfig.json can't be used: a setting has the wrong type; each of paths needs a list",
+    message: "tsconfig.json can't be used: a setting has the wrong type; each entry in paths must be an array",
     at: "FOLDER/tsconfig.json",
-    hint: "Correct it, or install what it extends: npm install.",
+    hint: "Fix it, or install the package that it extends: npm install.",
   },
   "an alias for a missing file": {
     files: {
@@ -295,14 +295,14 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "@net/sizes"',
     at: "FOLDER/a.scenario.ts:1",
-    hint: "tsconfig.json maps it to FOLDER/packages/sizes, but there is no such file to run.",
+    hint: "tsconfig.json maps it to FOLDER/packages/sizes, but that file doesn't exist.",
   },
   "an alias in a tsconfig.json that extends a missing file": {
     files: { "tsconfig.json": '{"extends":"./base.json"}', "a.scenario.ts": 'import "@net/sizes";' },
     code: "NR-HOST-SCENARIO-IMPORT",
     message: "tsconfig.json can't be used: File './base.json' not found.",
     at: "FOLDER/tsconfig.json",
-    hint: "Correct it, or install what it extends: npm install.",
+    hint: "Fix it, or install the package that it extends: npm install.",
   },
   "JSON with a number that would be rounded": {
     files: {
@@ -310,35 +310,35 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
       "data.json": '{\n  "stake": 1234567890123456789\n}',
     },
     code: "NR-HOST-SCENARIO-IMPORT",
-    message: "1234567890123456789 has too many digits for a number and would be rounded",
+    message: "1234567890123456789 has too many digits and would be rounded",
     at: "FOLDER/data.json:2",
-    hint: 'Write it as text, "1234567890123456789", and convert it with BigInt().',
+    hint: 'Write it as a string, "1234567890123456789", and convert it with BigInt().',
   },
   "invalid JSON": {
     files: { "a.scenario.ts": 'import "./data.json" with { type: "json" };', "data.json": '{"a":' },
     code: "NR-HOST-SCENARIO-SYNTAX",
-    message: "the file is not JSON: Unexpected end of JSON input",
+    message: "the file is not valid JSON: Unexpected end of JSON input",
     at: "FOLDER/data.json",
-    hint: "Correct the file; an editor marks the place.",
+    hint: "Fix the file; an editor will highlight the error.",
   },
   "an import of a name that nomos-run doesn't have": {
     files: { "a.scenario.ts": '\nimport { scenaro } from "nomos-run";\nscenaro;' },
     code: "NR-HOST-SCENARIO-IMPORT",
-    message: "nomos-run exports no scenaro",
+    message: "nomos-run has no export named scenaro",
     at: "FOLDER/a.scenario.ts:2",
-    hint: 'The nearest is scenario. A type is imported with "import type".',
+    hint: 'The closest match is scenario. If it is a type, use "import type".',
   },
   "an import of a name that a file doesn't have": {
     files: { "a.scenario.ts": 'export { x } from "./b.ts";', "b.ts": "export const y = 1;" },
     code: "NR-HOST-SCENARIO-IMPORT",
-    message: "./b.ts exports no x",
+    message: "./b.ts has no export named x",
     at: "FOLDER/a.scenario.ts:1",
-    hint: 'A type is imported with "import type".',
+    hint: 'If it is a type, use "import type".',
   },
   "a JSON import without its type": {
     files: { "a.scenario.ts": `${IMPORT}\nimport data from "./data.json";\ndata;`, "data.json": "{}" },
     code: "NR-HOST-SCENARIO-IMPORT",
-    message: "the import of data.json doesn't say that it is JSON",
+    message: "the import of data.json is missing the JSON type attribute",
     at: "FOLDER/a.scenario.ts:2",
     hint: 'Write: import data from "./data.json" with { type: "json" };',
   },
@@ -376,7 +376,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     files: { "a.scenario.ts": "export const late = 7; export const steps = [1]; export function f(): void {}" },
     code: "NR-HOST-SCENARIO-EXPORT",
     message: "a.scenario.ts has no default export",
-    hint: 'It exports no plan, but f, a function; late, a number; steps, an array. Write: export default scenario("name")...build();',
+    hint: 'It exports no plan, only f, a function; late, a number; steps, an array. Write: export default scenario("name")...build();',
   },
   "a syntax error after characters of more than one byte, compiled by esbuild": {
     files: { "a.scenario.ts": 'enum A { B }\n\tconst s = "äöü€"; const t: = 1;\n' },
@@ -385,7 +385,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
       "Unexpected token `=`. Expected an identifier, void, yield, null, await, break, a string literal, a numeric literal, true, false, `, -, import, this, typeof, {, [, (",
     at: "FOLDER/a.scenario.ts:2:29",
     excerpt: '2 | \tconst s = "äöü€"; const t: = 1;\n  | \t                           ^',
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "a name declared twice after characters of more than one byte": {
     files: { "a.scenario.ts": 'const a = 1;\nconst s = "äöü€"; const a: number = 2;\n' },
@@ -393,7 +393,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     message: 'The symbol "a" has already been declared',
     at: "FOLDER/a.scenario.ts:2:25",
     excerpt: '2 | const s = "äöü€"; const a: number = 2;\n  |                         ^',
-    hint: "Correct the file; an editor with TypeScript marks the place.",
+    hint: "Fix the file; an editor with TypeScript support will highlight the error.",
   },
   "plans without a default export": {
     files: {
@@ -409,8 +409,8 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     },
     written: "a.scenario.ts#smok",
     code: "NR-HOST-SCENARIO-EXPORT",
-    message: "a.scenario.ts exports no smok",
-    hint: "The nearest is a.scenario.ts#smoke.",
+    message: "a.scenario.ts has no export named smok",
+    hint: "The closest match is a.scenario.ts#smoke.",
   },
   "a name unlike those of the plans, including a default plan": {
     files: {
@@ -418,14 +418,14 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     },
     written: "a.scenario.ts#nope",
     code: "NR-HOST-SCENARIO-EXPORT",
-    message: "a.scenario.ts exports no nope",
+    message: "a.scenario.ts has no export named nope",
     hint: "Its plans are a.scenario.ts, a.scenario.ts#smoke.",
   },
   "a name in a file with only a default plan": {
     files: { "a.scenario.ts": `${IMPORT} export default ${planNamed('"x"')};` },
     written: "a.scenario.ts#smok",
     code: "NR-HOST-SCENARIO-EXPORT",
-    message: "a.scenario.ts exports no smok",
+    message: "a.scenario.ts has no export named smok",
     hint: "It exports only its default plan.",
   },
   "a default export that isn't a plan": {

@@ -56,7 +56,7 @@ function disturbanceBelow(cwd: string): string | undefined {
 
 /** Returns true if the run recorded a machine problem, or if its load generator fell behind. */
 export function isDisturbed(events: readonly RunEvent[], why: string): boolean {
-  return events.some(isTrouble) || why.includes("did not keep the planned rate");
+  return events.some(isTrouble) || why.includes("could not sustain the planned rate");
 }
 
 /** Returns the events that didn't happen close to a machine problem. */

@@ -68,7 +68,7 @@ export const attachCommand: CommandDetail = {
     const resolved = resolve(written, { ...settings, ...givenBy(up), deployer: ATTACHED }, registry);
     const { plan, forecast } = resolved;
     if (resolved.customs.nodeKind) {
-      throw new CodedError("NR-ATTACH-NETWORK", `nodes of the kind ${plan.nodeKind} have no blockchain to follow`, {
+      throw new CodedError("NR-ATTACH-NETWORK", `${plan.nodeKind} nodes have no blockchain to follow`, {
         hint: "Use nomos-run run, which starts a network for the scenario.",
       });
     }
@@ -78,7 +78,7 @@ export const attachCommand: CommandDetail = {
     const kept = nodeKind.keptWallets?.(plan);
     if (kept && keysFile !== undefined) {
       throw optionError(
-        `nodes of the kind ${plan.nodeKind} can't use the wallets of --keys`,
+        `${plan.nodeKind} nodes can't use the wallets of --keys`,
         "They pay from their built-in wallets. Leave out --keys.",
       );
     }

@@ -168,7 +168,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     what: "one node accepts notes that are already spent",
     caught: {
       expectation: "transaction-inclusion",
-      names: [/taken by validator-1, which had to refuse/, /double-spend\) is in block/],
+      names: [/wrongly accepted by validator-1/, /double-spend\) is in block/],
     },
     dose: { kind: "accept-double-spends" },
     nodes: [1],
@@ -188,7 +188,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   {
     name: "lose-shares",
     what: "one holder loses the shares that it acknowledged",
-    caught: { expectation: "data-availability", names: [/lost or spoilt by validator-2/] },
+    caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
     dose: { kind: "lose-shares" },
     nodes: [2],
     asks: withBlobs,
@@ -198,7 +198,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     what: "four of five holders lose their shares",
     caught: {
       expectation: "data-availability",
-      names: [/lost or spoilt by (validator-[0-3](, | and )?){4} /, /0 of \d+ read back \(0 %/],
+      names: [/lost or corrupted by (validator-[0-3](, | and )?){4} /, /0 of \d+ read back \(0 %/],
     },
     dose: { kind: "lose-shares", fromSlot: 20 },
     nodes: [0, 1, 2, 3],
@@ -207,7 +207,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   {
     name: "corrupt-shares",
     what: "one holder hands out shares with a byte changed",
-    caught: { expectation: "data-availability", names: [/lost or spoilt by validator-2/] },
+    caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
     dose: { kind: "corrupt-shares" },
     nodes: [2],
     asks: withBlobs,
@@ -215,7 +215,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   {
     name: "corrupt-few-shares",
     what: "one holder changes 5 % of its shares",
-    caught: { expectation: "data-availability", names: [/lost or spoilt by validator-2/] },
+    caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
     dose: { kind: "corrupt-shares", percent: 5 },
     nodes: [2],
     asks: withBlobs,
@@ -223,7 +223,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   {
     name: "withhold-shares",
     what: "one holder withholds its shares",
-    caught: { expectation: "data-availability", names: [/lost or spoilt by validator-2/] },
+    caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
     dose: { kind: "withhold-shares" },
     nodes: [2],
     asks: withBlobs,

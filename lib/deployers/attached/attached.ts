@@ -105,7 +105,7 @@ async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSi
         const other = otherKind(kind, text);
         if (other !== null) {
           others.add(other);
-          return `${bound.name} is of the kind ${other}`;
+          return `${bound.name} is a ${other} node`;
         }
         await client.info({ signal, timeoutMs: PROBE_TIMEOUT_MS });
         return null;
@@ -119,7 +119,7 @@ async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSi
   if (wrong.length === 0) return;
   const verb = wrong.length === 1 ? "doesn't" : "don't";
   const [other] = others;
-  const expected = other === undefined ? "a node" : `a node of the kind ${kind}`;
+  const expected = other === undefined ? "a node" : `a ${kind} node`;
   const message = `${wrong.length} of ${nodes.length} addresses ${verb} answer as ${expected}: ${wrong.join("; ")}`;
   const hint =
     other === undefined

@@ -166,7 +166,7 @@ function partitionMethod(enforcement: Enforcement, cutsItself: boolean, kind: st
   if (enforcement === "all" || (enforcement === "new" && cutsItself)) return "NetworkPolicies";
   if (cutsItself) return "the nodes' own links, since NetworkPolicies have no effect here";
   const why = enforcement === "new" ? "don't apply to open connections" : "have no effect";
-  const message = `nodes of the kind ${kind} can't be partitioned: NetworkPolicies ${why} in this namespace`;
+  const message = `${kind} nodes can't be partitioned: NetworkPolicies ${why} in this namespace`;
   throw new CodedError("NR-K8S-PARTITION", message, {
     hint: "Use --deployer compose, or a cluster whose network plugin applies policies to open connections.",
   });

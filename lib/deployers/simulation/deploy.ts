@@ -17,7 +17,7 @@ export interface SimulatedConfig {
 /** Refuses all kinds of nodes except the embedded one. @throws CodedError NR-SIM-NODE-KIND */
 function refuseOtherNodes(nodeKind: string): void {
   if (nodeKind === referenceKind.name) return;
-  throw new CodedError("NR-SIM-NODE-KIND", `nodes of the kind ${nodeKind} can't be simulated`, {
+  throw new CodedError("NR-SIM-NODE-KIND", `${nodeKind} nodes can't be simulated`, {
     hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
   });
 }

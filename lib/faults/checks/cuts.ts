@@ -71,7 +71,7 @@ export function checkSilence(
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
   if (ms <= longestSilenceMs) return [];
   const most = formatDuration(longestSilenceMs);
-  const message = `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but nodes of the kind ${plan.nodeKind} can lose their peers for good after ${most}`;
+  const message = `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but ${plan.nodeKind} nodes can lose their peers for good after ${most}`;
   const hint = `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`;
   return [{ code: "NR-PLAN-NODE-KIND", path: `${path}.${option}`, message, hint }];
 }

@@ -81,7 +81,7 @@ function whyUnsupported(
 ): { readonly why: string; readonly hint: string } {
   const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
   if (has.backend && nodeKind.capabilities.includes(capability)) {
-    const why = `which the backend ${backend.name} leaves to the nodes, but nodes of the kind ${nodeKind.name} can't do that`;
+    const why = `which the backend ${backend.name} leaves to the nodes, but ${nodeKind.name} nodes can't do that`;
     const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
     return { why, hint: useInstead("backend", others, "does it for them") };
   }
@@ -126,7 +126,7 @@ export function ingestWithoutEffect(
   { name, pushesMetrics }: Pick<NodeKind, "name" | "pushesMetrics">,
 ): Finding[] {
   if (observability?.metricsOtlpIngestUrl === undefined || pushesMetrics) return [];
-  const message = `nodes of the kind ${name} push no metrics, so the OTLP ingest URL has no effect`;
+  const message = `${name} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "observability.metricsOtlpIngestUrl", message, hint }];
 }

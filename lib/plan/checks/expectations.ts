@@ -133,7 +133,7 @@ export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMean
 export function checkNoChain(plan: Plan, registry: Registry): Finding[] {
   if (!plan.customNodeKind) return [];
   const finding = (path: string, what: string): Finding => {
-    const message = `${what} a blockchain, but nodes of the kind ${plan.nodeKind} have none`;
+    const message = `${what} a blockchain, but ${plan.nodeKind} nodes have none`;
     return { code: "NR-PLAN-NO-CHAIN", path, message, hint: "Remove it, or use nodes with a blockchain." };
   };
   const workloads = knownWorkloads(plan, registry).flatMap(({ path, kind, options }) => {

@@ -74,7 +74,7 @@ function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Findi
   const step = nodeKind.slotStepMs;
   const usual = defaultConsensus(nodeKind);
   if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
-    const slots = `slots of ${shown(slotMs)} ms, but nodes of the kind ${nodeKind.name} need a multiple of ${step} ms`;
+    const slots = `slots of ${shown(slotMs)} ms, but ${nodeKind.name} nodes need a multiple of ${step} ms`;
     if (profile === "fast" && slotMs === FAST_CONSENSUS.slotMs) {
       const hint = "Remove the profile, or use the node kind reference.";
       findings.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });

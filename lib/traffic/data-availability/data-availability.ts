@@ -99,7 +99,7 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
     found.push({
       code: "NR-PLAN-NODE-KIND",
       path: "options.blobSize",
-      message: `nodes of the kind ${nodeKind.name} need a blob size that is a multiple of ${step} bytes, not ${blobSize}`,
+      message: `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`,
       hint: `Use blobSize(${step * Math.ceil(blobSize / step)}).`,
     });
   }

@@ -86,7 +86,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
   const idle = await act.look(ctx);
   assert.match(
     "seen" in idle ? idle.seen : "",
-    /^\d+ packets came to 2 lines, which carried \d\.\d kB; none had to wait/,
+    /^\d+ packets crossed 2 rate-limited links, which carried \d\.\d kB; none was queued/,
   );
   const narrow = await received(cluster, a, b);
   t.diagnostic(`${Math.round(narrow)} kbit/s at a rate of ${RATE_KBIT}`);
@@ -94,7 +94,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
   const seen = await act.look(ctx);
   assert.match(
     seen.done ? seen.value : "",
-    /^\d+ packets came to 2 lines, which carried \d+\.\d kB; they had to wait \d+ times$/,
+    /^\d+ packets crossed 2 rate-limited links, which carried \d+\.\d kB; they were queued \d+ times$/,
   );
   isFree(await received(cluster, a, c));
   isFree(await received(cluster, b, a));

@@ -112,7 +112,7 @@ test("explains why an image can't be built from an unusable bundle", async (t) =
     [
       "missing KZG parameters",
       [`tar=${bundle(cwd, "whole.tar")}`, "kzg=none"],
-      /the file of KZG parameters \S+\/none doesn't exist/,
+      /the KZG parameter file \S+\/none doesn't exist/,
     ],
     ["missing circuits", ["tar=whole.tar", "circuits=none"], /\S+\/none contains no circuits/],
     [

@@ -141,7 +141,7 @@ test("keeps and removes an etcd network, and replays a run only with its origina
     writeFileSync(join(cwd, "own.scenario.ts"), `${readFileSync(join(cwd, "own.scenario.ts"), "utf8")}// changed\n`);
     const fromCopy = await nomosRun(t, ["recheck", "latest"], { cwd });
     assert.equal(fromCopy.code, 0, fromCopy.stdout + fromCopy.stderr);
-    assert.match(fromCopy.stderr, /has changed, so its copy runs/);
+    assert.match(fromCopy.stderr, /has changed, so its saved copy is used/);
     rmSync(join(cwd, ".nomos-run/latest/sources"), { recursive: true });
     for (const command of ["replay", "recheck"]) {
       const changed = await nomosRun(t, [command, "latest"], { cwd });

@@ -176,7 +176,7 @@ test("refuses a denied context and invalid flags before creating a run folder", 
     [/NR-K8S-DENIED/, ...ON_K8S, "--in-cluster"],
     [/--in-cluster needs the backend k8s/, "--in-cluster"],
     [/--in-cluster can't be used with --keep/, ...ON_K8S, "--in-cluster", "--keep"],
-    [/--in-cluster can't run nodes of the kind nomos/, ...ON_K8S, "--in-cluster", "--node-kind", "nomos"],
+    [/--in-cluster can't run nomos nodes/, ...ON_K8S, "--in-cluster", "--node-kind", "nomos"],
   ];
   for (const [says, ...flags] of rows) {
     const { code, stderr } = await withKubeconfig(t, cwd, [threeNodes(cwd), ...flags], {

@@ -64,7 +64,7 @@ test("host problems are not blamed on the network", { concurrency: true }, async
       const { code, stdout } = await run.finished;
       assert.equal(code, 2, stdout);
       const { why } = readReport(latestRun(cwd));
-      const [, told = ""] = /^this machine stood still (.*?)(;|$)/.exec(why) ?? [];
+      const [, told = ""] = /^this machine stalled (.*?)(;|$)/.exec(why) ?? [];
       const stood = Array.from(told.matchAll(/\b(\d+(?:\.\d+)?)s/g), ([, seconds]) => 1_000 * Number(seconds));
       assert.ok(
         stood.some((ms) => ms >= 4_500 && ms < most + 1_000),
@@ -95,7 +95,7 @@ test("host problems are not blamed on the network", { concurrency: true }, async
       assert.equal(code, 2, stdout);
       assert.match(
         readReport(latestRun(cwd)).why,
-        /the nodes had too little processor time: .* waited \d+ % .* a quota of 1\.5 processors held the run back for/,
+        /the nodes had too little processor time: .* waited \d+ % .* a quota of 1\.5 processors throttled the run for/,
       );
       const { reasons } = JSON.parse((await start(t, ["why", "latest", "--json"], { cwd }).finished).stdout);
       assert.match(reasons[0].culprits.join(), /the nodes had too little processor time/);

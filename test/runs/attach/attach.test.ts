@@ -133,7 +133,7 @@ describe("attach", { concurrency: 2 }, () => {
     assert.equal(other.code, 64);
     assert.match(
       other.stderr,
-      /NR-ATTACH-NETWORK: run .* deployed another network. its slot: 500 ms; the plan's: 2000 ms/,
+      /NR-ATTACH-NETWORK: run .* deployed a different network. its slot: 500 ms; the plan's: 2000 ms/,
     );
     const readOnly = await nomosRun(t, ["attach", "load.scenario.ts", "--run", network.run], { cwd, env });
     assert.equal(readOnly.code, 64);
@@ -215,8 +215,8 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
     const all =
       "--node validator-0=http://127.0.0.1:1 --node validator-1=http://127.0.0.1:2 --node executor-0=http://127.0.0.1:3";
     const refusals: [string, RegExp][] = [
-      ["attach watch.scenario.ts", /NR-CLI-OPTION: nothing to attach to was named/],
-      [`attach watch.scenario.ts --run latest ${all}`, /NR-CLI-OPTION: --run and --node exclude each other/],
+      ["attach watch.scenario.ts", /NR-CLI-OPTION: attach needs either --run or --node/],
+      [`attach watch.scenario.ts --run latest ${all}`, /NR-CLI-OPTION: --run and --node can't be used together/],
       ["attach watch.scenario.ts --run latest", /NR-CLI-RUN-UNKNOWN: there is no latest run/],
       ["attach watch.scenario.ts --node validator-0", /NR-CLI-VALUE: --node validator-0 can't be read/],
       ["attach watch.scenario.ts --node validator-0=nowhere", /NR-CLI-VALUE: the address of validator-0 can't be read/],
@@ -246,16 +246,13 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ],
       [
         `attach watch.scenario.ts ${all} --testing validator-7=1`,
-        /NR-CLI-OPTION: --testing validator-7=1 names a node without --node/,
+        /NR-CLI-OPTION: --testing validator-7=1 names a node that has no --node address/,
       ],
       [
         `attach watch.scenario.ts ${all} --testing validator-0=99999`,
         /NR-CLI-VALUE: --testing validator-0=99999 can't be read/,
       ],
-      [
-        `attach chaos.scenario.ts ${all}`,
-        /NR-PLAN-CAPABILITY\n.*a run doesn't change the nodes of a network that it attaches to/,
-      ],
+      [`attach chaos.scenario.ts ${all}`, /NR-PLAN-CAPABILITY\n.*a run can't control the nodes of an attached network/],
       [
         `attach load.scenario.ts ${all} --allow-writes`,
         /NR-ATTACH-WALLETS\n.*sends from 10 wallets, but there are keys for only 0/,

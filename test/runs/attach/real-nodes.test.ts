@@ -52,7 +52,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     const nodes = network.nodes.flatMap(({ name, api }) => ["--node", `${name}=${api}`]);
     const otherKind = await run("attach", "watch.scenario.ts", ...nodes);
     assert.equal(otherKind.code, 3);
-    assert.match(otherKind.stdout, /NR-ATTACH-NODE.*validator-0 is of the kind logos \(Add --node-kind logos\.\)/);
+    assert.match(otherKind.stdout, /NR-ATTACH-NODE.*validator-0 is a logos node \(Add --node-kind logos\.\)/);
     const foreign = await run("attach", "watch.scenario.ts", ...nodes, "--node-kind", "logos");
     assert.equal(foreign.code, 0, foreign.stdout + foreign.stderr);
     const sly = readEvents(latestRun(cwd)).find((event) => event.type === "observation");
@@ -62,12 +62,12 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
       JSON.stringify([{ secret: "ab".repeat(32), note: "cd".repeat(32), value: "7" }]),
     );
     const keys = await run("attach", "watch.scenario.ts", ...nodes, "--node-kind", "logos", "--keys", "keys.json");
-    assert.match(keys.stderr, /NR-CLI-OPTION: nodes of the kind logos can't use the wallets of --keys/);
+    assert.match(keys.stderr, /NR-CLI-OPTION: logos nodes can't use the wallets of --keys/);
     const writing = await run("attach", "load.scenario.ts", ...nodes, "--node-kind", "logos", "--allow-writes");
     assert.equal(writing.code, 64);
     assert.match(
       writing.stderr,
-      /NR-ATTACH-WALLETS\s+the workload transactions pays from wallets that only the run that started/,
+      /NR-ATTACH-WALLETS\s+the workload transactions needs wallets that are known only to the run that started/,
     );
 
     const down = await run("down", network.run);
@@ -99,7 +99,10 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
       nomosRun(t, ["attach", "december.scenario.ts", "--run", run, ...flags], { cwd, env: shared });
     const writing = await attach("--allow-writes");
     assert.equal(writing.code, 64);
-    assert.match(writing.stderr, /NR-ATTACH-WALLETS\s+the workload inscriptions pays from wallets that only the run/);
+    assert.match(
+      writing.stderr,
+      /NR-ATTACH-WALLETS\s+the workload inscriptions needs wallets that are known only to the run/,
+    );
     writeFileSync(path, december(""));
     const reading = await attach();
     assert.equal(reading.code, 0, reading.stdout + reading.stderr);

@@ -127,7 +127,7 @@ export default scenario("watch").topologyWith((t) => t.networkStar().validators(
           pour();
         }),
       ),
-      /NR-NODE-ANSWER: the answer is longer than 67108864 bytes|NR-NODE-TIMEOUT/,
+      /NR-NODE-ANSWER: the response exceeds the limit of 67108864 bytes|NR-NODE-TIMEOUT/,
     ],
     ["a closed port", closedAt, /NR-NODE-UNREACHABLE: .*ECONNREFUSED/],
     ["an unknown host name", "http://no-such-host.invalid:1", /NR-NODE-UNREACHABLE: .*(ENOTFOUND|EAI_AGAIN)/],

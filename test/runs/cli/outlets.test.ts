@@ -103,7 +103,7 @@ test("warns when traces and metrics can't be delivered, and prints the endpoints
   });
   assert.equal(code, 0);
   assert.match(stderr, /the trace of sim-\w+ didn't reach http/);
-  assert.match(stdout, /nodes of the kind reference push no metrics/);
+  assert.match(stdout, /reference nodes push no metrics/);
   assert.ok(
     stdout.includes(`\nTESTNET_ENDPOINTS prometheus=<disabled> grafana=${url}\nTESTNET_PPROF validator_0=http://`),
   );

@@ -164,7 +164,7 @@ describe("a run", { concurrency: 2 }, () => {
       errors.map((error) => error.code),
       ["NR-HOST-WRITE"],
     );
-    assert.match(stdout, /error NR-HOST-WRITE in tear down: somebody else changed\s/);
+    assert.match(stdout, /error NR-HOST-WRITE in tear down: another program changed\s/);
     assert.equal((await nomosRun(t, ["recheck", "latest"], { cwd })).code, 3);
   });
 

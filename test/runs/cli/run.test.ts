@@ -105,7 +105,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.equal(none.code, 64);
     assert.match(
       none.stderr,
-      /^error NR-CLI-NODE-UNKNOWN: there is no log for "validator-2" in .+\n {2}The nearest is validator-0\.\n$/,
+      /^error NR-CLI-NODE-UNKNOWN: there is no log for "validator-2" in .+\n {2}The closest match is validator-0\.\n$/,
     );
 
     const following = start(t, ["logs", "-f", "latest", "--out", "elsewhere"], { cwd });
@@ -149,7 +149,7 @@ describe("run", { concurrency: 2 }, () => {
     process.kill(run.pid, "SIGINT");
     const { code, stdout, stderr } = await run.finished;
     assert.equal(code, 130, stdout + stderr);
-    assert.match(stdout, /SIGINT: taking everything down; a second signal ends at once/);
+    assert.match(stdout, /SIGINT: taking everything down; a second signal exits immediately/);
     assert.doesNotMatch(readFileSync(join(latestRun(cwd), "guardian.log"), "utf8"), /nothing is left/);
     assert.deepEqual(markedProcesses(runId), []);
   });

@@ -96,7 +96,7 @@ describe("up and down", { concurrency: 2 }, () => {
     // The id is enough, even in another folder.
     const elsewhere = scratch(t);
     const down = await nomosRun(t, ["down", network.run], { cwd: elsewhere });
-    assert.equal(down.stdout, `${network.run}: removed 4 of 4 processes; 4 of 4 things that it created are gone\n`);
+    assert.equal(down.stdout, `${network.run}: removed 4 of 4 processes; 4 of 4 resources that it created are gone\n`);
     assert.equal(down.code, 0);
     assert.deepEqual(markedProcesses(network.run), []);
     const report = readReport(network.folder);
@@ -106,7 +106,7 @@ describe("up and down", { concurrency: 2 }, () => {
     assert.equal(readEvents(network.folder).length, lines, "nothing is added to a sealed stream");
 
     const again = await nomosRun(t, ["down", "latest"], { cwd });
-    assert.equal(again.stdout, `${network.run}: nothing was up; 4 of 4 things that it created are gone\n`);
+    assert.equal(again.stdout, `${network.run}: nothing was up; 4 of 4 resources that it created are gone\n`);
     assert.equal(again.code, 0);
     assert.equal(readReport(network.folder).takenDownAt, report.takenDownAt);
     const recheck = await nomosRun(t, ["recheck", "latest"], { cwd });
@@ -131,7 +131,7 @@ describe("up and down", { concurrency: 2 }, () => {
     const lost = await nomosRun(t, ["down", two.run], { cwd, env });
     assert.equal(lost.stdout, `${two.run}: removed 4 of 4 processes\n`, lost.stderr);
     assert.equal(lost.code, 0, lost.stderr);
-    assert.match(lost.stderr, /containers are not looked for: no Docker Engine answers at .*no-engine\.sock/);
+    assert.match(lost.stderr, /can't list containers: no Docker Engine answers at .*no-engine\.sock/);
     assert.deepEqual(markedProcesses(two.run), []);
   });
 

@@ -78,7 +78,7 @@ test("labels matrix runs with their values, prints a summary, and reruns the fai
   const nothing = await nomosRun(t, ["--last-failed"], { cwd });
   assert.deepEqual(
     [nothing.code, nothing.stderr],
-    [0, "all runs of the last call passed, so there is nothing to repeat\n"],
+    [0, "all runs of the previous command passed, so there is nothing to repeat\n"],
   );
 });
 
@@ -103,7 +103,7 @@ test("stores a redacted copy of the scenario, so that recheck and replay work on
     const { code, stdout, stderr } = await nomosRun(t, [command, "./sent"], { cwd });
     assert.equal(code, 1, stderr);
     assert.match(stdout, /mine: by seed/);
-    assert.match(stderr, /the scenario file is gone or has changed, so its copy runs/);
+    assert.match(stderr, /the scenario file is missing or has changed, so its saved copy is used/);
   }
   writeFileSync(join(withScenario(cwd), "parts/seed.ts"), 'export const BAD = "none";');
   const corrected = await nomosRun(t, ["recheck", "./sent", "--json", "--scenario", "my picky.scenario.ts#picky"], {

@@ -124,7 +124,7 @@ test("refuses arguments that name no usable folder or shell", (t) => {
     [["init", "file"], /NR-CLI-VALUE: file is a file/],
     [["init", "file/below"], /NR-CLI-VALUE: file\/below is a file/],
     [["types", "absent"], /NR-CLI-VALUE: there is no folder absent/],
-    [["completion", "tcsh"], /NR-CLI-VALUE: there is no completion for "tcsh"[^]*There are bash, zsh, fish/],
+    [["completion", "tcsh"], /NR-CLI-VALUE: there is no completion script for "tcsh"[^]*There are bash, zsh, fish/],
     [["init", "a", "b"], /NR-CLI-ARGUMENT/],
   ] as const) {
     const { status, stderr } = nomosRun(folder, args);
@@ -157,7 +157,7 @@ test("check finds type errors with a compiler on the PATH or beside the file", (
 
   write(`export default ${plan};`);
   const right = nomosRun(folder, ["check", name], onPath);
-  assert.deepEqual([right.status, right.stdout], [0, "a.scenario.ts: its types are right and it exports a plan\n"]);
+  assert.deepEqual([right.status, right.stdout], [0, "a.scenario.ts: it has no type errors and exports a plan\n"]);
   assert.deepEqual(
     readdirSync(folder).filter((each) => each !== ".cache"),
     [name],

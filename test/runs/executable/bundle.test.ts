@@ -98,7 +98,7 @@ test("refuses files that it can't pack or unpack", (t) => {
     [
       ["bundle", "net/a.scenario.ts", "--asset", "nothing"],
       64,
-      /NR-CLI-VALUE: --asset can't be "nothing": it isn't there/,
+      /NR-CLI-VALUE: --asset can't be "nothing": it doesn't exist/,
     ],
     [["bundle", "net/a.scenario.ts", "--to", "a.tgz"], 64, /NR-CLI-VALUE: --to can't be "a\.tgz"/],
     [

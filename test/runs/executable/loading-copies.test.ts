@@ -54,5 +54,5 @@ test("verifies a downloaded executable even if it or its checksum file was renam
   writeFileSync(join(folder, "SHA256SUMS (1)"), Buffer.from(`\ufeff${sums}`, "utf16le"));
   const { status, stdout, stderr } = runAlone(folder, "upgrade", "--check", path);
   assert.deepEqual([status, stderr], [0, ""]);
-  assert.match(stdout, /as SHA256SUMS \(1\) has it\nit is this build\n$/);
+  assert.match(stdout, /which matches SHA256SUMS \(1\)\nit is the same build as this one\n$/);
 });

@@ -35,7 +35,7 @@ function nextBuild(t: TestContext): { folder: string; path: string } {
 
 test("shows what a verified build changes", (t) => {
   const { folder, path } = nextBuild(t);
-  const verified = `nomos-run-9.9.9: SHA-256 ${sha256(path)}, as`;
+  const verified = `nomos-run-9.9.9: SHA-256 ${sha256(path)}, which matches`;
   const changes = `build: .* -> 9\\.9\\.9 \\(abc\\)
 Node: ${process.versions.node} -> 99\\.0\\.0
 command line: \\+ plan --new
@@ -47,13 +47,13 @@ error code: \\+ NR-NEW
   writeFileSync(join(folder, "SHA256SUMS"), `${"0".repeat(64)}  other\n${sha256(path)}  nomos-run-9.9.9\n`);
   const sums = nomosRun(folder, "upgrade", "--check", "nomos-run-9.9.9");
   assert.deepEqual([sums.status, sums.stderr], [0, ""]);
-  assert.match(sums.stdout, new RegExp(`^${verified} SHA256SUMS has it\n${changes}$`));
+  assert.match(sums.stdout, new RegExp(`^${verified} SHA256SUMS\n${changes}$`));
   rmSync(join(folder, "SHA256SUMS"));
   writeFileSync(`${path}.sha256`, `${sha256(path).toUpperCase()}\n`);
-  assert.match(nomosRun(folder, "upgrade", "--check", path).stdout, /as nomos-run-9\.9\.9\.sha256 has it/);
+  assert.match(nomosRun(folder, "upgrade", "--check", path).stdout, /which matches nomos-run-9\.9\.9\.sha256/);
   rmSync(`${path}.sha256`);
   const given = nomosRun(folder, "upgrade", "--check", "nomos-run-9.9.9", "--sha256", sha256(path));
-  assert.match(given.stdout, /as --sha256 has it/);
+  assert.match(given.stdout, /which matches --sha256/);
 });
 
 test("upgrade recognises the build that is already installed", (t) => {
@@ -61,14 +61,14 @@ test("upgrade recognises the build that is already installed", (t) => {
   copyFileSync(EXECUTABLE, join(folder, "copy"));
   const { status, stdout } = nomosRun(folder, "upgrade", "--check", "copy", "--sha256", sha256(EXECUTABLE));
   assert.equal(status, 0);
-  assert.match(stdout, /it is this build\n$/);
+  assert.match(stdout, /it is the same build as this one\n$/);
 });
 
 test("doesn't run a file without the published checksum", (t) => {
   const { folder, path } = nextBuild(t);
   const none = nomosRun(folder, "upgrade", "--check", path);
   assert.equal(none.status, 3);
-  assert.match(none.stderr, /NR-CLI-CHECKSUM: there is no checksum of /);
+  assert.match(none.stderr, /NR-CLI-CHECKSUM: no checksum was found for /);
   writeFileSync(join(folder, "SHA256SUMS"), `${sha256(path)}  nomos-run-9.9.9\n`);
   writeFileSync(path, `${readFileSync(path, "utf8")}#`);
   const altered = nomosRun(folder, "upgrade", "--check", path);

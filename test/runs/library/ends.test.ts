@@ -131,5 +131,5 @@ it("run returns the report of a simulated run, with equal events for equal seeds
   assert.equal(second.events.sha256, first.events.sha256);
   await assert.rejects(run(plan, { ...options, duration: "1s" }), { code: "NR-PLAN-REFUSED" });
   const calledOff = await run(plan, { ...options, signal: AbortSignal.abort("no time") });
-  assert.deepEqual([calledOff.verdict, calledOff.why], ["interrupted", "called off: no time"]);
+  assert.deepEqual([calledOff.verdict, calledOff.why], ["interrupted", "cancelled: no time"]);
 });

@@ -77,9 +77,9 @@ describe("real nodes", { concurrency: 3 }, () => {
     assert.equal(code, 64);
     const texts = stderr.split("\n").filter((line) => line.startsWith("    "));
     assert.deepEqual(texts, [
-      "    the plan has 2 executors, but nodes of the kind logos are all validators",
+      "    the plan has 2 executors, but logos nodes can only be validators",
       "    Use validators(5) without executors, or --node-kind reference.",
-      "    nodes of the kind logos hold no blobs",
+      "    logos nodes don't store blobs",
       "    Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
     ]);
     const planned = await nomosRun(t, ["plan", scenario("data-availability"), "--node-kind", "reference"], {

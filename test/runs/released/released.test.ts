@@ -124,7 +124,7 @@ test("replay repeats the plan, the seed and the faults of an earlier build's sim
     assert.equal(again.code, verdictExit(report.verdict, null));
     if (verdict === "failed") assert.equal(report.verdict, "failed", "a planted fault is found again");
     else assert.notEqual(report.verdict, "failed", again.stdout);
-    assert.match(again.stderr, /that run was made by 0\.1\.0 \(5ceec8b489ec, .*the faults are the same/);
+    assert.match(again.stderr, /that run was recorded by 0\.1\.0 \(5ceec8b489ec, .*the faults are the same/);
     assert.equal(report.seed, readReport(join(RELEASED, run)).seed);
     assert.deepEqual(plannedFaults(latestRun(cwd)), plannedFaults(join(RELEASED, run)));
   }

@@ -32,7 +32,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
     "a withheld block",
     gapless(network("withhold-blocks")),
     "thresholds",
-    /had no block: block \w+ \(slot \d+, by validator-1\) stayed on validator-1 alone$/,
+    /had no block: block \w+ \(slot \d+, by validator-1\) was only ever seen on validator-1$/,
   ],
   [
     "a slow link",
@@ -69,7 +69,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
     "a dropped transaction",
     paying(network("drop-transactions"), "5s"),
     "transaction-inclusion",
-    /validator-1 accepted it but didn't pass it on, so it was new to validator-[02]/,
+    /validator-1 accepted it but didn't forward it, so it was new to validator-[02]/,
   ],
   [
     "a wiped disk",

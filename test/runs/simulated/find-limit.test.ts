@@ -107,7 +107,7 @@ test("reports no limit for a network that sustains the highest rate tried", asyn
   assert.equal(outcome, "inconclusive");
   assert.match(
     summary,
-    /^the limit lies above 3 transactions per block: 3, the highest rate, was not shown to be too much/,
+    /^the limit lies above 3 transactions per block: 3, the highest rate, was not shown to overload the network/,
   );
   assert.deepEqual([figures.low, figures.high, figures.probes], [3, null, 2]);
 });
@@ -145,5 +145,5 @@ test("a rate that the generator itself can't keep is inconclusive", () => {
     optionsOf(transactionLimit),
   );
   assert.equal(judged.outcome, "inconclusive");
-  assert.match(judged.summary, /the generator could not keep 2 per block/);
+  assert.match(judged.summary, /the generator could not sustain 2 per block/);
 });

@@ -67,7 +67,7 @@ test("refuses events that custom code may not emit, and data that can't be read 
     ["toString", {}, /only observation and warning/],
     ["metric.recorded", { by: "other", name: "lag", value: 1 }, /only observation and warning/],
     [...said(7), /data: /],
-    [...said({ lag: Number.NaN }), /lag is NaN, which JSON can't hold/],
+    [...said({ lag: Number.NaN }), /lag is NaN, which JSON can't represent/],
     [...said({ value: 10n }), /value is 10n/],
     [...said({ at: new Date(0) }), /at is a Date/],
     [...said({ seen: new Map() }), /seen is a Map/],

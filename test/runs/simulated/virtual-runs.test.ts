@@ -154,7 +154,7 @@ test("names the holder of corrupt shares and recovers the blobs from the others"
   });
   const { outcome, summary, findings, figures } = judged(run, "data-availability");
   assert.equal(outcome, "failed");
-  assert.match(summary, /shares lost or spoilt by validator-1 \(at most 0 % allowed\)/);
+  assert.match(summary, /shares lost or corrupted by validator-1 \(at most 0 % allowed\)/);
   assert.equal(figures.readBack, figures.included);
   assert.match(findings[0] ?? "", /^validator-1: corrupt, \d+ of its shares/);
 });

@@ -9,7 +9,7 @@ test("explain describes any error code, and lists them all when given none", asy
   assert.equal(code, 0);
   assert.match(
     stdout,
-    /^NR-PLAN-TX-RATE: More transactions than the wallets can carry \(exit code 64\)\n\n {2}A wallet[^]*\.\n$/,
+    /^NR-PLAN-TX-RATE: The transaction rate exceeds what the wallets can send \(exit code 64\)\n\n {2}A wallet[^]*\.\n$/,
   );
   const short = await ask(["explain", "NR-PLAN-NO-NODES"], { cwd });
   assert.match(short.stdout, /^NR-PLAN-NO-NODES: The network has no nodes \(exit code 64\)\n\n {2}The error's message/);

@@ -45,7 +45,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a missing file",
     line: "ok.scenari.ts",
     says: `error NR-HOST-SCENARIO-FILE: there is no file ok.scenari.ts
-  The nearest in DIR is ok.scenario.ts.`,
+  The closest match in DIR is ok.scenario.ts.`,
   },
   {
     what: "a folder",
@@ -82,8 +82,8 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "a plan that the file doesn't export",
     line: "ok.scenario.ts#othr",
-    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts exports no othr
-  The nearest is ok.scenario.ts#other.`,
+    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts has no export named othr
+  The closest match is ok.scenario.ts#other.`,
   },
   {
     what: "a file with plans but no default one",
@@ -98,7 +98,7 @@ const REFUSALS: readonly Refusal[] = [
   at DIR/syntax.scenario.ts:3:1
     3 | export default scenario("x"
       | ^
-  Correct the file; an editor with TypeScript marks the place.`,
+  Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
     what: "a file that throws",
@@ -110,16 +110,16 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "an import of an unknown name",
     line: "import.scenario.ts",
-    says: `error NR-HOST-SCENARIO-IMPORT: nomos-run exports no scenaro
+    says: `error NR-HOST-SCENARIO-IMPORT: nomos-run has no export named scenaro
   at DIR/import.scenario.ts:1
-  The nearest is scenario. A type is imported with "import type".`,
+  The closest match is scenario. If it is a type, use "import type".`,
   },
   {
     what: "an import of a type as a value",
     line: "type.scenario.ts",
-    says: `error NR-HOST-SCENARIO-IMPORT: nomos-run exports no Scenario
+    says: `error NR-HOST-SCENARIO-IMPORT: nomos-run has no export named Scenario
   at DIR/type.scenario.ts:1
-  The nearest is scenario. A type is imported with "import type".`,
+  The closest match is scenario. If it is a type, use "import type".`,
   },
   {
     what: "an import of a missing file",
@@ -139,7 +139,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown command",
     line: "plna ok.scenario.ts",
     says: `error NR-CLI-COMMAND: there is no command "plna"
-  The nearest is plan. To run a scenario, give its whole file name: plna.scenario.ts.`,
+  The closest match is plan. To run a scenario, give its whole file name: plna.scenario.ts.`,
   },
   {
     what: "run without a scenario file",
@@ -157,7 +157,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown flag",
     line: "ok.scenario.ts --durration 5s",
     says: `error NR-CLI-OPTION: \`nomos-run run\` has no option --durration
-  The nearest is --duration. \`nomos-run run --help\` lists all options.`,
+  The closest match is --duration. \`nomos-run run --help\` lists all options.`,
   },
   {
     what: "a duration without a unit",
@@ -285,7 +285,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown error code",
     line: "explain NR-PLAN-TXRATE",
     says: `error NR-CLI-VALUE: there is no error code "NR-PLAN-TXRATE"
-  The nearest is NR-PLAN-TX-RATE. \`nomos-run explain\` lists all codes.`,
+  The closest match is NR-PLAN-TX-RATE. \`nomos-run explain\` lists all codes.`,
   },
   {
     what: "a variable that would change the network",
@@ -326,7 +326,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --profile  NR-PLAN-PROFILE
     there is no profile "quick"
-    There are default, fast.`,
+    Available: default, fast.`,
   },
   {
     what: "an unknown backend",
@@ -334,7 +334,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --deployer  NR-PLAN-UNKNOWN
     there is no backend "lokal"
-    Did you mean local? There are local, compose, k8s, sim.`,
+    Did you mean local? Available: local, compose, k8s, sim.`,
   },
   {
     what: "--set without a value",
@@ -374,7 +374,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown case of the selftest",
     line: "selftest equivocate stal",
     says: `error NR-CLI-VALUE: there is no case "stal"
-  The nearest is stall. selftest --list shows all cases.`,
+  The closest match is stall. selftest --list shows all cases.`,
   },
   {
     what: "a selftest on an unknown backend",
@@ -425,7 +425,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the environment was refused: 2 problems
   CONSENSUS_SECURITY_PARAM  NR-PLAN-ENVIRONMENT
     CONSENSUS_SECURITY_PARAM is "ten"
-    It must be a whole number from 1; unset it for the default.
+    It must be a whole number of at least 1; unset it for the default.
   NOMOS_RUN_SEED  NR-PLAN-ENVIRONMENT
     NOMOS_RUN_SEED is "1", but LOGOS_BLOCKCHAIN_RUN_SEED, which means the same, is "2"
     Unset one of them.`,
@@ -437,7 +437,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   NOMOS_RUN_DEPLOYER  NR-PLAN-UNKNOWN
     there is no backend "docker"
-    There are local, compose, k8s, sim.`,
+    Available: local, compose, k8s, sim.`,
   },
   {
     what: "a fractional number of nodes in the demo",
@@ -446,7 +446,7 @@ const REFUSALS: readonly Refusal[] = [
     says: `error NR-PLAN-REFUSED: the environment was refused: 1 problem
   NOMOS_DEMO_VALIDATORS  NR-PLAN-ENVIRONMENT
     NOMOS_DEMO_VALIDATORS is "1.5"
-    It must be a whole number from 0; unset it for the default.`,
+    It must be a whole number of at least 0; unset it for the default.`,
   },
   // Invalid uses of up, attach, task and doctor.
   {
@@ -477,7 +477,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an address of a node that the plan doesn't have",
     line: "attach ok.scenario.ts --node validator-1=http://127.0.0.1:1",
     says: `error NR-ATTACH-NETWORK: the plan has no node validator-1
-  The nearest is validator-0. It has validator-0.`,
+  The closest match is validator-0. It has validator-0.`,
   },
   {
     what: "attach with both --run and --seed",
@@ -495,7 +495,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown task",
     line: "task setup-circuit",
     says: `error NR-TASK-UNKNOWN: there is no task setup-circuit
-  The nearest is setup-circuits. nomos-run task --list shows all.`,
+  The closest match is setup-circuits. nomos-run task --list shows all tasks.`,
   },
   {
     what: "a task's option without its value",
@@ -507,13 +507,13 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown option of a task",
     line: "task doctor backedn=local",
     says: `error NR-TASK-OPTION: task doctor has no option backedn
-  The nearest is backend. It has backend.`,
+  The closest match is backend. It has backend.`,
   },
   {
     what: "an unknown option of a task, written as a flag",
     line: "task doctor --backedn=local",
     says: `error NR-CLI-OPTION: \`nomos-run task\` has no option --backedn
-  The nearest is --backend. \`nomos-run task --help\` lists all options.`,
+  The closest match is --backend. \`nomos-run task --help\` lists all options.`,
   },
   {
     what: "a task option given both as name=value and as a flag",
@@ -531,7 +531,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown flag of the task command",
     line: "task --lst",
     says: `error NR-CLI-OPTION: \`nomos-run task\` has no option --lst
-  The nearest is --list. \`nomos-run task --help\` lists all options.`,
+  The closest match is --list. \`nomos-run task --help\` lists all options.`,
   },
   {
     what: "a value that a task can't use",
@@ -546,7 +546,7 @@ const REFUSALS: readonly Refusal[] = [
     env: { LOGOS_BLOCKCHAIN_CIRCUITS_PLATFORM: "dos" },
     says: `error NR-TASK-OPTION: task setup-circuits can't use platform "dos": it must be one of linux-x86_64, linux-aarch64, macos-x86_64, macos-aarch64
   at LOGOS_BLOCKCHAIN_CIRCUITS_PLATFORM
-  platform is: system and processor they are for.`,
+  platform is: platform to download them for.`,
   },
   {
     what: "a missing tasks file",

@@ -51,7 +51,7 @@ test("a plan for a custom node kind forecasts no blocks and adds no chain expect
 });
 
 test("a custom node kind can't be used with chain features, the simulation or unsupported faults", () => {
-  const chain = "a blockchain, but nodes of the kind own have none";
+  const chain = "a blockchain, but own nodes have none";
   assert.deepEqual(
     refusals((own) => own.wallets(10).transactionsWith((txs) => txs.rate(1))),
     [
@@ -77,12 +77,12 @@ test("a custom node kind can't be used with chain features, the simulation or un
       .enableNodeControl()
       .chaosWith((chaos) => chaos.partition({ at: "1s", for: "1s", targets: one() }));
   assert.deepEqual(refusals(cut), [
-    "NR-PLAN-CAPABILITY the workload chaos needs link.partition, which the backend local leaves to the nodes, but nodes of the kind own can't do that",
+    "NR-PLAN-CAPABILITY the workload chaos needs link.partition, which the backend local leaves to the nodes, but own nodes can't do that",
   ]);
   assert.deepEqual(refusals(cut, "compose"), []);
   assert.deepEqual(
     refusals((own) => own, "sim"),
-    ["NR-SIM-NODE-KIND nodes of the kind own can't run on the backend sim, whose nodes are part of this program"],
+    ["NR-SIM-NODE-KIND own nodes can't run on the backend sim, which only runs embedded nodes"],
   );
 });
 
@@ -104,9 +104,6 @@ test("build() rejects an invalid node kind", () => {
       .withNodeKind(wrong as CustomNodeKind)
       .build();
   assert.throws(build({ name: "own" }), /NR-PLAN-VALUE\s+withNodeKind was given .* without render/);
-  assert.throws(
-    build({ ...kind, capabilities: ["link.delay"] }),
-    /"link.delay" can't be done to nodes of your own kind/,
-  );
+  assert.throws(build({ ...kind, capabilities: ["link.delay"] }), /"link.delay" is not supported for custom nodes/);
   assert.throws(build({ ...kind, name: "a b" }), /NR-PLAN-NAME/);
 });

@@ -142,7 +142,7 @@ const cases: readonly Case[] = [
     what: "more users than wallets",
     calls: [NODES, ".wallets(10)", ".transactionsWith((txs) => txs", "  .users(20))"],
     problems: [
-      ":6 NR-PLAN-WALLETS 20 users need as many wallets, but there are only 10 | Call wallets(20), or users(10).",
+      ":6 NR-PLAN-WALLETS 20 users need one wallet each, but there are only 10 | Call wallets(20), or users(10).",
     ],
   },
   {
@@ -235,7 +235,7 @@ const cases: readonly Case[] = [
       ".transactionsWith((txs) => txs.findLimit({ percentile: 95, within: '10s', from: 10, to: 10 }))",
     ],
     problems: [
-      ":5 NR-PLAN-VALUE the search needs a range, but goes from 10 to 10 transactions per block | Use a `to` above `from`.",
+      ":5 NR-PLAN-VALUE the search needs a range, but goes from 10 to 10 transactions per block | Make `to` larger than `from`.",
     ],
   },
   {
@@ -309,7 +309,7 @@ const cases: readonly Case[] = [
       "  .mix([{ users: 15, others: 100 }, { users: 10, self: 100 }]))",
     ],
     problems: [
-      ":6 NR-PLAN-WALLETS the groups of mix have 25 users, but only 20 wallets take part | Call users(25), or make the groups smaller.",
+      ":6 NR-PLAN-WALLETS the groups in mix(...) have 25 users, but only 20 wallets take part | Call users(25), or make the groups smaller.",
     ],
   },
   {

@@ -31,7 +31,7 @@ const CHAOS = [
 const PLAIN = [".topologyWith((t) => t.validators(2)", "  .slotDuration('1500ms'))"];
 
 const MISBEHAVIOURS =
-  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall; docs/embedded-node.md has their doses.";
+  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall. See docs/embedded-node.md for their options.";
 
 const cases: readonly Case[] = [
   {
@@ -58,8 +58,8 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(1, { dispersalTimeoutSecs: 20 }))",
     ],
     problems: [
-      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. docs/embedded-node.md says what they mean.",
-      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. docs/embedded-node.md says what they mean.",
+      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. See docs/embedded-node.md for all fields.",
+      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/embedded-node.md for all fields.",
     ],
   },
   {
@@ -178,7 +178,7 @@ const cases: readonly Case[] = [
     what: "faults and rates that the node kind doesn't support",
     settings: { nodeKind: "strict" },
     problems: [
-      ":7 NR-PLAN-BLOB-RATE 2 blobs per block are more than 2 channels can carry: each carries 0.15 a block, which allows 0.3 | Use channelRate(11), or blobRate(0.3).",
+      ":7 NR-PLAN-BLOB-RATE 2 blobs per block are more than 2 channels can carry: each carries 0.15 per block, which allows 0.3 | Use channelRate(11), or blobRate(0.3).",
       ":9 NR-PLAN-CAPABILITY the workload chaos needs node.restart, but the node kind strict can't do that | Use a node kind that can: reference.",
     ],
   },
@@ -205,7 +205,7 @@ const cases: readonly Case[] = [
     calls: PLAIN,
     settings: { nodeKind: "strict" },
     problems: [
-      ":4 NR-PLAN-SLOT the plan has slots of 1500 ms, but nodes of the kind strict need a multiple of 1000 ms | Use a slot of 2000 ms.",
+      ":4 NR-PLAN-SLOT the plan has slots of 1500 ms, but strict nodes need a multiple of 1000 ms | Use a slot of 2000 ms.",
     ],
   },
   {
@@ -213,7 +213,7 @@ const cases: readonly Case[] = [
     calls: [".topologyWith((t) => t.validators(2))"],
     settings: { nodeKind: "strict", profile: "fast" },
     problems: [
-      "--profile NR-PLAN-PROFILE the profile fast has slots of 250 ms, but nodes of the kind strict need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
+      "--profile NR-PLAN-PROFILE the profile fast has slots of 250 ms, but strict nodes need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
     ],
   },
   {
@@ -284,11 +284,11 @@ const cases: readonly Case[] = [
     problems: [
       ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? There are agreement, no-contradiction, no-unexpected-exit, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql.",
       ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? There are naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
-      `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 is about the metric mempool_pending, which no node shows | Did you mean tx_mempool_pending_items? There are ${METRIC_NAMES.join(", ")}.`,
-      ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s is about the metric writeMs, which reads doesn't declare | There are readMs, failures.",
-      ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 is about reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? There are reads, mute.",
-      ':11 NR-PLAN-EXPECTATION count(mute.failures) == 0 is about a metric of mute, which declares none | Give mute metrics: ["failures"].',
-      ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Have the plan judge transaction-inclusion too; it judges agreement, no-contradiction, no-unexpected-exit, coverage.",
+      `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? There are ${METRIC_NAMES.join(", ")}.`,
+      ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | There are readMs, failures.",
+      ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 refers to reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? There are reads, mute.",
+      ':11 NR-PLAN-EXPECTATION count(mute.failures) == 0 refers to a metric of mute, which declares no metrics | Add metrics: ["failures"] to mute.',
+      ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has agreement, no-contradiction, no-unexpected-exit, coverage.",
     ],
   },
   {
@@ -354,7 +354,7 @@ const cases: readonly Case[] = [
       "topology.nodes.executor-1.stake=0",
     ],
     problems: [
-      "--set consensus.slotMs=0 NR-PLAN-SLOT the plan has slots of 0 ms, but nodes of the kind reference need a multiple of 1 ms | Use a slot of 2000 ms.",
+      "--set consensus.slotMs=0 NR-PLAN-SLOT the plan has slots of 0 ms, but reference nodes need a multiple of 1 ms | Use a slot of 2000 ms.",
       "--set consensus.k=0.5 NR-PLAN-CONSENSUS the security parameter must be a whole number of at least 1, not 0.5 | Use 10, the default, or another whole number.",
       "--set consensus.f=1.5 NR-PLAN-CONSENSUS the active slot coefficient must be above 0 and at most 1, not 1.5 | Use 0.9, the default, or another number in that range.",
       "--set workloads.data-availability.options.pipeline=0 NR-PLAN-VALUE pipeline is 0 | pipeline must be at least 1.",
@@ -371,8 +371,8 @@ const cases: readonly Case[] = [
       "workloads.data-availability.options.blobRate=9",
     ],
     problems: [
-      "--set workloads.transactions.options.users=51 NR-PLAN-WALLETS 51 users need as many wallets, but there are only 50 | Call wallets(51), or users(50).",
-      "--set workloads.data-availability.options.blobRate=9 NR-PLAN-BLOB-RATE 9 blobs per block are more than 2 channels can carry: at most 4 messages of each may wait for a block, which allows 4.06 over 45 slots | Use channelRate(4), or blobRate(4.06).",
+      "--set workloads.transactions.options.users=51 NR-PLAN-WALLETS 51 users need one wallet each, but there are only 50 | Call wallets(51), or users(50).",
+      "--set workloads.data-availability.options.blobRate=9 NR-PLAN-BLOB-RATE 9 blobs per block are more than 2 channels can carry: each can have at most 4 pending messages, which allows 4.06 over 45 slots | Use channelRate(4), or blobRate(4.06).",
       "--set workloads.2.options.restart.minDelayMs=25s NR-PLAN-DELAYS minDelay 25s is longer than maxDelay 20s | Use a minDelay of at most 20s, or a maxDelay of at least 25s.",
     ],
   },
@@ -382,7 +382,7 @@ const cases: readonly Case[] = [
     settings: { nodeKind: "strict" },
     env: { CONSENSUS_SLOT_TIME: "0.5" },
     problems: [
-      "CONSENSUS_SLOT_TIME NR-PLAN-SLOT the plan has slots of 500 ms, but nodes of the kind strict need a multiple of 1000 ms | Use a slot of 1000 ms.",
+      "CONSENSUS_SLOT_TIME NR-PLAN-SLOT the plan has slots of 500 ms, but strict nodes need a multiple of 1000 ms | Use a slot of 1000 ms.",
     ],
   },
   {

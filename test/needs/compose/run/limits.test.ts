@@ -35,7 +35,10 @@ test("a run passes with low bandwidth and tight container limits", (t) =>
     const { runId, inventory } = readReport(folder);
     const seen = readEvents(folder).flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
     assert.equal(seen.length, 1);
-    assert.match(seen[0] ?? "", /^\d+ packets came to 6 lines, which carried [\d.]+ kB; they had to wait \d+ times$/);
+    assert.match(
+      seen[0] ?? "",
+      /^\d+ packets crossed 6 rate-limited links, which carried [\d.]+ kB; they were queued \d+ times$/,
+    );
     t.diagnostic(seen[0] ?? "");
     assert.equal(inventory.created, inventory.removed);
     await nothingLeft(runId, SOON_GONE_MS);

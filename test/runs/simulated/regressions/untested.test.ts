@@ -37,7 +37,7 @@ test("reports skipped faults with the reason, and is inconclusive if most are sk
   const few = await coverageOf(killing(most));
   assert.equal(few.verdict, "inconclusive");
   const [, skipped, of, percent] =
-    /^coverage: (\d+) of (\d+) planned faults were skipped .*; at most 50 % may be, unless .*maxSkippedPercent=(\d+)/.exec(
+    /^coverage: (\d+) of (\d+) planned faults were skipped .*; at most 50 % may be skipped, unless .*maxSkippedPercent=(\d+)/.exec(
       few.why,
     ) ?? [];
   assert.ok(Number(skipped) > Number(of) / 2, few.why);
@@ -68,7 +68,7 @@ const OUTAGES: Readonly<Record<string, { readonly workload: CustomWorkload; read
       (control, node, signal) => control.kill(node, signal),
       (control, node, signal) => control.start(node, signal),
     ),
-    says: /no node was up for 2\d(\.\d)?s, from 15\.\ds on.*: validator-2, the last, ended: SIGKILL/,
+    says: /no node was up for 2\d(\.\d)?s, from 15\.\ds on.*: the last node, validator-2, ended: SIGKILL/,
   },
   "all are stopped for good": {
     workload: toAll((control, node, signal) => control.stop(node, signal)),
@@ -79,7 +79,7 @@ const OUTAGES: Readonly<Record<string, { readonly workload: CustomWorkload; read
       (control, node, signal) => control.pause(node, signal),
       (control, node, signal) => control.resume(node, signal),
     ),
-    says: /no node was up for 2\d(\.\d)?s, .*: validator-2, the last, was paused/,
+    says: /no node was up for 2\d(\.\d)?s, .*: the last node, validator-2, was paused/,
   },
   "every link is cut": {
     workload: {
@@ -103,7 +103,7 @@ for (const [what, { workload, says }] of Object.entries(OUTAGES)) {
     const written = () => network("outage", 3).withWorkload(workload).expectConsensusLiveness().withRunDuration("50s");
     const { verdict, why, findings, liveness } = await coverageOf(written());
     assert.equal(verdict, "inconclusive", why);
-    if (what !== "every link is cut") assert.match(liveness, /; in \d+ slots no node could make one$/);
+    if (what !== "every link is cut") assert.match(liveness, /; in \d+ slots no node could make a block$/);
     assert.match(findings[0] ?? "", says);
     const enough = /--set expectations\.coverage\.options\.maxOutageMs=(\d+s)/.exec(why)?.[1] as `${number}s`;
     const allowed = await coverageOf(written().expect("coverage", { maxOutage: enough }));

@@ -14,7 +14,7 @@ function onFullDisk(t: TestContext, args: readonly string[]) {
 }
 
 const TOLD =
-  /error NR-HOST-DISK-FULL: the disk is full: standard output can't be written \(ENOSPC\)\n {2}Free some space, or name another place\.\n$/;
+  /error NR-HOST-DISK-FULL: the disk is full: standard output can't be written \(ENOSPC\)\n {2}Free some space, or choose another path\.\n$/;
 
 describe("standard output on a full disk", {
   skip: !existsSync("/dev/full") && "has no /dev/full",

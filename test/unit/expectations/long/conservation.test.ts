@@ -50,16 +50,16 @@ test("names the node and the wallet of a wrong balance", () => {
   assert.equal(judgement.outcome, "failed");
   assert.match(
     judgement.findings[0] ?? "",
-    /^validator-1 reports 141 tokens for wallet-user-1 at block b1, .* leave 140$/,
+    /^validator-1 reports 141 tokens for wallet-user-1 at block b1, .* add up to 140$/,
   );
 });
 
 test("names the block of a double spend or of newly created value", () => {
   const twice = judge(recorded({ more: transfer("tx2", "n0", [["n4", "a", 100]]) }));
   assert.equal(twice.outcome, "failed");
-  assert.match(twice.findings[0] ?? "", /transaction tx2 in block b2 .* spends note n0, which tx1 had spent/);
+  assert.match(twice.findings[0] ?? "", /transaction tx2 in block b2 .* spends note n0, which tx1 had already spent/);
   const made = judge(recorded({ more: transfer("tx2", "n2", [["n4", "a", 61]]) }));
-  assert.match(made.findings[0] ?? "", /transaction tx2 in block b2 .* turns 60 into 61/);
+  assert.match(made.findings[0] ?? "", /transaction tx2 in block b2 .* has inputs of 60 but outputs of 61/);
   assert.equal(made.figures.endTokens, "201");
 });
 

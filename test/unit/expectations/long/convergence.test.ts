@@ -69,7 +69,7 @@ test("names a node on a separate branch, and its block", () => {
   const judgement = judge(recording.closed(40, 20));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.summary, /validator-2; at most 10s allowed/);
-  assert.match(judgement.findings[0] ?? "", /validator-2 was apart at height \d+ on block x\d+/);
+  assert.match(judgement.findings[0] ?? "", /validator-2 had not converged: it was at height \d+ on block x\d+/);
 });
 
 test("fails when a node is on the common chain but far behind", () => {
@@ -133,7 +133,7 @@ test("names a healthy node only when it lags by more than the limit", () => {
   assert.match(judgement.summary, /^validator-2 fell behind without a fault: up to 8.7 slots behind/);
   assert.match(
     judgement.findings[0] ?? "",
-    /^validator-2 was 8.7 slots behind: others showed height 33 at 66.5s, but it had not by the end of the window/,
+    /^validator-2 was 8.7 slots behind: the others reached height 33 at 66.5s, but it had not by the end of the window/,
   );
   assert.equal(judgement.limits["lagMs"], 10_400);
   assert.equal(judge(lagging(4)).outcome, "passed");

@@ -56,7 +56,7 @@ test("is inconclusive in a short window, or when headers don't show the leader",
     /too short to tell whether validator-0, validator-1, validator-2 and validator-3 ever lead/,
   );
   const anonymous = judge(chain(200, () => undefined));
-  assert.match(anonymous.summary, /199 of 199 blocks don't show who led/);
+  assert.match(anonymous.summary, /199 of 199 blocks don't name their leader/);
 });
 
 test("widens the limits for slots in which nodes were down", () => {

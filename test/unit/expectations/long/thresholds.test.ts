@@ -70,7 +70,7 @@ test("limits nodes' metrics, and names the node that exceeds a limit", () => {
 test("is inconclusive when a node lacks a metric", () => {
   const judgement = judge("max(pending)", "<=", 9, ["validator-0"]);
   assert.equal(judgement.outcome, "inconclusive");
-  assert.match(judgement.summary, /validator-0 did not show it/);
+  assert.match(judgement.summary, /validator-0 did not report it/);
 });
 
 test("limits figures of other expectations, and lists them when the name is unknown", () => {
@@ -176,7 +176,7 @@ test("is inconclusive when the run lacks a value", async () => {
   assert.equal(
     judged.summary,
     [
-      "max(looks.failures) < 1: looks recorded none",
+      "max(looks.failures) < 1: looks recorded no samples",
       "own.word == 1: the figure is none",
       "own.evens > 1: the known figures are events, word",
       "max(resources.residentMiB) < 9: the backend doesn't report the nodes' resource use",
@@ -195,7 +195,7 @@ test("refuses undeclared metrics and samples that are not finite numbers", async
     (await simulate(recording(name, value, metrics), { seed: "7", profile: "fast" })).report.why;
   assert.match(
     await why("lokMs", 1, ["lookMs"]),
-    /ctx\.metric\("lokMs"\): looks declares no such metric. The nearest is lookMs\./,
+    /ctx\.metric\("lokMs"\): looks declares no such metric. The closest match is lookMs\./,
   );
   assert.match(await why("lookMs", 1), /looks declares no metrics; add metrics: \["lookMs"\]/);
   assert.match(

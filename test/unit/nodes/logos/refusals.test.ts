@@ -40,7 +40,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "half-second slots": [
     (r) => r.topologyWith((t) => t.slotDuration("500ms")),
-    "NR-PLAN-SLOT the plan has slots of 500 ms, but nodes of the kind logos need a multiple of 1000 ms | Use a slot of 1000 ms.",
+    "NR-PLAN-SLOT the plan has slots of 500 ms, but logos nodes need a multiple of 1000 ms | Use a slot of 1000 ms.",
   ],
   "too many wallets": [
     (r) => r.wallets(250),
@@ -60,7 +60,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "a fault that targets the leader": [
     (r) => r.enableNodeControl().chaosWith((chaos) => chaos.kill({ at: "10s", for: "10s", targets: leaders() })),
-    "NR-PLAN-NODE-KIND leaders() can't find its targets: blocks of the kind logos don't show who made them | Use one(), or name the nodes.",
+    "NR-PLAN-NODE-KIND leaders() can't find its targets: the blocks of logos nodes don't show who made them | Use one(), or name the nodes.",
   ],
   "an expectation about fees": [
     (r) => r.expectConservation(),
@@ -81,7 +81,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "invalid transactions": [
     (r) => r.wallets(20).transactionsWith((txs) => txs.rate(1).invalid({ percent: 10 })),
-    "NR-PLAN-NODE-KIND nodes of the kind logos make the transactions themselves, so none can be invalid | Remove invalid(...).",
+    "NR-PLAN-NODE-KIND logos nodes build the transactions themselves, so invalid ones can't be sent | Remove invalid(...).",
   ],
   "a search for the highest rate": [
     (r) =>
@@ -89,7 +89,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
         .wallets(60)
         .transactionsWith((txs) => txs.findLimit({ from: 1, to: 3, percentile: 95, within: "10s" }))
         .withRunDuration("2h"),
-    "NR-PLAN-NODE-KIND findLimit can't search with nodes of the kind logos: they make the transactions themselves | Use stages([...]) with rising rates.",
+    "NR-PLAN-NODE-KIND findLimit doesn't work with logos nodes, because they build the transactions themselves | Use stages([...]) with rising rates.",
   ],
   "too few wallets": [
     (r) => r.wallets(20).transactionsWith((txs) => txs.rate(4)),
@@ -109,7 +109,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "too few notes for inscriptions": [
     (r) => r.wallets(245).inscriptionsWith((messages) => messages.rate(3)),
-    "NR-PLAN-TX-RATE 3 inscriptions per block need 18 notes that pay for them, but the nodes have only 6 | Use a rate of at most 1 per block, or fewer wallets: they leave room for more notes.",
+    "NR-PLAN-TX-RATE 3 inscriptions per block need 18 notes to pay their fees, but the nodes have only 6 | Use a rate of at most 1 per block, or use fewer wallets to leave room for more notes.",
   ],
   "a single inscription": [
     (r) => r.inscriptionsWith((messages) => messages.rate(0.01)),
@@ -125,7 +125,7 @@ test("rejects the fast profile for real nodes", () => {
   assert.deepEqual(
     refusals((r) => r, "fast"),
     [
-      "NR-PLAN-PROFILE the profile fast has slots of 250 ms, but nodes of the kind logos need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
+      "NR-PLAN-PROFILE the profile fast has slots of 250 ms, but logos nodes need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
     ],
   );
 });

@@ -51,7 +51,7 @@ test("rejects a pause long enough to isolate a node permanently", () => {
   assert.equal(planWith("pause", "8s").nodeKind, "nomos");
   assert.equal(
     refusalOf(() => planWith("pause", "9s")),
-    "the pause lasts 9s, but nodes of the kind nomos can lose their peers for good after 8s",
+    "the pause lasts 9s, but nomos nodes can lose their peers for good after 8s",
   );
 });
 

@@ -120,7 +120,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "a report in a missing folder",
     line: "ok.scenario.ts --reporter junit=locked/no/report.xml",
     says: `error NR-HOST-WRITE: DIR/locked/no/report.xml can't be written: ENOENT: no such file or directory, open 'DIR/locked/no/report.xml'
-  Check that the folder exists and is writable, or name another place.`,
+  Check that the folder exists and is writable, or choose another path.`,
     code: 3,
   },
   {
@@ -129,7 +129,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --node-kind  NR-PLAN-UNKNOWN
     there is no node kind "__proto__"
-    There are reference, logos, nomos.`,
+    Available: reference, logos, nomos.`,
   },
   {
     what: "a backend named constructor",
@@ -137,18 +137,18 @@ export const LINE_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --deployer  NR-PLAN-UNKNOWN
     there is no backend "constructor"
-    There are local, compose, k8s, sim.`,
+    Available: local, compose, k8s, sim.`,
   },
   {
     what: "a plan named __proto__",
     line: "ok.scenario.ts#__proto__",
-    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts exports no __proto__
+    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts has no export named __proto__
   It exports only its default plan.`,
   },
   {
     what: "a plan with an empty name",
     line: "ok.scenario.ts#",
-    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts# names no plan after its #
+    says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts# has no plan name after the #
   Write ok.scenario.ts#NAME, or ok.scenario.ts for the default plan.`,
   },
   {
@@ -226,7 +226,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   {
     what: "a file that is neither TypeScript nor JavaScript",
     line: "/etc/ld.so.conf",
-    says: `error NR-HOST-SCENARIO-FILE: /etc/ld.so.conf doesn't have the name of a TypeScript or JavaScript file
+    says: `error NR-HOST-SCENARIO-FILE: /etc/ld.so.conf doesn't have a TypeScript or JavaScript extension
   Name a scenario NAME.scenario.ts.`,
   },
   {
@@ -287,7 +287,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the environment was refused: 1 problem
   CONSENSUS_SECURITY_PARAM  NR-PLAN-ENVIRONMENT
     CONSENSUS_SECURITY_PARAM is "1.5"
-    It must be a whole number from 1; unset it for the default.`,
+    It must be a whole number of at least 1; unset it for the default.`,
   },
   {
     what: "a variable with an unknown profile",
@@ -320,6 +320,6 @@ export const LINE_ROWS: readonly OddInput[] = [
     It must be a number above 0 and at most 1; unset it for the default.
   CONSENSUS_SECURITY_PARAM  NR-PLAN-ENVIRONMENT
     CONSENSUS_SECURITY_PARAM is "__proto__"
-    It must be a whole number from 1; unset it for the default.`,
+    It must be a whole number of at least 1; unset it for the default.`,
   },
 ];

@@ -13,8 +13,8 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     line: "async.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/async.scenario.ts:3  NR-PLAN-VALUE
-    topologyWith was given an async function, and a plan can't wait for it
-    Await outside, before the scenario is built.`,
+    topologyWith was given an async function, but builder calls must be synchronous
+    Await the result before you build the scenario.`,
   },
   {
     what: "BigInt counts",
@@ -22,7 +22,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan 7n was refused: 3 problems
   DIR/bigint.scenario.ts:2  NR-PLAN-NAME
     scenario(7n): 7n is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
   DIR/bigint.scenario.ts:3  NR-PLAN-COUNT
     validators(3n): 3n is not a whole number from 0 to 65000
     Write a whole number from 0 to 65000.
@@ -37,7 +37,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   at DIR/binary.scenario.ts:1:1
     1 | \\u0000\\u0001\\u0002\\u007fELF
       | ^
-  Correct the file; an editor with TypeScript marks the place.`,
+  Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
     what: "files that import each other",
@@ -63,7 +63,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     A workload has a name and start(ctx).
   DIR/class.scenario.ts:5  NR-PLAN-NAME
     withWorkload: 5 is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
   DIR/class.scenario.ts:6  NR-PLAN-VALUE
     withExpectation: an object is not an expectation
     An expectation has a name and judge(evidence).`,
@@ -81,10 +81,10 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "a\\u0000b" was refused: 2 problems
   DIR/control.scenario.ts:2  NR-PLAN-NAME
     scenario("a\\u0000b"): "a\\u0000b" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
   DIR/control.scenario.ts:4  NR-PLAN-NAME
     withWorkload: "a\\u001b[31mred\\n" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.`,
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
   {
     what: "an export of undefined",
@@ -121,7 +121,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "" was refused: 1 problem
   DIR/empty-name.scenario.ts:2  NR-PLAN-NAME
     scenario(""): "" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.`,
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
   {
     what: "an enum instead of a plan",
@@ -134,8 +134,8 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     line: "fault.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/fault.scenario.ts:5  NR-PLAN-VALUE
-    kill targets: an array is not a choice of nodes
-    Write a node's name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() of "nomos-run".`,
+    kill targets: an array is not a valid set of targets
+    Write a node's name, a list of names, or one(), minority(), majority(), share(1 / 3), all() or leaders() from "nomos-run".`,
   },
   {
     what: "a function instead of a plan",
@@ -161,15 +161,15 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   at DIR/json.scenario.ts:1:9
     1 | { "name": "json" }
       |         ^
-  Correct the file; an editor with TypeScript marks the place.`,
+  Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
     what: "unknown nodes and states",
     line: "log-node.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 3 problems
   DIR/log-node.scenario.ts:5  NR-PLAN-COUNT
-    sometimes("constructor") fork: NaN is not a whole number from 2
-    Write a whole number from 2.
+    sometimes("constructor") fork: NaN is not a whole number of at least 2
+    Write a whole number of at least 2.
   DIR/log-node.scenario.ts:6  NR-PLAN-VALUE
     sometimes("x") names several states
     Give one of fork, nodeBehind, mempool.
@@ -183,7 +183,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..." was refused: 1 problem
   DIR/long-name.scenario.ts:2  NR-PLAN-NAME
     scenario("xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..."): "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx..." is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.`,
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
   {
     what: "an unknown method",
@@ -203,7 +203,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     withWorkload("b") metrics: "x y" is not a name
     Write a list such as ["readMs", "failures"].
   DIR/metrics.scenario.ts:6  NR-PLAN-NAME
-    withWorkload("c") metrics: "x" is in it twice
+    withWorkload("c") metrics: "x" is listed twice
     Write a list such as ["readMs", "failures"].
   DIR/metrics.scenario.ts:7  NR-PLAN-NAME
     withWorkload("d") metrics: undefined is not a name
@@ -214,7 +214,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     line: "missing-package.scenario.ts",
     says: `error NR-HOST-SCENARIO-IMPORT: there is no module "lodash"
   at DIR/missing-package.scenario.ts:1
-  No package.json above it asks for lodash, and no paths in tsconfig.json map it. Add the alias, or install the package if you trust its author.`,
+  No package.json lists lodash, and tsconfig.json has no path alias for it. Add the alias, or install the package if you trust its author.`,
   },
   {
     what: "NaN and infinite numbers",
@@ -236,7 +236,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan undefined was refused: 1 problem
   DIR/no-name.scenario.ts:2  NR-PLAN-NAME
     scenario(undefined): undefined is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.`,
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
   {
     what: "invalid node indexes",
@@ -293,13 +293,13 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 5 problems
   DIR/proto.scenario.ts:4  NR-PLAN-EXPECTATION
     expect("__proto__"): there is no such expectation
-    There are agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
   DIR/proto.scenario.ts:5  NR-PLAN-EXPECTATION
     expect("constructor"): there is no such expectation
-    There are agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
   DIR/proto.scenario.ts:6  NR-PLAN-EXPECTATION
     without("toString"): there is no such expectation
-    There are agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
+    Available: agreement, coverage, data-availability, divergence, fault-recovery, liveness, no-contradiction, no-unexpected-exit, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql, thresholds.
   DIR/proto.scenario.ts:7  NR-PLAN-OPTION
     expect("liveness") has no option "__proto__"
     Options: falseAlarm, power.
@@ -313,7 +313,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 2 problems
   DIR/protoname.scenario.ts:4  NR-PLAN-NAME
     withWorkload: "__proto__" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.
   DIR/protoname.scenario.ts:6  NR-PLAN-DUPLICATE
     the workload constructor needs a unique name: another workload has the same name
     Give it another name, such as my-constructor.`,
@@ -374,7 +374,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   at DIR/twice.scenario.ts:3:8
     3 | export default scenario("b").build();
       |        ^
-  Correct the file; an editor with TypeScript marks the place.`,
+  Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
     what: "a name with a right-to-left override",
@@ -382,6 +382,6 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     says: `error NR-PLAN-REFUSED: the plan "\\u202egnp.exe" was refused: 1 problem
   DIR/unicode.scenario.ts:2  NR-PLAN-NAME
     scenario("\\u202egnp.exe"): "\\u202egnp.exe" is not a name
-    A name has 1 to 63 letters, digits, dashes and underscores, a letter or digit first.`,
+    A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
 ];

@@ -79,8 +79,8 @@ test("a window that is too short is inconclusive, and names a sufficient length"
   assert.equal(judged.outcome, "inconclusive");
   assert.equal(
     judged.summary,
-    "13 blocks in 15 slots, at least 6 needed; longest gap 1 slot, at most 6 allowed; too short to tell: such windows " +
-      "catch 26.1 % of the chains at half speed, but 95 % are required; a window of 38 slots is long enough",
+    "13 blocks in 15 slots, at least 6 needed; longest gap 1 slot, at most 6 allowed; too short to tell: this window " +
+      "detects a chain at half speed with a probability of 26.1 %, but 95 % is required; a window of 38 slots is long enough",
   );
   const none = judgeLiveness({ window: { fromSlot: 5, toSlot: 4 }, blocks: [], occupancy: () => 0.9 });
   assert.equal(none.outcome, "inconclusive");
@@ -98,7 +98,7 @@ test("a chain with unseen blocks is inconclusive", () => {
   const judged = judgeLiveness({ window: { fromSlot: 0, toSlot: 59 }, blocks: seen, occupancy: () => 0.9 });
   assert.equal(judged.outcome, "inconclusive");
   assert.equal(judged.figures.blocks, 60);
-  assert.deepEqual(judged.findings, ["10 blocks made in slots 20 to 29 not seen by any observer"]);
+  assert.deepEqual(judged.findings, ["10 blocks made in slots 20 to 29 went unseen by every observer"]);
   const late = judgeLiveness({ window: { fromSlot: 15, toSlot: 59 }, blocks: seen, occupancy: () => 0.9 });
   assert.equal(late.figures.blocks, 45);
   const within = judgeLiveness({ window: { fromSlot: 25, toSlot: 59 }, blocks: seen, occupancy: () => 0.9 });
