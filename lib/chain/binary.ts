@@ -10,10 +10,7 @@ import type { Block, Commitments, Header, Hex32, LedgerTx, MantleTx, Op, OpProof
  * again. All errors are CodedError NR-CHAIN-DECODE with the position.
  */
 
-/**
- * Reads little-endian values from a byte string. Every method except `end` throws CodedError NR-CHAIN-DECODE if there
- * are too few bytes.
- */
+/** Reads little-endian values from a byte string. Throws CodedError NR-CHAIN-DECODE if there are too few bytes. */
 export class Reader {
   readonly #bytes: Uint8Array;
   readonly #view: DataView;
@@ -46,7 +43,7 @@ export class Reader {
   /** Reads a u64 that a number can hold exactly. */
   safeInteger(): number {
     const value = this.u64();
-    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw this.fault(`${value} is beyond 2^53`);
+    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw this.fault(`${value} exceeds 2^53`);
     return Number(value);
   }
 
@@ -95,36 +92,13 @@ function decode<T>(bytes: Uint8Array, what: string, read: (input: Reader) => T):
   return value;
 }
 
-/** Encodes a transaction without proofs: the bytes that its hash covers. */
-export function encodeMantleTx(tx: MantleTx): Uint8Array {
-  return writeMantleTx(new Writer(), tx).finish();
-}
-
-/** Decodes a transaction without proofs. @throws CodedError NR-CHAIN-DECODE */
-export function decodeMantleTx(bytes: Uint8Array): MantleTx {
-  return decode(bytes, "transaction", readMantleTx);
-}
-
-/**
- * Encodes a transaction with its proofs. @throws CodedError NR-CHAIN-ENCODE for the genesis transaction, which has none
- */
+/** @throws CodedError NR-CHAIN-ENCODE for the genesis transaction, which has no proofs */
 export function encodeSignedTx(signed: SignedTx): Uint8Array {
   return writeSignedTx(new Writer(), signed).finish();
 }
 
-/** Decodes a transaction with its proofs. @throws CodedError NR-CHAIN-DECODE */
 export function decodeSignedTx(bytes: Uint8Array): SignedTx {
   return decode(bytes, "signed transaction", readSignedTx);
-}
-
-/** Encodes a header: the bytes that its id covers. */
-export function encodeHeader(header: Header): Uint8Array {
-  return writeHeader(new Writer(), header).finish();
-}
-
-/** Decodes a header. @throws CodedError NR-CHAIN-DECODE */
-export function decodeHeader(bytes: Uint8Array): Header {
-  return decode(bytes, "header", readHeader);
 }
 
 /** Encodes a block: header, signature, u16 count and the signed transactions. */
@@ -134,7 +108,7 @@ export function encodeBlock(block: Block): Uint8Array {
   return out.finish();
 }
 
-/** Decodes a block and computes its id. @throws CodedError NR-CHAIN-DECODE */
+/** Decodes a block and computes its id. */
 export function decodeBlock(bytes: Uint8Array): Block {
   return decode(bytes, "block", (input) => {
     const header = readHeader(input);
@@ -152,10 +126,7 @@ export function encodeShare(share: Share): Uint8Array {
   return out.u32(share.column.length).bytes(share.column).finish();
 }
 
-/**
- * Decodes a share and computes its blob id. `verifyShare` checks whether it belongs to the blob. @throws CodedError
- * NR-CHAIN-DECODE
- */
+/** Decodes a share and computes its blob id. Use `verifyShare` to check that it really belongs to that blob. */
 export function decodeShare(bytes: Uint8Array): Share {
   return decode(bytes, "share", (input) => {
     const commitments = readCommitments(input);

@@ -8,10 +8,7 @@ import { createBLAKE2b, type IHasher } from "hash-wasm";
  */
 let compiled: IHasher | undefined;
 
-/**
- * Resolves with true once hash-wasm is in use; with false if WebAssembly is unavailable, in which case noble remains in
- * use.
- */
+/** Resolves to true once hash-wasm is in use, or to false if WebAssembly is unavailable. */
 export const fastBlake2b: Promise<boolean> = createBLAKE2b(256).then(
   (hasher) => {
     compiled = hasher;
@@ -20,7 +17,6 @@ export const fastBlake2b: Promise<boolean> = createBLAKE2b(256).then(
   () => false,
 );
 
-/** Returns the BLAKE2b-256 digest. */
 export function blake2b256(bytes: Uint8Array): Uint8Array {
   return compiled ? compiled.init().update(bytes).digest("binary") : blake2b(bytes, { dkLen: 32 });
 }

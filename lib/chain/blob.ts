@@ -4,11 +4,10 @@ import { Writer } from "./encoding.ts";
 import { depthOf, merklePaths, rootFromPath } from "./merkle.ts";
 import { MAX_COLUMNS, parityColumn, restoreData } from "./reed-solomon.ts";
 import { blobId } from "./suite.ts";
-import type { BlobId, Check, Commitments, Hex32, Share } from "./types.ts";
+import { type BlobId, type Check, type Commitments, type Hex32, invalid, type Share } from "./types.ts";
 
 /**
- * Largest blob in bytes: 2.8 MiB. JSON needs 3.57 bytes per byte of a blob, and a node accepts HTTP bodies of up to 10
- * MiB.
+ * The maximum blob size, 2.8 MiB. Each byte takes 3.57 bytes of JSON, and a node accepts HTTP bodies of up to 10 MiB.
  */
 export const MAX_BLOB_BYTES = Math.floor(2.8 * 2 ** 20);
 
@@ -31,13 +30,8 @@ export function encodeBlob(data: Uint8Array, shares: number, needed: number): En
     });
   }
   if (!isLayout(shares, needed)) {
-    throw new CodedError(
-      "NR-CHAIN-BLOB-LAYOUT",
-      `a blob can't be encoded into ${shares} shares with ${needed} needed to recover it`,
-      {
-        hint: `Choose 1 <= needed <= shares <= ${MAX_COLUMNS}.`,
-      },
-    );
+    const message = `a blob can't be encoded into ${shares} shares with ${needed} needed to recover it`;
+    throw new CodedError("NR-CHAIN-BLOB-LAYOUT", message, { hint: `Choose 1 <= needed <= shares <= ${MAX_COLUMNS}.` });
   }
   const columns = columnsOf(data, shares, needed);
   const { root, paths } = commit(columns);
@@ -54,21 +48,18 @@ export function encodeBlob(data: Uint8Array, shares: number, needed: number): En
 export function verifyShare(share: Share): Check {
   const { commitments, index, column } = share;
   const { shares, needed, size } = commitments;
-  if (!isLayout(shares, needed)) return { ok: false, reason: `${needed} of ${shares} shares is not a valid layout` };
-  if (blobId(commitments) !== share.blob) return { ok: false, reason: "the commitments don't match the blob id" };
+  if (!isLayout(shares, needed)) return invalid(`${needed} of ${shares} shares is not a valid layout`);
+  if (blobId(commitments) !== share.blob) return invalid("the commitments don't match the blob id");
   if (!Number.isInteger(index) || index < 0 || index >= shares) {
-    return { ok: false, reason: `share ${index} of ${shares} does not exist` };
+    return invalid(`share ${index} of ${shares} does not exist`);
   }
   if (size < 1 || size > MAX_BLOB_BYTES || column.length !== Math.ceil(size / needed)) {
-    return {
-      ok: false,
-      reason: `column ${index} has ${column.length} bytes, which doesn't match a blob of ${size} bytes`,
-    };
+    return invalid(`column ${index} has ${column.length} bytes, which doesn't match a blob of ${size} bytes`);
   }
-  if (share.path.length !== depthOf(shares)) return { ok: false, reason: "the column's path has the wrong length" };
+  if (share.path.length !== depthOf(shares)) return invalid("the column's path has the wrong length");
   const path = share.path.map((node) => hexToBytes(node));
   if (bytesToHex(rootFromPath(leafOf(index, column), index, path)) !== commitments.root) {
-    return { ok: false, reason: `column ${index} doesn't match the blob's commitments` };
+    return invalid(`column ${index} doesn't match the blob's commitments`);
   }
   return { ok: true };
 }
@@ -83,8 +74,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
   const first = shares[0];
   if (!first) throw tooFew(0, undefined);
   for (const share of shares) {
-    const check =
-      share.blob === first.blob ? verifyShare(share) : { ok: false as const, reason: "it belongs to another blob" };
+    const check = share.blob === first.blob ? verifyShare(share) : invalid("it belongs to another blob");
     if (check.ok) continue;
     throw new CodedError("NR-CHAIN-SHARE-INVALID", `share ${share.index} of blob ${first.blob}: ${check.reason}`, {
       hint: "Ask another holder for the share; the one that served it is faulty.",
@@ -120,8 +110,7 @@ function isLayout(shares: number, needed: number): boolean {
 }
 
 /**
- * Returns all columns of a blob: its data in `needed` columns of equal length, the last padded with zeros, then the
- * parity.
+ * Splits the data into `needed` columns of equal length, padding the last with zeros, and appends the parity columns.
  */
 function columnsOf(data: Uint8Array, shares: number, needed: number): Uint8Array[] {
   const length = Math.ceil(data.length / needed);

@@ -9,7 +9,7 @@ export interface DerivedWallet extends WalletKeys {
   readonly pk: NotePublicKey;
 }
 
-/** The wallets of a seed, created on demand because each costs a multiplication on the curve. */
+/** The wallets of a seed, created on demand because each costs a scalar multiplication. */
 export class DerivedWallets {
   readonly #seed: string;
   readonly #made: DerivedWallet[] = [];
@@ -18,7 +18,6 @@ export class DerivedWallets {
     this.#seed = seed;
   }
 
-  /** Returns the first `count` wallets. */
   first(count: number): readonly DerivedWallet[] {
     for (let index = this.#made.length; index < count; index++) {
       const secret = walletSecret(this.#seed, index);

@@ -31,15 +31,15 @@ export class EncodedTx implements SignedTx {
 }
 
 /**
- * Returns the JSON of {@link signedTxToJson} in UTF-8. A generator at its highest rate does little else. Most of the
- * JSON is the proof, which takes half the time if written as bytes instead of arrays of numbers.
+ * Returns the JSON of {@link signedTxToJson} as UTF-8. This is the traffic generator's hot path. Most of the JSON is
+ * the proof, and writing its digits directly takes half as long as serialising arrays of numbers.
  */
 export function encodeTx(signed: SignedTx): Uint8Array {
   if (signed instanceof EncodedTx) return signed.bytes;
   const { ledgerProof } = signed;
-  // All of it is ASCII, so a character is a byte. The last bracket is cut off because the proof follows.
+  // The text is ASCII, so each character is one byte. Drop the closing brace, because the proof is appended.
   const unproven = JSON.stringify(unprovenTxToJson(signed)).slice(0, -1);
-  const out = Buffer.allocUnsafe(unproven.length + PROOF_TEXT + MOST_DIGITS * ledgerProof.length);
+  const out = Buffer.allocUnsafe(unproven.length + PROOF_TEXT + MAX_BYTE_TEXT * ledgerProof.length);
   let at = out.write(unproven, 0, "latin1");
   at += out.write(',"ledger_tx_proof":{"pi_a":[', at, "latin1");
   at = writeNumbers(out, at, ledgerProof, 0, 32);
@@ -51,10 +51,10 @@ export function encodeTx(signed: SignedTx): Uint8Array {
   return out.subarray(0, at);
 }
 
-/** Space for the names around a proof, in bytes. */
+/** The bytes reserved for the field names and brackets around a proof. */
 const PROOF_TEXT = 64;
-/** Most characters for a byte in JSON, including its comma. */
-const MOST_DIGITS = 4;
+/** The maximum length of a byte in JSON, including its comma. */
+const MAX_BYTE_TEXT = 4;
 const [ZERO, COMMA] = [0x30, 0x2c];
 
 /** Writes bytes as comma-separated JSON numbers. @returns the position after them */

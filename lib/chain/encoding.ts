@@ -6,15 +6,14 @@ import type { Commitments, Header, Hex32, LedgerTx, MantleTx, Op, SignedTx } fro
  * `binary.ts` decodes them and adds the formats that are only sent.
  */
 
-/** Largest count that fits into the count byte of an ordinary transaction. */
+/** The maximum number of operations, inputs or outputs in a transaction: each count is encoded as one byte. */
 export const MAX_COUNT = 255;
 
 /** Opcodes of the operations that the embedded node supports. */
 export const OPCODE = { inscribe: 0x00, blob: 0x01 } as const;
 
-const U64_END = 2n ** 64n;
+export const U64_END = 2n ** 64n;
 const LOWER_HEX = /^[0-9a-f]*$/;
-const text = new TextEncoder();
 
 /** Appends little-endian values to a growing buffer. */
 export class Writer {
@@ -73,7 +72,7 @@ export class Writer {
     return this.u8(length);
   }
 
-  /** Starts again at the beginning, in the same memory. */
+  /** Empties the writer but keeps its buffer. */
   reset(): this {
     this.#length = 0;
     return this;
@@ -122,16 +121,10 @@ function unencodable(what: string): CodedError {
 }
 
 /** The integer type of list counts. Only the genesis transaction needs more than a byte. */
-export type CountWidth = "u8" | "u32";
+type CountWidth = "u8" | "u32";
 
 function writeCount(out: Writer, length: number, what: string, width: CountWidth): Writer {
   return width === "u8" ? out.count(length, what) : out.u32(length);
-}
-
-/** Writes the opcode and payload of an operation. */
-function writeOp(out: Writer, op: Op): Writer {
-  out.u8(OPCODE[op.type]);
-  return writeOpPayload(out, op);
 }
 
 /** Writes an operation without its opcode: the bytes that a message id covers. */
@@ -145,7 +138,6 @@ export function writeOpPayload(out: Writer, op: Op): Writer {
   return out.id(op.parent).id(op.signer);
 }
 
-/** Writes inputs and outputs. */
 export function writeLedgerTx(out: Writer, ledger: LedgerTx, width: CountWidth = "u8"): Writer {
   writeCount(out, ledger.inputs.length, "inputs", width);
   for (const input of ledger.inputs) out.id(input);
@@ -154,10 +146,9 @@ export function writeLedgerTx(out: Writer, ledger: LedgerTx, width: CountWidth =
   return out;
 }
 
-/** Writes operations, ledger transaction and gas prices. */
 export function writeMantleTx(out: Writer, tx: MantleTx, width: CountWidth = "u8"): Writer {
   writeCount(out, tx.ops.length, "operations", width);
-  for (const op of tx.ops) writeOp(out, op);
+  for (const op of tx.ops) writeOpPayload(out.u8(OPCODE[op.type]), op);
   return writeLedgerTx(out, tx.ledger, width).u64(tx.executionGasPrice).u64(tx.storageGasPrice);
 }
 
@@ -170,7 +161,7 @@ export function signedTxBytes({ tx, opProofs, ledgerProof }: SignedTx): number {
 }
 
 /** The start of a header's encoding: domain and version 1, "Bedrock". */
-export const HEADER_PREFIX = Uint8Array.of(...text.encode("BLOCK_ID_V1"), 0x01);
+export const HEADER_PREFIX = Uint8Array.of(...new TextEncoder().encode("BLOCK_ID_V1"), 0x01);
 
 /** Writes a header's fields in the order in which they are hashed and sent. */
 export function writeHeader(out: Writer, header: Header): Writer {

@@ -5,7 +5,7 @@ export const ORDER = 2n ** 252n + 27742317777372353535851937790883648493n;
 
 /** The values derived from an Ed25519 secret seed (RFC 8032, section 5.1.5). */
 export interface ExpandedSecret {
-  /** The factor that turns the base point into the public key. Not reduced. */
+  /** The secret scalar, not reduced modulo the group's order. */
   readonly scalar: bigint;
   /** The prefix for hashing nonces. */
   readonly prefix: Uint8Array;

@@ -22,10 +22,7 @@ export function genesisToJson(genesis: Genesis): GenesisJson {
   }));
 }
 
-/**
- * Reads a genesis from JSON. @throws CodedError NR-CHAIN-JSON for a wrong shape, NR-CHAIN-GENESIS if no network can
- * start from it
- */
+/** @throws CodedError NR-CHAIN-JSON for malformed JSON, NR-CHAIN-GENESIS if no network can start from this genesis */
 export function genesisFromJson(json: unknown): Genesis {
   const { tx, leader_keys } = readJson(schema, json, "genesis");
   return genesisOf(tx, leader_keys);

@@ -1,6 +1,7 @@
 import { Map as ImmutableMap, Set as ImmutableSet } from "immutable";
 import { CodedError } from "../core/errors.ts";
 import { getOrMake } from "../core/get-or-make.ts";
+import { U64_END } from "./encoding.ts";
 import { isSoundKey } from "./keys.ts";
 import { channelAfter, type LedgerState } from "./ledger.ts";
 import { genesisHashes, headerId, noteId, notePk } from "./suite.ts";
@@ -19,15 +20,13 @@ import {
 
 /** Default stake of a node's leader note. */
 export const DEFAULT_STAKE = 1_000n;
-/** Upper limit for the sum of all values, so that no sum of notes overflows a u64. */
-const SUPPLY_END = 2n ** 64n;
 
 export interface GenesisNode {
   /** The node's name, only used in messages. */
   readonly name: string;
   /** Ed25519 public key for the note, the lottery and the header signatures. */
   readonly leaderKey: Hex32;
-  /** Stake; {@link DEFAULT_STAKE} by default. */
+  /** Defaults to {@link DEFAULT_STAKE}. */
   readonly stake?: bigint;
 }
 
@@ -39,28 +38,20 @@ export interface GenesisPlan {
 
 /**
  * Creates the first transaction of a network. Its outputs are each node's leader note, in order, then one note per
- * wallet. Its only operation is the inscription "genesis" on channel zero. Equal plans give equal ids.
+ * wallet. Its only operation is the inscription "genesis" on channel zero. The same plan always gives the same id.
  * @throws CodedError NR-CHAIN-GENESIS if no network can start from the plan
  */
 export function buildGenesis(plan: GenesisPlan): Genesis {
   const leaderOutputs = plan.nodes.map((node) => ({ value: node.stake ?? DEFAULT_STAKE, pk: notePk(node.leaderKey) }));
   const outputs = [...leaderOutputs, ...plan.wallets.map(({ value, pk }) => ({ value, pk }))];
   const tx: SignedTx = {
-    tx: {
-      ops: [GENESIS_INSCRIPTION],
-      ledger: { inputs: [], outputs },
-      executionGasPrice: 0n,
-      storageGasPrice: 0n,
-    },
+    tx: { ops: [GENESIS_INSCRIPTION], ledger: { inputs: [], outputs }, executionGasPrice: 0n, storageGasPrice: 0n },
     opProofs: [{ type: "none" }],
     ledgerProof: new Uint8Array(128),
   };
   const names = new Map(plan.nodes.map((node) => [node.leaderKey, node.name]));
-  return genesisOf(
-    tx,
-    plan.nodes.map((node) => node.leaderKey),
-    (key) => names.get(key) ?? key,
-  );
+  const leaderKeys = plan.nodes.map((node) => node.leaderKey);
+  return genesisOf(tx, leaderKeys, (key) => names.get(key) ?? key);
 }
 
 const GENESIS_INSCRIPTION: ChannelInscribe = {
@@ -92,7 +83,7 @@ export function genesisOf(tx: SignedTx, leaderKeys: readonly Hex32[], nameOf = (
   if (outputs.some((note) => note.value <= 0n))
     throw malformed("an output has no value", "Give every note at least 1.");
   const supply = outputs.reduce((sum, note) => sum + note.value, 0n);
-  if (supply >= SUPPLY_END) throw malformed(`the sum of all notes is ${supply}, which exceeds a u64`);
+  if (supply >= U64_END) throw malformed(`the sum of all notes is ${supply}, which exceeds a u64`);
 
   const hashes = genesisHashes(tx.tx, leaderKeys.length);
   const leaders = leaderKeys.map((key, index): LeaderNote => {
@@ -104,7 +95,7 @@ export function genesisOf(tx: SignedTx, leaderKeys: readonly Hex32[], nameOf = (
   return genesis;
 }
 
-/** Stands in for the genesis of nodes that make no embedded chain. */
+/** A placeholder genesis for node kinds that don't run the embedded chain. */
 export const NO_GENESIS: Genesis = {
   id: ZERO_ID,
   tx: {
@@ -115,7 +106,7 @@ export const NO_GENESIS: Genesis = {
   leaders: [],
 };
 
-/** Returns the hash over all notes of a genesis, from which their ids are derived. */
+/** Caches the hash of each genesis's outputs, from which their note ids are derived. */
 const ledgerHashes = new WeakMap<Genesis, Hex32>();
 
 function malformed(what: string, hint = "Use the unchanged genesis from the run that created it."): CodedError {
@@ -123,7 +114,7 @@ function malformed(what: string, hint = "Use the unchanged genesis from the run 
 }
 
 /**
- * Returns the header of block zero. Its block root is the hash of the genesis transaction; all other fields are zero.
+ * Returns the header of block zero. Its block root is the genesis transaction's hash, and all other fields are zero.
  */
 function genesisHeader(tx: Hex32): Header {
   return {
@@ -141,10 +132,7 @@ interface GenesisNote {
 
 const notesOf = new WeakMap<Genesis, readonly GenesisNote[]>();
 
-/**
- * Returns the notes that the genesis creates, in the order of its outputs. Cached per object, because each costs a
- * hash.
- */
+/** Returns the notes that the genesis creates, in order. Cached per object, because each note costs a hash. */
 export function genesisNotes(genesis: Genesis): readonly GenesisNote[] {
   return getOrMake(notesOf, genesis, ({ tx, leaders }) => {
     const ledger = ledgerHashes.get(genesis) ?? genesisHashes(tx.tx, leaders.length).ledger;

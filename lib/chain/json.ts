@@ -41,7 +41,7 @@ const amountSchema = v.pipe(
   v.transform((value) => BigInt(value)),
 );
 
-/** An array of numbers from 0 to 255, of this length if given. */
+/** An array of numbers from 0 to 255, optionally of a fixed length. */
 export function bytesSchema(length?: number) {
   const isBytes = (input: unknown): boolean =>
     Array.isArray(input) &&
@@ -83,7 +83,6 @@ const blobSchema = v.object({
   }),
 });
 
-/** A channel operation. */
 export const opSchema = v.pipe(
   v.variant("opcode", [inscribeSchema, blobSchema]),
   v.transform(({ opcode, payload }): Op => {
@@ -115,7 +114,6 @@ const groth16Schema = v.pipe(
   v.transform(({ pi_a, pi_b, pi_c }) => concatBytes(pi_a, pi_b, pi_c)),
 );
 
-/** A signed transaction. */
 export const signedTxSchema = v.pipe(
   v.object({
     mantle_tx: v.object({
@@ -184,10 +182,7 @@ export const blockSchema = v.pipe(
   v.transform(({ header, signature, transactions }): Block => ({ ...header, signature, txs: transactions })),
 );
 
-/**
- * Reads JSON with a schema of this file.
- * @throws CodedError NR-CHAIN-JSON with the path and kind of the first problem
- */
+/** Parses a JSON value with a schema. @throws CodedError NR-CHAIN-JSON with the path of the first problem */
 export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
   const result = v.safeParse(schema, json, { abortEarly: true });
   if (result.success) return result.output;
@@ -205,14 +200,11 @@ function numbersOf(bytes: Uint8Array): number[] {
   return numbers;
 }
 
-/** Converts a blob id to 32 numbers. */
 export function blobIdToJson(blob: BlobId): number[] {
   return numbersOf(hexToBytes(blob));
 }
 
-/**
- * Converts a signed transaction. @throws CodedError NR-CHAIN-JSON for an amount that a JSON number can't hold exactly
- */
+/** @throws CodedError NR-CHAIN-JSON for an amount that a JSON number can't represent exactly */
 export function signedTxToJson(signed: SignedTx) {
   const { ledgerProof } = signed;
   return {
@@ -225,10 +217,7 @@ export function signedTxToJson(signed: SignedTx) {
   };
 }
 
-/**
- * Converts a signed transaction without the proof of its ledger part, which comes last. @throws like {@link
- * signedTxToJson}
- */
+/** Converts everything in a signed transaction except its ledger proof, which is the last field. */
 export function unprovenTxToJson({ tx, opProofs }: Omit<SignedTx, "ledgerProof">) {
   return {
     mantle_tx: {
@@ -246,9 +235,7 @@ export function unprovenTxToJson({ tx, opProofs }: Omit<SignedTx, "ledgerProof">
   };
 }
 
-/**
- * Converts a block without its id, which the client knows. @throws CodedError NR-CHAIN-JSON like {@link signedTxToJson}
- */
+/** Converts a block. The JSON omits the id, because the client already knows it. */
 export function blockToJson({ header, signature, txs }: Block) {
   const { proof, entropy, leaderKey, voucher } = header.leadership;
   return {

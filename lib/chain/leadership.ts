@@ -10,6 +10,7 @@ import {
   type Header,
   type HeaderId,
   type Hex32,
+  invalid,
   type LeaderNote,
   type ProofOfLeadership,
   type SignedTx,
@@ -17,14 +18,14 @@ import {
 } from "./types.ts";
 import { VRF_PROOF_BYTES, type VrfKey, vrfKey, vrfProve, vrfVerify } from "./vrf.ts";
 
-/** The keys with which a node leads: its note's VRF key and the signer of its headers, both from one Ed25519 secret. */
+/** A node's keys for proposing blocks: its VRF key and its header signer. Both come from one Ed25519 secret. */
 export interface Leader {
   readonly key: Hex32;
   readonly vrf: VrfKey;
   readonly signer: Signer;
 }
 
-/** Returns the leader of a 32-byte secret seed. Takes a few ms, so create it only once. */
+/** Derives a leader's keys from a 32-byte secret seed. This is slow, so keep the result. */
 export function leaderOf(secret: Uint8Array): Leader {
   const signer = signerOf(secret);
   return { key: signer.key, vrf: vrfKey(secret), signer };
@@ -38,7 +39,6 @@ export interface Electorate {
   readonly byKey: ReadonlyMap<Hex32, LeaderNote>;
 }
 
-/** Returns the electorate of a genesis. It never changes. */
 export function electorateOf(genesis: Genesis): Electorate {
   return {
     nonce: lotteryNonce(genesis.id),
@@ -47,10 +47,7 @@ export function electorateOf(genesis: Genesis): Electorate {
   };
 }
 
-/**
- * Returns true if `leader` may propose a block in `slot`, with one VRF evaluation. Returns false for a key without a
- * note.
- */
+/** Returns true if `leader` has a leader note and wins the lottery of `slot`. */
 export function leads(
   leader: Leader,
   electorate: Electorate,
@@ -62,7 +59,7 @@ export function leads(
   return wins(drawTicket(leader.vrf, electorate.nonce, slot), params.f, note.value, electorate.total);
 }
 
-/** Returns the proof that `leader` won `slot`. Also works for losers, but then every node refuses it. */
+/** Returns the proof that `leader` won `slot`. If it lost the slot, every node will refuse the proof. */
 export function proveLeadership(leader: Leader, electorate: Electorate, slot: number): ProofOfLeadership {
   const { proof, output } = vrfProve(leader.vrf, lotteryInput(electorate.nonce, slot));
   return {
@@ -91,12 +88,6 @@ export function sealBlock(
   return { id, header, signature: leader.signer.sign(hexToBytes(id)), txs };
 }
 
-const VALID: Check = { ok: true };
-
-function invalid(reason: string): Check {
-  return { ok: false, reason };
-}
-
 /** Checks that the header's leader holds a note and won the slot, with one VRF verification. */
 function verifyLeadership(header: Header, electorate: Electorate, params: Pick<ConsensusParams, "f">): Check {
   const { proof, entropy, leaderKey, voucher } = header.leadership;
@@ -113,7 +104,7 @@ function verifyLeadership(header: Header, electorate: Electorate, params: Pick<C
   if (!wins(ticketOf(output), params.f, note.value, electorate.total)) {
     return invalid(`leader ${leaderKey} did not win slot ${header.slot}`);
   }
-  return VALID;
+  return { ok: true };
 }
 
 /**

@@ -29,11 +29,11 @@ export interface LedgerState {
   readonly leaderNotes: ImmutableSet<NoteId>;
 }
 
-/** Most transactions in a block. */
+/** The maximum number of transactions in a block. */
 export const MAX_BLOCK_TXS = 1_024;
 /**
- * Most bytes of a block's transactions, including proofs: 4 MiB. Any transaction that HTTP accepts fits (10 MiB of JSON
- * hold 2.9 MB), and any block fits into a frame between peers.
+ * The maximum size of a block's transactions, including proofs. It is large enough for any transaction that HTTP
+ * accepts (10 MiB of JSON hold 2.9 MB), and small enough for any block to fit into one frame between peers.
  */
 export const MAX_BLOCK_BYTES = 4 * 2 ** 20;
 
@@ -104,7 +104,7 @@ export function outputNotes(ledger: LedgerTx): { readonly id: NoteId; readonly n
 
 /**
  * Applies a block's transactions in order. Refuses the block at the first one that doesn't apply.
- * @param apply applies one transaction; by the chain's rules by default
+ * @param apply applies one transaction; defaults to the chain's rules
  */
 export function applyBlock(
   state: LedgerState,
@@ -136,7 +136,6 @@ export function balanceOf(state: LedgerState, pk: Hex32): bigint {
   return state.notes.reduce((sum, note) => (note.pk === pk ? sum + note.value : sum), 0n);
 }
 
-/** Returns the state of the channel after an operation. */
 export function channelAfter(op: Op): Channel {
   return { tip: messageId(op), signer: op.signer };
 }

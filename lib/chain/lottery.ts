@@ -11,7 +11,7 @@ import { type VrfKey, vrfEvaluate } from "./vrf.ts";
  */
 
 const ALPHA_DOMAIN = new TextEncoder().encode("NOMOS_RUN_LOTTERY_V1");
-/** Bits of tickets and thresholds, which are compared as integers: the most that a double holds exactly. */
+/** Tickets and thresholds are integers below this bound, the largest range that a double represents exactly. */
 const TICKET_RANGE = 2 ** 53;
 
 /** The lottery's nonce. It never changes, because the embedded chain has a single epoch. */

@@ -4,7 +4,7 @@ import { expandSecret, littleEndian, ORDER } from "./expanded-secret.ts";
 import { publicKeyOf, type Signer } from "./keys.ts";
 import type { Hex32 } from "./types.ts";
 
-/** A number and its product with the base point. */
+/** A scalar r and the point R = r B. */
 interface Nonce {
   readonly scalar: bigint;
   readonly point: Uint8Array;
@@ -13,7 +13,7 @@ interface Nonce {
 let nonce: Nonce | undefined;
 
 /**
- * Returns the signer of a key that may be public, such as one derived from a run's public seed. A signature takes 3 us
+ * Returns a fast signer for a key that needs no secrecy, such as one derived from a run's public seed. A signature takes 3 us
  * instead of the 50 to 60 us of {@link signerOf}, which are most of the cost of a generated transaction.
  *
  * An Ed25519 signature is a point R and a number S with S B = R + H(R, A, M) A, and verification checks nothing else
@@ -24,17 +24,17 @@ let nonce: Nonce | undefined;
  * @param key the public key, if known; computing it costs as much as 50 signatures
  */
 export function openSignerOf(secret: Uint8Array, key: Hex32 = publicKeyOf(secret)): Signer {
-  // Any key pair works as a number with its point.
+  // Any key pair can serve as r and R.
   nonce ??= { scalar: expandSecret(new Uint8Array(32)).scalar, point: hexToBytes(publicKeyOf(new Uint8Array(32))) };
   const { point, scalar: r } = nonce;
   // Computed at the first signature, because most wallets of a large genesis never sign.
-  let own: { readonly scalar: bigint; readonly head: Uint8Array } | undefined;
+  let expanded: { readonly scalar: bigint; readonly head: Uint8Array } | undefined;
   return {
     key,
     sign(message) {
-      own ??= { scalar: expandSecret(secret).scalar, head: Buffer.concat([point, hexToBytes(key)]) };
-      const challenge = littleEndian(hash("sha512", Buffer.concat([own.head, message]), "buffer"));
-      const digits = ((r + challenge * own.scalar) % ORDER).toString(16).padStart(64, "0");
+      expanded ??= { scalar: expandSecret(secret).scalar, head: Buffer.concat([point, hexToBytes(key)]) };
+      const challenge = littleEndian(hash("sha512", Buffer.concat([expanded.head, message]), "buffer"));
+      const digits = ((r + challenge * expanded.scalar) % ORDER).toString(16).padStart(64, "0");
       const signature = new Uint8Array(64);
       signature.set(point);
       signature.set(Buffer.from(digits, "hex").reverse(), 32);

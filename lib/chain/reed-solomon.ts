@@ -2,7 +2,7 @@ import { must } from "../core/errors.ts";
 
 /**
  * Systematic Reed-Solomon erasure code over GF(2^8) with a Cauchy matrix. Parity column i is the sum over j of
- * `data[j] / (x_i + y_j)`, with `y_j = j` and `x_i = needed + i`. Every square part of a Cauchy matrix is invertible, so
+ * `data[j] / (x_i + y_j)`, with `y_j = j` and `x_i = needed + i`. Every square submatrix of a Cauchy matrix is invertible, so
  * any `needed` columns determine all others.
  *
  * Implemented here because no package fits. @subspace/reed-solomon-erasure.wasm 0.2.5 frees its flags twice in each
@@ -10,7 +10,7 @@ import { must } from "../core/errors.ts";
  * can't contain, or correct errors within a code word instead of restoring columns.
  */
 
-/** Most columns of a code word: the number of elements in GF(2^8). */
+/** The maximum number of columns in a code word, which is the size of GF(2^8). */
 export const MAX_COLUMNS = 256;
 
 /** x^8 + x^4 + x^3 + x^2 + 1, for which 2 generates the field's multiplicative group. */
@@ -24,7 +24,7 @@ interface Tables {
 
 let tables: Tables | undefined;
 
-/** Created when the first blob is encoded, because most processes never encode one. */
+/** Builds the tables on first use, because most processes never encode a blob. */
 function field(): Tables {
   tables ??= makeTables();
   return tables;
@@ -45,7 +45,7 @@ function makeTables(): Tables {
   return { products, inverses: Uint8Array.from(log, (power, a) => (a === 0 ? 0 : at(exp, 255 - power))) };
 }
 
-/** Returns an element that must exist. */
+/** Reads a byte at an index that is known to be in range. */
 function at(bytes: Uint8Array, index: number): number {
   return bytes[index] as number;
 }
@@ -92,8 +92,7 @@ export function restoreData(columns: readonly (Uint8Array | undefined)[], needed
 }
 
 /**
- * Solves the equations by Gauss-Jordan elimination. No pivot is zero, because the leading parts of a Cauchy matrix are
- * invertible, too.
+ * Inverts a Cauchy matrix by Gauss-Jordan elimination. No pivot is zero, because all its leading minors are nonzero.
  */
 function inverted(matrix: readonly (readonly number[])[]): Uint8Array[] {
   const size = matrix.length;

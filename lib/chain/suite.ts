@@ -1,15 +1,7 @@
 import { bytesToHex, hexToBytes } from "../core/bytes.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { blake2b256 } from "./blake2b.ts";
-import {
-  type CountWidth,
-  Writer,
-  writeCommitments,
-  writeHeader,
-  writeLedgerTx,
-  writeMantleTx,
-  writeOpPayload,
-} from "./encoding.ts";
+import { Writer, writeCommitments, writeHeader, writeLedgerTx, writeMantleTx, writeOpPayload } from "./encoding.ts";
 import { merkleRoot } from "./merkle.ts";
 import type {
   BlobId,
@@ -41,12 +33,12 @@ export function digestToField(digest: Uint8Array): Hex32 {
   return inField(digest.slice(0, 32));
 }
 
-function inField(own: Uint8Array): Hex32 {
-  own[31] = (own[31] as number) & 0x1f;
-  return bytesToHex(own);
+function inField(bytes: Uint8Array): Hex32 {
+  bytes[31] = (bytes[31] as number) & 0x1f;
+  return bytesToHex(bytes);
 }
 
-/** Each domain as the start of the hashed bytes: its length, then the domain itself. There are only a few. */
+/** Caches the prefix that each domain adds to the hashed bytes: its length, then its name. */
 const domains = new Map<string, Uint8Array>();
 
 function domainHead(domain: string): Uint8Array {
@@ -66,7 +58,7 @@ export function hashToField(domain: string, ...parts: readonly Uint8Array[]): He
   return inField(blake2b256(out.written()));
 }
 
-/** Shared buffer for hashed bytes. Each hash is complete before the next one starts. */
+/** A buffer that all hashes reuse. This is safe because hashing is synchronous and never nested. */
 const scratch = new Writer();
 
 /** Returns {@link hashToField} of the single part that `write` writes. */
@@ -84,10 +76,7 @@ export function txHash(tx: MantleTx): TxHash {
   return getOrMake(txHashes, tx, freshTxHash);
 }
 
-/**
- * Returns {@link txHash} without caching it, for a transaction that needs it only once. Caching costs as much as
- * hashing.
- */
+/** Returns {@link txHash} without caching it. Use it for one-off hashes, because caching costs as much as hashing. */
 export function freshTxHash(tx: MantleTx): TxHash {
   return hashWritten("NOMOS_MANTLE_TXHASH_V1", (out) => writeMantleTx(out, tx));
 }
@@ -102,11 +91,10 @@ export function ledgerHash(ledger: LedgerTx): Hex32 {
  * domains also cover how many of its first outputs are leader notes.
  */
 export function genesisHashes(tx: MantleTx, leaders: number): { tx: TxHash; ledger: Hex32 } {
-  const wide: CountWidth = "u32";
   const count = new Writer().u32(leaders).finish();
   return {
-    tx: hashToField("NOMOS_RUN_GENESIS_TXHASH_V1", count, writeMantleTx(new Writer(), tx, wide).finish()),
-    ledger: hashToField("NOMOS_RUN_GENESIS_LEDGER_TXHASH_V1", writeLedgerTx(new Writer(), tx.ledger, wide).finish()),
+    tx: hashToField("NOMOS_RUN_GENESIS_TXHASH_V1", count, writeMantleTx(new Writer(), tx, "u32").finish()),
+    ledger: hashToField("NOMOS_RUN_GENESIS_LEDGER_TXHASH_V1", writeLedgerTx(new Writer(), tx.ledger, "u32").finish()),
   };
 }
 
@@ -124,17 +112,15 @@ export function notePk(key: Hex32): NotePublicKey {
 
 /** Returns the id of a channel message: BLAKE2b-256 of the operation's payload, without the opcode. */
 export function messageId(op: Op): MessageId {
-  return bytesToHex(blake2b256(writeOpPayload(new Writer(), op).finish()));
+  return bytesToHex(blake2b256(writeOpPayload(scratch.reset(), op).written()));
 }
 
-/** Returns the id of a blob. */
 export function blobId(commitments: Commitments): BlobId {
-  return bytesToHex(blake2b256(writeCommitments(new Writer(), commitments).finish()));
+  return bytesToHex(blake2b256(writeCommitments(scratch.reset(), commitments).written()));
 }
 
-/** Returns the id of a header. */
 export function headerId(header: Header): HeaderId {
-  return bytesToHex(blake2b256(writeHeader(new Writer(), header).finish()));
+  return bytesToHex(blake2b256(writeHeader(scratch.reset(), header).written()));
 }
 
 /** Returns the Merkle root of a block's transaction hashes. */

@@ -40,7 +40,7 @@ export interface ChannelInscribe {
   readonly inscription: Uint8Array;
   /** The channel's latest message, {@link ZERO_ID} for the first. */
   readonly parent: MessageId;
-  /** Ed25519 public key. */
+  /** The author's Ed25519 public key. */
   readonly signer: Hex32;
 }
 
@@ -72,19 +72,14 @@ export type OpProof = { readonly type: "ed25519"; readonly signature: Uint8Array
 export interface SignedTx {
   readonly tx: MantleTx;
   readonly opProofs: readonly OpProof[];
-  /** 128 bytes: key (32), signature (64), zeros (32) in the embedded suite. */
+  /** 128 bytes: the owner's key (32), its signature (64) and zero padding (32). */
   readonly ledgerProof: Uint8Array;
 }
 
 export interface ProofOfLeadership {
-  /**
-   * 128 bytes that prove that the leader won the slot. In the embedded suite: the note's key (32), the VRF proof (80),
-   * zeros.
-   */
+  /** 128 bytes that prove that the leader won the slot: its key (32), the VRF proof (80) and zero padding. */
   readonly proof: Uint8Array;
-  /**
-   * In the embedded suite: the first 32 bytes of the VRF output with the top three bits cleared, in little-endian hex.
-   */
+  /** The first 32 bytes of the VRF output with the top three bits cleared, in little-endian hex. */
   readonly entropy: Hex32;
   /** Ed25519 public key that signs the header. */
   readonly leaderKey: Hex32;
@@ -171,7 +166,7 @@ export type TxStatus =
   | { readonly type: "pending" | "unknown" }
   | { readonly type: "in-block"; readonly block: HeaderId };
 
-/** `GET /cryptarchia/info`. */
+/** The response of `GET /cryptarchia/info`. */
 export interface ChainInfo {
   readonly lib: HeaderId;
   readonly tip: HeaderId;
@@ -183,3 +178,7 @@ export interface ChainInfo {
 
 /** The result of a check, with the reason if it failed. */
 export type Check = { readonly ok: true } | { readonly ok: false; readonly reason: string };
+
+export function invalid(reason: string): Check {
+  return { ok: false, reason };
+}

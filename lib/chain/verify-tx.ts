@@ -1,16 +1,12 @@
 import { bytesToHex, hexToBytes } from "../core/bytes.ts";
-import { MAX_COUNT } from "./encoding.ts";
+import { MAX_COUNT, U64_END } from "./encoding.ts";
 import { verifySignature } from "./keys.ts";
 import { txHash } from "./suite.ts";
 import type { Hex32, SignedTx } from "./types.ts";
 
-/** Bytes of a ledger proof: key, signature, zeros. */
+/** The layout of a ledger proof: key, signature, zero padding. */
 const PROOF = { bytes: 128, keyEnd: 32, signatureEnd: 96 } as const;
-const U64_END = 2n ** 64n;
-/**
- * Largest number in an operation. Authors can choose any number, but beyond this one the block couldn't be read over
- * HTTP.
- */
+/** The largest number allowed in an operation. A block with a larger one couldn't be served as JSON. */
 const LARGEST_JSON = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Reason why a transaction can never be valid, in any state. */
@@ -44,12 +40,8 @@ function fail(fault: TxFault, reason: string): TxCheck {
 
 function formFault({ tx, opProofs, ledgerProof }: SignedTx): TxCheck | undefined {
   const { inputs, outputs } = tx.ledger;
-  for (const [what, count] of Object.entries({
-    operations: tx.ops.length,
-    inputs: inputs.length,
-    outputs: outputs.length,
-  })) {
-    if (count > MAX_COUNT) return fail("malformed", `${count} ${what}, at most ${MAX_COUNT} are allowed`);
+  for (const [what, { length }] of Object.entries({ operations: tx.ops, inputs, outputs })) {
+    if (length > MAX_COUNT) return fail("malformed", `${length} ${what}, at most ${MAX_COUNT} are allowed`);
   }
   if (tx.ops.length + inputs.length + outputs.length === 0) {
     return fail("malformed", "an empty transaction could be repeated for ever");

@@ -27,7 +27,7 @@ import type {
 /** A key that owns notes. */
 export interface Wallet {
   readonly signer: Signer;
-  /** The owner of its notes. */
+  /** The public key that the wallet's notes name as their owner. */
   readonly pk: NotePublicKey;
 }
 
@@ -41,9 +41,9 @@ export function leaderSecret(seed: string, name: string): Uint8Array {
   return deriveBytes(seed, "leader", name);
 }
 
-/** Returns the wallet of a secret. */
 export function walletOf(secret: Uint8Array): Wallet {
-  return walletWith(signerOf(secret));
+  const signer = signerOf(secret);
+  return { signer, pk: notePk(signer.key) };
 }
 
 /** A wallet's keys as plain data, for sending them to a thread. */
@@ -52,21 +52,14 @@ export interface WalletKeys {
   readonly secret: Uint8Array;
   /** The seed's Ed25519 public key. */
   readonly key: Hex32;
-  /** True if the secret must stay secret. Those from {@link walletSecret} needn't, because anyone can derive them. */
+  /** True if the key must be protected. False for keys from {@link walletSecret}, which anyone can derive. */
   readonly isSecret: boolean;
 }
 
-/**
- * Creates the wallet of these keys. Signing costs a tenth if the secret key needn't stay secret.
- * @param keys with the owner of the wallet's notes, if known
- */
+/** Creates a wallet from its keys. Signing is ten times faster if the key needs no protection. */
 export function walletWithKeys(keys: WalletKeys & { readonly pk?: NotePublicKey }): Wallet {
-  const { secret, key, isSecret, pk } = keys;
-  return walletWith(isSecret ? signerOf(secret) : openSignerOf(secret, key), pk);
-}
-
-function walletWith(signer: Signer, pk = notePk(signer.key)): Wallet {
-  return { signer, pk };
+  const signer = keys.isSecret ? signerOf(keys.secret) : openSignerOf(keys.secret, keys.key);
+  return { signer, pk: keys.pk ?? notePk(signer.key) };
 }
 
 let zeroKey: Signer | undefined;
@@ -109,7 +102,7 @@ export function signTransfer(wallet: Wallet, inputs: readonly NoteId[], outputs:
   return signTx([], wallet.signer, { inputs, outputs }, wallet.signer);
 }
 
-/** One of a series of transfers, each of which spends the note from the previous one. */
+/** A transfer in a chain of transfers, where each one spends the note that the previous one created. */
 export interface RowTransfer {
   readonly signed: SignedTx;
   readonly tx: TxHash;
@@ -117,10 +110,7 @@ export interface RowTransfer {
   readonly note: NoteId;
 }
 
-/**
- * Transfers a whole note of `wallet` to `output`. Returns everything that the next transfer of a series needs, so it is
- * computed only once.
- */
+/** Transfers a whole note of `wallet` to `output`. Also returns the ids that the next transfer in the chain needs. */
 export function signRowTransfer(wallet: Wallet, note: NoteId, output: Note): RowTransfer {
   const ledger: LedgerTx = { inputs: [note], outputs: [output] };
   const tx: MantleTx = { ops: [], ledger, executionGasPrice: 0n, storageGasPrice: 0n };

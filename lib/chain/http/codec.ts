@@ -6,7 +6,7 @@ export interface Codec<T> {
   /** Decodes `json`. @throws Error with the path and the problem if it doesn't have this shape */
   decode(json: unknown): T;
   encode(value: T): unknown;
-  /** Returns the JSON of the encoded value, or its UTF-8 bytes. Only set if this is faster than `encode`. */
+  /** An optional fast path that serialises the value directly to JSON text or its UTF-8 bytes. */
   write?(value: T): string | Uint8Array;
 }
 
@@ -20,17 +20,16 @@ export function plain<T>(schema: v.GenericSchema<unknown, T>): Codec<T> {
   return codec(schema, (value) => value);
 }
 
-/** Returns a codec for a value or `null`, the node's way to say "none". */
+/** Returns a codec that also accepts `null`, which nodes send for missing values. */
 export function nullable<T>(inner: Codec<T>): Codec<T | null> {
   return codec(v.nullable(inner.schema), (value) => (value === null ? null : inner.encode(value)));
 }
 
-/** Returns a codec for a list of values. */
 export function list<T>(inner: Codec<T>): Codec<readonly T[]> {
   return codec(v.array(inner.schema), (values) => values.map((value) => inner.encode(value)));
 }
 
-/** Returns a codec for an object with other names in JSON. @param fields the name and codec of each field, in order */
+/** Returns a codec for an object whose fields have different names in JSON. Fields are written in the given order. */
 export function renamed<T extends object>(
   fields: {
     readonly [K in keyof T]: readonly [name: string, codec: Codec<T[K]>];

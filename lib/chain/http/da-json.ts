@@ -69,7 +69,7 @@ export const shareCodec: Codec<Share> = codec(
   }),
 );
 
-/** A request for the commitments of a blob, which a member of a session may still have. */
+/** A request for a blob's commitments. The embedded node ignores the session. */
 export const commitmentsRequestCodec: Codec<{ readonly blob: BlobId }> = codec(
   v.pipe(
     v.object({ blob_id: blobIdSchema, session: v.optional(v.number()) }),
@@ -86,7 +86,7 @@ export const shareRequestCodec = renamed<{ readonly blob: BlobId; readonly index
 /** A request for a blob's shares. */
 export interface SharesRequest {
   readonly blob: BlobId;
-  /** Shares to return in any case. */
+  /** Shares that are always returned. */
   readonly requested: readonly number[];
   /** Shares to omit when `returnAvailable` asks for all shares that the node has. */
   readonly filter: readonly number[];

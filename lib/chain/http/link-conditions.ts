@@ -6,7 +6,7 @@ import * as v from "valibot";
  */
 export const linkConditionsSchema = v.strictObject({
   delayMs: v.optional(v.pipe(v.number(), v.minValue(0)), 0),
-  /** Extra random delay of each frame, uniform from 0 to this. The order is kept. */
+  /** The maximum random delay added to each frame. Frames still arrive in order. */
   jitterMs: v.optional(v.pipe(v.number(), v.minValue(0)), 0),
   /** Probability that a frame is dropped. */
   loss: v.optional(v.pipe(v.number(), v.minValue(0), v.maxValue(1)), 0),

@@ -1,6 +1,5 @@
 import * as v from "valibot";
-import type { Codec } from "./codec.ts";
-import { check } from "./codec.ts";
+import { type Codec, check } from "./codec.ts";
 import { refuse } from "./refusal.ts";
 
 export type NodeRole = "validator" | "executor";
@@ -11,10 +10,7 @@ export const JSON_TYPE = "application/json";
 export const TEXT_TYPE = "text/plain; charset=utf-8";
 export const NDJSON_TYPE = "application/x-ndjson";
 
-/**
- * The input of a route: nothing, strings in path and query, or a JSON body. Some GET routes have a body, as in the real
- * node.
- */
+/** Where a route takes its input from. As in the real node, some GET routes have a JSON body. */
 export type RequestShape<Q> =
   | { readonly in: "none" }
   | { readonly in: "url"; readonly schema: v.GenericSchema<unknown, Q> }
@@ -26,7 +22,7 @@ export type AnswerShape<A> =
   | { readonly type: "text"; readonly mediaType: string }
   | { readonly type: "lines"; readonly mediaType: string; readonly codec: Codec<LineOf<A>> };
 
-/** A streamed response. Sends each line as soon as there is one, until the last or until the signal aborts. */
+/** A streamed response. It sends each line when it is ready, until the stream ends or the signal aborts. */
 export type Lines<L> = (send: (line: L) => void, signal: AbortSignal) => Promise<void>;
 
 /** The type of one line in a streamed response. */
@@ -121,7 +117,7 @@ export function writeAnswer<Q, A>(route: Route<Q, A>, answer: A): string | Lines
 
 /**
  * Decodes a response with status 200. Doesn't work for streamed responses.
- * @throws Error with the path and the problem if it isn't what the route promises
+ * @throws Error with the path and the problem if the response doesn't match the route's schema
  */
 export function readAnswer<Q, A>(route: Route<Q, A>, text: string): A {
   const shape = route.answer;

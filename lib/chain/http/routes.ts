@@ -179,7 +179,7 @@ export const ROUTES = {
   balancerStats: query("/da/balancer-stats", balancerStats),
   monitorStats: query("/da/monitor-stats", monitorStats),
   blacklistedPeers: query("/da/blacklisted-peers", names),
-  /** Returns whether that changed anything. */
+  /** Returns false if the peer was already blocked. */
   blockPeer: call("POST", "/da/block-peer", name, flag),
   unblockPeer: call("POST", "/da/unblock-peer", name, flag),
   balance: {
@@ -197,11 +197,9 @@ export const ROUTES = {
   /** Returns the tips of all branches that the node knows and that can still grow. */
   branches: { ...query("/test/branches", headerIds), port: "testing" },
   links: { ...query("/test/links", links), port: "testing" },
-  /** Replaces all conditions. They also apply after a restart. */
+  /** Replaces all link conditions. They persist across restarts. */
   setLinks: { ...call("POST", "/test/links", links, none), port: "testing" },
-  /**
-   * Measures the round trip to each connected peer, in ms, under the links' conditions; null if no reply came in time.
-   */
+  /** Measures the round-trip time to each connected peer, in ms. It is null for a peer that times out. */
   roundTrips: { ...call("POST", "/test/round-trips", roundTripsRequest, roundTrips), port: "testing" },
   clock: { ...query("/test/clock", clock), port: "testing" },
   /** Sets the node's clock ahead or behind until the process ends; 0 resets it. */

@@ -10,7 +10,7 @@ import type { VirtualClock } from "./virtual-clock.ts";
 import type { LinkModel } from "./virtual-links.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
 
-/** A link without faults: that of a local network with some jitter. */
+/** A healthy link, modelled on a local network with some jitter. */
 const LINK: LinkModel = { delayMs: 5, jitterMs: 20, loss: 0 };
 
 /** Embedded nodes that run in this process and in virtual time: real code with simulated links and disks. */
@@ -32,8 +32,8 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
       seed: plan.seed,
       link: LINK,
       memo,
-      watch: (name, output) => this.member(name).heard(output),
-      onFault: (name, error) => this.member(name).broke(error),
+      watch: (name, output) => this.member(name).onOutput(output),
+      onFault: (name, error) => this.member(name).crash(error),
     });
     this.network = network;
     const knownKeys = new Set(genesis.tx.tx.ledger.outputs.map((note) => note.pk));
@@ -66,7 +66,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
     await Promise.all(this.members().map((node) => node.startWithOthers()));
   }
 
-  /** Ends a node without an action of the run; does nothing if it isn't running. */
+  /** Ends a node behind the run's back, as a crash would. Does nothing if it isn't running. */
   end(name: string, expected: boolean, why: string): void {
     this.member(name).end(expected, why);
   }

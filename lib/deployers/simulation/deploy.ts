@@ -14,14 +14,6 @@ export interface SimulatedConfig {
   readonly config: NodeConfig;
 }
 
-/** Refuses all kinds of nodes except the embedded one. @throws CodedError NR-SIM-NODE-KIND */
-function refuseOtherNodes(nodeKind: string): void {
-  if (nodeKind === referenceKind.name) return;
-  throw new CodedError("NR-SIM-NODE-KIND", `nodes of the kind ${nodeKind} can't be simulated`, {
-    hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
-  });
-}
-
 /**
  * Returns the configuration of every node in the plan's order. It is the same as with other backends, including
  * patches, except that a node gets only the addresses of its neighbours and of nodes that hold shares.
@@ -29,7 +21,11 @@ function refuseOtherNodes(nodeKind: string): void {
  *   configuration invalid
  */
 export function configure({ plan, nodeKind, genesis }: DeployContext, binding: Binding): SimulatedConfig[] {
-  refuseOtherNodes(nodeKind.name);
+  if (nodeKind.name !== referenceKind.name) {
+    throw new CodedError("NR-SIM-NODE-KIND", `nodes of the kind ${nodeKind.name} can't be simulated`, {
+      hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
+    });
+  }
   const places = new Map(binding.nodes.map((node) => [node.name, node]));
   const placeOf = (name: string) => must(places.get(name), `the address of ${name}`);
   const da = plan.da ?? daLayout(binding.nodes.map(({ name }) => name));
@@ -37,9 +33,9 @@ export function configure({ plan, nodeKind, genesis }: DeployContext, binding: B
   return plan.topology.nodes.map((planned) => {
     const { name, neighbours } = planned;
     const bound = placeOf(name);
-    const told = new Set([...neighbours, ...holders]);
-    told.delete(name);
-    const others = [...told].map(placeOf);
+    const known = new Set([...neighbours, ...holders]);
+    known.delete(name);
+    const others = [...known].map(placeOf);
     const rendered = patchedConfig({ plan: { ...plan, da }, binding, genesis, node: planned }, bound, others);
     return { planned, bound, config: checkConfig(`the configuration of ${name}`, rendered) };
   });

@@ -3,24 +3,21 @@ import { join } from "node:path";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 
-/** Characters of a node's log that are buffered in memory. */
+/** How many characters of each log to buffer before writing them. */
 const BATCH = 16 * 1_024;
-/**
- * Size limit for the logs of all nodes together, in characters. Each node gets an equal share, but at least {@link
- * LEAST}.
- */
-const MOST = 1_024 * 1_024 * 1_024;
-const LEAST = 256 * 1_024;
+/** The size limit of all logs together, in characters. Each node gets an equal share, but no less than the minimum. */
+const MAX_TOTAL = 1_024 * 1_024 * 1_024;
+const MIN_PER_NODE = 256 * 1_024;
 
 interface NodeLog {
   readonly path: string;
-  waiting: string;
+  buffered: string;
   left: number;
 }
 
 /**
- * The nodes' logs in the run folder, `logs/<node>.log`. Writing never yields, so no virtual time passes during it. A
- * log that exceeds its share ends with a line that says so.
+ * The nodes' logs in the run folder, `logs/<node>.log`. Writes are synchronous, so they take no virtual time. A
+ * log that exceeds its size limit is truncated with a notice.
  */
 export class NodeLogs {
   readonly #logs: ReadonlyMap<string, NodeLog>;
@@ -31,8 +28,8 @@ export class NodeLogs {
   constructor(folder: string, names: readonly string[], onFailure: (error: Error) => void) {
     this.#onFailure = onFailure;
     const logs = join(folder, "logs");
-    const left = Math.max(LEAST, Math.floor(MOST / Math.max(1, names.length)));
-    this.#logs = new Map(names.map((name) => [name, { path: join(logs, `${name}.log`), waiting: "", left }]));
+    const left = Math.max(MIN_PER_NODE, Math.floor(MAX_TOTAL / Math.max(1, names.length)));
+    this.#logs = new Map(names.map((name) => [name, { path: join(logs, `${name}.log`), buffered: "", left }]));
     this.#try(logs, () => mkdirSync(logs, { recursive: true }));
   }
 
@@ -41,8 +38,8 @@ export class NodeLogs {
     const log = this.#logs.get(name);
     if (!log || log.left <= 0) return;
     log.left -= line.length;
-    log.waiting += log.left > 0 ? line : `... cut here: this log has reached its size limit\n`;
-    if (log.waiting.length >= BATCH) this.#write(log);
+    log.buffered += log.left > 0 ? line : `... cut here: this log has reached its size limit\n`;
+    if (log.buffered.length >= BATCH) this.#write(log);
   }
 
   /** Returns the lines of a node's log so far. */
@@ -53,15 +50,14 @@ export class NodeLogs {
     return logLines(log.path);
   }
 
-  /** Writes everything that is buffered. */
   flush(): void {
     for (const log of this.#logs.values()) this.#write(log);
   }
 
   #write(log: NodeLog): void {
-    const { path, waiting } = log;
-    log.waiting = "";
-    if (waiting !== "") this.#try(path, () => appendFileSync(path, waiting));
+    const { path, buffered } = log;
+    log.buffered = "";
+    if (buffered !== "") this.#try(path, () => appendFileSync(path, buffered));
   }
 
   #try(path: string, write: () => void): void {

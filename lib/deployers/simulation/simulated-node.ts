@@ -1,7 +1,6 @@
 import type { Genesis, NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { orAbort } from "../../core/wait.ts";
 import type { Output } from "../../devnet/machine/types.ts";
 import { machineConfig } from "../../devnet/shell/config.ts";
 import { DaTraffic } from "../../devnet/shell/da-traffic.ts";
@@ -18,10 +17,7 @@ import type { SimulatedConfig } from "./deploy.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
-/**
- * Time from a process's start until its node runs, and from SIGTERM to its end, in ms. Embedded nodes take about as
- * long.
- */
+/** How long a node takes to start up, and to exit after SIGTERM, in ms. Embedded nodes take about as long. */
 const BOOT_MS = 600;
 const STOP_MS = 150;
 
@@ -38,7 +34,7 @@ export interface SimulatedNodeOptions {
   onEnd(end: NodeEnd): void;
 }
 
-/** One life of a node, from its start to its end. */
+/** The state of a node's simulated process, from its start until it exits. */
 interface Life {
   readonly start: number;
   readonly handle: string;
@@ -69,14 +65,13 @@ export class SimulatedNode extends BackendNode<Life> {
     network.impose(config.name, config.peers.links);
   }
 
-  /** Returns the state of the node's simulated process. */
   observe(): ProcessObservation {
     if (!this.life) return { alive: false, paused: false, identity: null };
     return { alive: true, paused: this.#paused !== null, identity: this.life.handle };
   }
 
   /** Handles an output of the node's machine that isn't for other nodes. */
-  heard(output: Output): void {
+  onOutput(output: Output): void {
     if (output.type === "log") this.#log(output.level, output.target, output.text);
   }
 
@@ -86,7 +81,7 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 
   /** Ends the node after a bug in its machine. */
-  broke(error: unknown): void {
+  crash(error: unknown): void {
     this.#log("ERROR", "nomos_node", error instanceof Error ? (error.stack ?? error.message) : errorText(error));
     this.end(false, `exit code 1, not by us: ${errorText(error)}`);
   }
@@ -120,7 +115,7 @@ export class SimulatedNode extends BackendNode<Life> {
     this.#setClockOffset(this.#options.deployed.config.clockOffsetMs + offsetMs);
   }
 
-  /** Sets how far the node's clock is ahead of the common one. */
+  /** Sets how far the node's clock is ahead of the virtual clock. */
   #setClockOffset(offsetMs: number): void {
     this.#clockOffsetMs = offsetMs;
     this.#options.network.setSkew(this.#name, offsetMs);
@@ -136,7 +131,7 @@ export class SimulatedNode extends BackendNode<Life> {
       this.#name,
       {
         dispatch: (server) => (network.isUp(this.#name) ? this.#dispatch(server) : null),
-        awake: (signal) => this.#awake(signal),
+        paused: () => this.#paused?.promise,
         onAnswered: (status) => answered.set(status, (answered.get(status) ?? 0) + 1),
         died: died.signal,
       },
@@ -171,14 +166,6 @@ export class SimulatedNode extends BackendNode<Life> {
     paused.resolve();
   }
 
-  async #awake(signal: AbortSignal): Promise<void> {
-    while (this.#paused) {
-      await orAbort(this.#paused.promise, signal);
-      signal.throwIfAborted();
-    }
-  }
-
-  /** Returns the server on one of the node's ports in this life. */
   #dispatch(server: NodeRequest["server"]): Dispatch | null {
     const life = this.life;
     if (!life) return null;
@@ -195,7 +182,7 @@ export class SimulatedNode extends BackendNode<Life> {
       knownKeys,
       machine,
       driver: {
-        handle: (input) => network.hand(name, input),
+        handle: (input) => network.deliver(name, input),
         submit: async (tx) => network.submit(name, tx),
         disperse: (request) => network.disperse(name, request),
       },
@@ -216,10 +203,7 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 }
 
-/**
- * Measures the time of a message from a node to each connected peer and back, in ms, under the current link conditions;
- * null if no answer came in time.
- */
+/** Measures the round-trip time from a node to each connected peer, in ms. It is null for a peer that times out. */
 async function measureRoundTrips(
   network: VirtualNetwork,
   clock: VirtualClock,

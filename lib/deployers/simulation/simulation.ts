@@ -10,7 +10,7 @@ import { configure } from "./deploy.ts";
 import { NodeLogs } from "./node-logs.ts";
 import { VirtualClock } from "./virtual-clock.ts";
 
-/** All except limited bandwidth, since simulated messages have no size. */
+/** A simulation can do everything except limit bandwidth, because simulated messages have no size. */
 const SIMULATED_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
 
 export interface SimulationOptions {
@@ -53,7 +53,7 @@ function openSimulation(context: DeployContext, { memo, begin }: SimulationOptio
       return cluster;
     },
 
-    /** Ends every node and writes the buffered lines of their logs. A simulation leaves nothing else behind. */
+    /** Stops every node and flushes the logs. A simulation leaves nothing else behind. */
     async sweep() {
       for (const node of cluster?.members() ?? []) node.end(true, "SIGTERM, as asked");
       logs?.flush();
@@ -64,7 +64,7 @@ function openSimulation(context: DeployContext, { memo, begin }: SimulationOptio
 
 /** Time from the reservation to slot 0, as with other backends. */
 const CHAIN_START_AFTER_MS = 1_000;
-/** Ports of every node; each node has its own address. */
+/** All nodes use the same ports, because each has its own address. */
 const PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;
 
 /**

@@ -27,7 +27,6 @@ export class VirtualDisk {
         return;
       case "sampled":
         this.#sampled.push(record.blob);
-        return;
     }
   }
 
@@ -36,7 +35,6 @@ export class VirtualDisk {
     return this.#lastProposedSlot < 0 && this.#tip === null && this.#blocks.length + this.#shares.length === 0;
   }
 
-  /** Returns the contents for a restarted node. */
   read(): Snapshot {
     return {
       lastProposedSlot: this.#lastProposedSlot,

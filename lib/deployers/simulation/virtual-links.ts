@@ -5,78 +5,74 @@ import type { SentUnder } from "../../model/conditions.ts";
 /** The delay and loss of a link. Messages may overtake each other because of its jitter. */
 export type LinkModel = Omit<SentUnder, "blocked">;
 
-/** The links of a network, with their conditions. Each direction has its own random numbers. */
+/** The links from one node to its peers. */
+interface Outgoing {
+  readonly random: Map<string, Random>;
+  /** Conditions that apply in addition to the common model. */
+  imposed: ReadonlyMap<string, SentUnder>;
+  /** When the last message arrives on each link with imposed conditions. Later messages never overtake it. */
+  readonly lastArrival: Map<string, number>;
+}
+
+/** The links of a network, with their conditions. Each direction has its own random stream. */
 export class VirtualLinks {
-  readonly #seed: string;
-  /** Model of all links. */
+  /** The model that applies to every link. */
   common: LinkModel;
-  readonly #chance = new Map<string, Random>();
-  /** Conditions of the messages that a node sends, by direction, in addition to the link's model. */
-  readonly #imposed = new Map<string, SentUnder>();
-  /** Arrival time of the last message in each direction with a condition; later messages don't overtake it. */
-  readonly #lastArrival = new Map<string, number>();
+  readonly #seed: string;
+  readonly #outgoing = new Map<string, Outgoing>();
 
   constructor(seed: string, common: LinkModel) {
     this.#seed = seed;
     this.common = common;
   }
 
-  /** Replaces the conditions of everything that a node sends, by peer. Peers that aren't listed have clear links. */
+  #from(node: string): Outgoing {
+    return getOrMake(this.#outgoing, node, () => ({ random: new Map(), imposed: new Map(), lastArrival: new Map() }));
+  }
+
+  /** Replaces the conditions on a node's outgoing links, by peer. Links to unlisted peers return to normal. */
   impose(from: string, conditions: Readonly<Record<string, SentUnder>>): void {
-    for (const key of [...this.#imposed.keys()].filter((one) => one.startsWith(direction(from, "")))) {
-      this.#imposed.delete(key);
-      this.#lastArrival.delete(key);
-    }
-    for (const [to, condition] of Object.entries(conditions)) this.#imposed.set(direction(from, to), condition);
+    const links = this.#from(from);
+    links.imposed = new Map(Object.entries(conditions));
+    links.lastArrival.clear();
   }
 
-  /** Returns the conditions of everything that a node sends, by peer. */
+  /** Returns the conditions on a node's outgoing links, by peer. */
   imposedOn(from: string): Readonly<Record<string, SentUnder>> {
-    const prefix = direction(from, "");
-    const own = [...this.#imposed].filter(([key]) => key.startsWith(prefix));
-    return Object.fromEntries(own.map(([key, condition]) => [key.slice(prefix.length), condition]));
+    return Object.fromEntries(this.#from(from).imposed);
   }
 
-  /** Returns true if the two nodes can be connected. */
+  /** Returns true if neither node blocks the other. */
   isOpen(a: string, b: string): boolean {
-    if (this.#imposed.size === 0) return true;
-    return !this.#imposed.get(direction(a, b))?.blocked && !this.#imposed.get(direction(b, a))?.blocked;
+    return !this.#from(a).imposed.get(b)?.blocked && !this.#from(b).imposed.get(a)?.blocked;
   }
 
-  /**
-   * Returns the arrival time of a message that is sent now, in ms; undefined if it is lost.
-   * @param now the current time in ms
-   */
+  /** Returns when a message sent at `now` arrives, or undefined if it is lost. */
   arrival(from: string, to: string, now: number): number | undefined {
-    const key = direction(from, to);
-    const imposed = this.#imposed.size === 0 ? undefined : this.#imposed.get(key);
-    const travel = this.#travel(from, to, key, imposed);
+    const links = this.#from(from);
+    const imposed = links.imposed.get(to);
+    const travel = this.#travel(from, to, imposed ? worse(this.common, imposed) : this.common);
     if (travel === undefined) return undefined;
     if (imposed === undefined) return now + travel;
-    const arrival = Math.max(now + travel, this.#lastArrival.get(key) ?? 0);
-    this.#lastArrival.set(key, arrival);
+    const arrival = Math.max(now + travel, links.lastArrival.get(to) ?? 0);
+    links.lastArrival.set(to, arrival);
     return arrival;
   }
 
-  #travel(from: string, to: string, key: string, imposed?: LinkModel): number | undefined {
-    const { delayMs, jitterMs, loss } = imposed ? worse(this.common, imposed) : this.common;
+  #travel(from: string, to: string, { delayMs, jitterMs, loss }: LinkModel): number | undefined {
     if (loss === 0 && jitterMs === 0) return delayMs;
-    const chance = getOrMake(this.#chance, key, () => randomStream(this.#seed, "link", from, to));
-    const lost = loss > 0 && chance.float() < loss;
-    const delay = delayMs + chance.float() * jitterMs;
+    const random = getOrMake(this.#from(from).random, to, () => randomStream(this.#seed, "link", from, to));
+    const lost = loss > 0 && random.float() < loss;
+    const delay = delayMs + random.float() * jitterMs;
     return lost ? undefined : delay;
   }
 }
 
-/** Combines two models: times add up, and a message must survive both losses. */
+/** Combines two models: delays add up, and a message must survive both losses. */
 function worse(a: LinkModel, b: LinkModel): LinkModel {
   return {
     delayMs: a.delayMs + b.delayMs,
     jitterMs: a.jitterMs + b.jitterMs,
     loss: 1 - (1 - a.loss) * (1 - b.loss),
   };
-}
-
-function direction(from: string, to: string): string {
-  return `${from}>${to}`;
 }

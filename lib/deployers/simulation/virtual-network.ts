@@ -1,6 +1,6 @@
 import type { SignedTx } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
-import { createSharedMemo, type SharedMemo } from "../../devnet/machine/shared-memo.ts";
+import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
 import type {
   Dispersed,
   DisperseRequest,
@@ -19,59 +19,52 @@ import { type LinkModel, VirtualLinks } from "./virtual-links.ts";
 
 export interface VirtualNetworkOptions {
   readonly clock: VirtualClock;
-  /** Seed of random delays and losses. */
+  /** Seeds the random delays and losses. */
   readonly seed: string;
   readonly link: LinkModel;
-  /** Cached results. Several networks with the same genesis can share one to save work. */
-  readonly memo?: SharedMemo;
+  readonly memo: SharedMemo;
   /** Called with every output that takes effect. */
   readonly watch?: (node: string, output: Output) => void;
   /**
-   * Called after a bug has ended a node in the middle of a step. If absent, the error goes to the code that advances
-   * the clock.
+   * Called when a node has crashed because its machine threw. Without it, the error propagates to the clock's caller.
    */
   readonly onFault?: (node: string, error: unknown) => void;
 }
 
-/** One node: its lasting state, and its machine while it runs. */
+/** A node's persistent state, plus its machine while it is running. */
 interface Node {
   readonly config: NodeMachineConfig;
-  /** Difference between its clock and the common one, in ms. */
+  /** How far the node's clock is ahead of the virtual clock, in ms. */
   skewMs: number;
   disk: VirtualDisk;
   machine: Machine | null;
-  /** Number of starts; events for an earlier life are dropped. */
+  /** How often the node has started. Events scheduled before its last restart are dropped. */
   life: number;
   /** Time of the next tick; Infinity if none is scheduled. */
   tickAt: number;
-  /** Number of records that it may still write before it dies; Infinity if it isn't to die. */
+  /** How many more records the node writes before it crashes. Infinity if no crash is planned. */
   recordsLeft: number;
   /** Inputs that arrived during a pause; null if it isn't paused. */
   waiting: Input[] | null;
+  readonly connected: Set<string>;
   readonly dispersals: Map<number, (result: Dispersed) => void>;
 }
 
 /**
- * Many node machines in one process, with one virtual clock and simulated links. Actions take effect at once or are
- * scheduled on the clock. Equal seeds and calls give equal histories.
+ * Many node machines in one process, with one virtual clock and simulated links. The same seed and calls always produce
+ * the same history.
  */
 export class VirtualNetwork {
   readonly links: VirtualLinks;
   readonly #clock: VirtualClock;
-  readonly #memo: SharedMemo;
-  readonly #watch: (node: string, output: Output) => void;
-  readonly #onFault: ((node: string, error: unknown) => void) | undefined;
+  readonly #options: VirtualNetworkOptions;
   readonly #nodes = new Map<string, Node>();
-  /** Connected neighbours; each pair is listed in both directions. */
-  readonly #connected = new Set<string>();
   #calls = 0;
 
   constructor(options: VirtualNetworkOptions) {
     this.links = new VirtualLinks(options.seed, options.link);
     this.#clock = options.clock;
-    this.#memo = options.memo ?? createSharedMemo();
-    this.#watch = options.watch ?? (() => undefined);
-    this.#onFault = options.onFault;
+    this.#options = options;
   }
 
   /** Adds a node without starting it. */
@@ -85,6 +78,7 @@ export class VirtualNetwork {
       tickAt: Number.POSITIVE_INFINITY,
       recordsLeft: Number.POSITIVE_INFINITY,
       waiting: null,
+      connected: new Set(),
       dispersals: new Map(),
     });
   }
@@ -125,12 +119,12 @@ export class VirtualNetwork {
     node.life++;
     node.tickAt = Number.POSITIVE_INFINITY;
     node.recordsLeft = Number.POSITIVE_INFINITY;
-    node.machine = createNodeMachine(node.config, node.life === 1 ? null : node.disk.read(), now, this.#memo);
+    node.machine = createNodeMachine(node.config, node.life === 1 ? null : node.disk.read(), now, this.#options.memo);
     this.#apply(name, node, node.machine.start(now));
     for (const neighbour of node.config.neighbours) this.#connect(name, neighbour);
   }
 
-  /** Ends a node between two steps, like both SIGTERM and SIGKILL. Does nothing if it isn't running. */
+  /** Stops a node between two steps, whether by SIGTERM or SIGKILL. Does nothing if it isn't running. */
   kill(name: string): void {
     const node = this.#node(name);
     if (!node.machine) return;
@@ -140,12 +134,12 @@ export class VirtualNetwork {
     for (const neighbour of node.config.neighbours) this.#disconnect(name, neighbour);
   }
 
-  /** Ends a node during a write: after the next `records` records, when it is about to write another. */
+  /** Crashes a node in the middle of a step: it writes `records` more records and dies before the next one. */
   killAfter(name: string, records: number): void {
     this.#node(name).recordsLeft = records;
   }
 
-  /** Pauses a node. Its inputs wait, as in the buffers of a stopped process. */
+  /** Pauses a node. Its inputs queue up, as they would in the socket buffers of a stopped process. */
   pause(name: string): void {
     this.#node(name).waiting ??= [];
   }
@@ -155,14 +149,14 @@ export class VirtualNetwork {
     const node = this.#node(name);
     const waiting = node.waiting ?? [];
     node.waiting = null;
-    for (const input of waiting) this.hand(name, input);
+    for (const input of waiting) this.deliver(name, input);
   }
 
   isPaused(name: string): boolean {
     return this.#node(name).waiting !== null;
   }
 
-  /** Sets the difference between a node's clock and the common one, in ms. */
+  /** Sets how far a node's clock is ahead of the virtual clock, in ms. */
   setSkew(name: string, skewMs: number): void {
     const node = this.#node(name);
     node.skewMs = skewMs;
@@ -179,15 +173,10 @@ export class VirtualNetwork {
     return !this.#node(name).disk.isEmpty;
   }
 
-  /** Replaces the conditions of everything that a node sends, by peer. Neighbours reconnect if they can. */
+  /** Replaces the conditions on a node's outgoing links, by peer. Neighbours reconnect if they can. */
   impose(name: string, conditions: Readonly<Record<string, SentUnder>>): void {
     this.links.impose(name, conditions);
     for (const peer of Object.keys(conditions)) if (!this.links.isOpen(name, peer)) this.#disconnect(name, peer);
-    this.#connectAll(name);
-  }
-
-  /** Connects a node to all neighbours that it can reach but isn't connected to. */
-  #connectAll(name: string): void {
     for (const neighbour of this.#node(name).config.neighbours) {
       if (!this.#isConnected(name, neighbour)) this.#connect(name, neighbour);
     }
@@ -196,7 +185,7 @@ export class VirtualNetwork {
   /** Submits a transaction to a node, as a client does. */
   submit(name: string, tx: SignedTx): Refusal | null {
     const call = this.#calls++;
-    const outputs = this.hand(name, { type: "submit", call, tx });
+    const outputs = this.deliver(name, { type: "submit", call, tx });
     const answer = outputs.find((output) => output.type === "submitted" && output.call === call);
     return answer?.type === "submitted" ? answer.refusal : { status: 503, reason: `${name} is not running` };
   }
@@ -209,7 +198,7 @@ export class VirtualNetwork {
       this.#clock.wake();
       resolve(result);
     });
-    this.hand(name, { type: "disperse", call, request });
+    this.deliver(name, { type: "disperse", call, request });
     return promise;
   }
 
@@ -219,7 +208,7 @@ export class VirtualNetwork {
   }
 
   #isConnected(a: string, b: string): boolean {
-    return this.#connected.has(`${a}>${b}`);
+    return this.#node(a).connected.has(b);
   }
 
   /** Connects two neighbours after a message's travel time, if they can reach each other then. */
@@ -229,24 +218,27 @@ export class VirtualNetwork {
     this.#clock.at(this.links.arrival(a, b, now) ?? now, () => {
       const able = this.#node(a).machine && this.#node(b).machine && this.links.isOpen(a, b);
       if (!able || this.#isConnected(a, b)) return;
-      this.#connected.add(`${a}>${b}`).add(`${b}>${a}`);
-      this.hand(a, { type: "connected", peer: b });
-      this.hand(b, { type: "connected", peer: a });
+      this.#node(a).connected.add(b);
+      this.#node(b).connected.add(a);
+      this.deliver(a, { type: "connected", peer: b });
+      this.deliver(b, { type: "connected", peer: a });
     });
   }
 
   #disconnect(a: string, b: string): void {
     if (!this.#isConnected(a, b)) return;
-    this.#connected.delete(`${a}>${b}`);
-    this.#connected.delete(`${b}>${a}`);
+    this.#node(a).connected.delete(b);
+    this.#node(b).connected.delete(a);
     this.#clock.at(this.#clock.now(), () => {
-      this.hand(a, { type: "disconnected", peer: b });
-      this.hand(b, { type: "disconnected", peer: a });
+      this.deliver(a, { type: "disconnected", peer: b });
+      this.deliver(b, { type: "disconnected", peer: a });
     });
   }
 
-  /** Gives a node an input if it is running; returns the outputs. */
-  hand(name: string, input: Input): readonly Output[] {
+  /**
+   * Passes an input to a node and returns its outputs. A stopped node ignores the input, and a paused one queues it.
+   */
+  deliver(name: string, input: Input): readonly Output[] {
     const node = this.#node(name);
     if (!node.machine) return [];
     if (node.waiting) {
@@ -258,18 +250,18 @@ export class VirtualNetwork {
       this.#apply(name, node, step);
       return step.outputs;
     } catch (error) {
-      if (!this.#onFault) throw error;
+      if (!this.#options.onFault) throw error;
       this.kill(name);
-      this.#onFault(name, error);
+      this.#options.onFault(name, error);
       return [];
     }
   }
 
-  /** Applies a step's outputs in order, up to the record at which the node must die. */
+  /** Applies a step's outputs in order, stopping early if a planned crash is due. */
   #apply(name: string, node: Node, step: Step): void {
     for (const output of step.outputs) {
       if (output.type === "persist" && node.recordsLeft-- <= 0) return this.kill(name);
-      this.#watch(name, output);
+      this.#options.watch?.(name, output);
       if (output.type === "persist") node.disk.write(output.record);
       else if (output.type === "send") this.#send(name, output.to, output.message);
       else if (output.type === "dispersed") {
@@ -287,7 +279,7 @@ export class VirtualNetwork {
     this.#clock.at(time, () => {
       if (node.life !== life || node.tickAt !== time) return;
       node.tickAt = Number.POSITIVE_INFINITY;
-      this.hand(name, { type: "tick" });
+      this.deliver(name, { type: "tick" });
     });
   }
 
@@ -298,7 +290,7 @@ export class VirtualNetwork {
     if (arrival === undefined) return;
     const { life } = target;
     this.#clock.at(arrival, () => {
-      if (target.life === life && this.links.isOpen(from, to)) this.hand(to, { type: "message", from, message });
+      if (target.life === life && this.links.isOpen(from, to)) this.deliver(to, { type: "message", from, message });
     });
   }
 }

@@ -2,27 +2,26 @@ import type { Block, ConsensusParams, Genesis, HeaderId } from "../../chain/type
 import { must } from "../../core/errors.ts";
 import type { ChainState } from "./chain-state.ts";
 
-/** The most ids in one answer about headers, as in the real node. */
+/** The maximum number of ids in a response about headers, as in the real node. */
 const MAX_HEADERS = 512;
 
-/** A block's place in the tree. */
 export interface TreeNode {
   readonly id: HeaderId;
   readonly parent: HeaderId | null;
   readonly height: number;
   readonly slot: number;
-  /** Null for genesis. */
+  /** Null for the genesis, which has no block. */
   readonly block: Block | null;
   readonly children: TreeNode[];
-  /** Null below the LIB, where no block can be added. */
+  /** The state after this block. It is null below the LIB, where no more blocks can be added. */
   state: ChainState | null;
 }
 
 /** A change of the canonical chain. */
 export interface HeadMove {
-  /** Blocks that left it, newest first. */
+  /** Blocks that left the canonical chain, newest first. */
   readonly removed: readonly TreeNode[];
-  /** Blocks that joined it, oldest first. */
+  /** Blocks that joined the canonical chain, oldest first. */
   readonly added: readonly TreeNode[];
   /** Blocks that became final, oldest first. */
   readonly finalised: readonly TreeNode[];
@@ -85,7 +84,6 @@ export class BlockTree {
     return this.#final[height];
   }
 
-  /** Returns the state of a live block. */
   stateOf(node: TreeNode): ChainState {
     return must(node.state, `the state of live block ${node.id}`);
   }
@@ -164,8 +162,7 @@ export class BlockTree {
   }
 
   /**
-   * Makes the tip's ancestor at `height` the LIB unless the LIB is already that high. Returns the blocks that became
-   * final.
+   * Makes the tip's ancestor at `height` the LIB, unless the LIB is already that high. Returns the newly final blocks.
    */
   finalise(height: number): TreeNode[] {
     const path: TreeNode[] = [];

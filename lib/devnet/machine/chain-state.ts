@@ -2,30 +2,28 @@ import { Map as ImmutableMap, Set as ImmutableSet } from "immutable";
 import { genesisLedger } from "../../chain/genesis.ts";
 import type { LedgerState } from "../../chain/ledger.ts";
 import type { Block, Genesis, HeaderId, TxHash } from "../../chain/types.ts";
-import type { SharedMemo } from "./shared-memo.ts";
 import { type Place, txFacts } from "./tx-facts.ts";
 
 /**
- * The state of a chain at one of its blocks: the ledger, and the history that the ledger forgets. Immutable, which lets
- * blocks share what they have in common.
+ * The state of a chain at one of its blocks: the ledger, plus the history that the ledger doesn't keep. It is
+ * immutable, so consecutive states share most of their memory.
  */
 export interface ChainState {
   readonly ledger: LedgerState;
   /** Places already taken on this chain. They are never freed. */
   readonly taken: ImmutableSet<Place>;
-  /** Each transaction's block. */
+  /** The block that contains each transaction. */
   readonly included: ImmutableMap<TxHash, HeaderId>;
 }
 
-/** Returns the state before the first block. */
 export function genesisState(genesis: Genesis): ChainState {
   return { ledger: genesisLedger(genesis), taken: ImmutableSet(), included: ImmutableMap() };
 }
 
 /** Returns the state after a block. `ledger` is the ledger after applying it. */
-export function extendState(memo: SharedMemo, parent: ChainState, block: Block, ledger: LedgerState): ChainState {
+export function extendState(parent: ChainState, block: Block, ledger: LedgerState): ChainState {
   if (block.txs.length === 0) return { ...parent, ledger };
-  const facts = block.txs.map((tx) => txFacts(memo, tx));
+  const facts = block.txs.map(txFacts);
   return {
     ledger,
     taken: parent.taken.withMutations((taken) => {

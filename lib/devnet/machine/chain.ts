@@ -11,7 +11,7 @@ export class Chain {
   readonly tree: BlockTree;
   readonly #mempool: Mempool;
   readonly #outbox: Outbox;
-  /** Blocks added since the start, their transactions, and reorganisations. */
+  /** Counters for metrics, since the node started. */
   added = 0;
   addedTxs = 0;
   reorgs = 0;
@@ -28,22 +28,16 @@ export class Chain {
     this.added++;
     this.addedTxs += block.txs.length;
     this.#outbox.persist({ type: "block", block, height: node.height });
-    this.consider(node);
+    const move = this.tree.consider(node);
+    if (move) this.#follow(move);
     return node;
   }
 
-  /** Moves the tip to `node` if the fork choice prefers it. */
-  consider(node: TreeNode): void {
-    const move = this.tree.consider(node);
-    if (!move) return;
+  #follow(move: HeadMove): void {
     const { tip, lib } = this.tree;
     this.#outbox.persist({ type: "tip", tip: tip.id, lib: lib.id });
     this.#mempool.follow(move, this.tree.stateOf(tip), this.tree.stateOf(lib));
-    this.#report(move);
-  }
-
-  #report({ removed, added, finalised }: HeadMove): void {
-    const { tip } = this.tree;
+    const { removed, added, finalised } = move;
     if (removed.length > 0) {
       this.reorgs++;
       const text = `chain reorganised to block 0x${tip.id} at height ${tip.height}: ${removed.length} blocks removed, ${added.length} added`;

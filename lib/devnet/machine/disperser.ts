@@ -1,15 +1,13 @@
 import { type EncodedBlob, encodeBlob } from "../../chain/blob.ts";
 import { REFUSALS } from "../../chain/http/refusal.ts";
-import type { BlobId } from "../../chain/types.ts";
+import type { BlobId, SignedTx } from "../../chain/types.ts";
 import { signBlobOp } from "../../chain/wallet.ts";
 import { errorText } from "../../core/errors.ts";
-import type { DaNode } from "./data-availability.ts";
+import type { NodeContext } from "./parts.ts";
 import type { Shares } from "./shares.ts";
-import type { DisperseRequest } from "./types.ts";
+import type { DisperseRequest, Refusal } from "./types.ts";
 
-/**
- * Slots in which every subnetwork must acknowledge its share: 20 s at the default slot time, as in the real executor.
- */
+/** The timeout of a dispersal, in slots. With the default slot time this is 20 s, as in the real executor. */
 const DEADLINE_SLOTS = 10;
 /** Slots between attempts to reach subnetworks that haven't acknowledged their share. */
 const RETRY_SLOTS = 1;
@@ -28,24 +26,26 @@ interface Dispersal {
 
 /** Publishes blobs for an executor: encodes them, distributes the shares, and records the blob in its channel. */
 export class Disperser {
-  readonly #node: DaNode;
+  readonly #node: NodeContext;
   readonly #shares: Shares;
-  #open: Dispersal[] = [];
+  readonly #submit: (signed: SignedTx) => Refusal | null;
+  readonly #open = new Set<Dispersal>();
 
-  constructor(node: DaNode, shares: Shares) {
+  /** @param submit submits the transaction that records a blob, unless the node already has it */
+  constructor(node: NodeContext, shares: Shares, submit: (signed: SignedTx) => Refusal | null) {
     this.#node = node;
     this.#shares = shares;
+    this.#submit = submit;
   }
 
-  /** The latest time for the next call of {@link expire}. */
+  /** When {@link expire} must be called next. */
   get deadline(): number {
-    return this.#open.reduce(
-      (least, { deadline, retry }) => Math.min(least, deadline, retry),
-      Number.POSITIVE_INFINITY,
-    );
+    let earliest = Number.POSITIVE_INFINITY;
+    for (const { deadline, retry } of this.#open) earliest = Math.min(earliest, deadline, retry);
+    return earliest;
   }
 
-  /** Starts to disperse a client's blob. The result follows as a `dispersed` output. */
+  /** Starts dispersing a client's blob. The result follows as a `dispersed` output. */
   start(call: number, request: DisperseRequest): void {
     const { config, outbox } = this.#node;
     const { identity, da, consensus } = config;
@@ -61,7 +61,7 @@ export class Disperser {
     const open = new Set(encoded.shares.map((share) => share.index));
     const dispersal = { call, request, encoded, open, deadline, retry: 0 };
     outbox.log("INFO", LOG, `dispersing blob 0x${encoded.blob} of ${request.data.length} bytes`);
-    this.#open.push(dispersal);
+    this.#open.add(dispersal);
     this.#send(dispersal);
     this.#settle(dispersal);
   }
@@ -93,18 +93,17 @@ export class Disperser {
   /** Records the blob in its channel once every subnetwork has its share. */
   #settle(dispersal: Dispersal): void {
     if (dispersal.open.size > 0) return;
-    this.#open = this.#open.filter((other) => other !== dispersal);
-    const { outbox, submit, isKnown } = this.#node;
+    this.#open.delete(dispersal);
+    const { outbox } = this.#node;
     const { blob, commitments } = dispersal.encoded;
     const { channel, parent } = dispersal.request;
-    const signed = signBlobOp({ channel, parent, blob, size: commitments.size });
-    const refusal = isKnown(signed) ? null : submit(signed);
+    const refusal = this.#submit(signBlobOp({ channel, parent, blob, size: commitments.size }));
     if (refusal) return outbox.dispersed(dispersal.call, { refusal });
     outbox.log("INFO", LOG, `dispersed blob 0x${blob}`);
     outbox.dispersed(dispersal.call, { blob });
   }
 
-  /** Retries dispersals and gives up those past their deadline. */
+  /** Retries dispersals and fails those that have timed out. */
   expire(): void {
     const now = this.#node.now();
     for (const dispersal of this.#open) {
@@ -117,7 +116,7 @@ export class Disperser {
   }
 
   #giveUp(dispersal: Dispersal): void {
-    this.#open = this.#open.filter((other) => other !== dispersal);
+    this.#open.delete(dispersal);
     const missing = [...dispersal.open].join(", ");
     this.#fail(dispersal.call, `InsufficientSubnetworkConnections: no member of subnetwork ${missing} took its share`);
   }

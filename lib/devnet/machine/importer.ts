@@ -3,15 +3,15 @@ import { BoundedMap } from "../../core/bounded-map.ts";
 import type { TreeNode } from "./block-tree.ts";
 import { type Arrival, Orphans } from "./orphans.ts";
 import type { MachineParts } from "./parts.ts";
-import type { Verifier } from "./verifier.ts";
+import { txFacts } from "./tx-facts.ts";
 
-/** The most slots that a block may be ahead of this node's clock. Such a block waits for its slot. */
+/** How many slots a block may be ahead of this node's clock. An early block is held until its slot begins. */
 const SLOT_ALLOWANCE = 2;
 const MAX_EARLY = 64;
 const MAX_HELD = 256;
-/** The most blocks remembered as ruled out: they can never join the chain, whatever proofs come with them. */
+/** How many permanently refused blocks to remember. */
 const MAX_RULED_OUT = 4_096;
-/** The most slot leaders remembered, to notice a leader with two blocks in one slot. */
+/** How many recent slot leaders to remember, in order to detect two blocks from one leader in the same slot. */
 const MAX_LEADERS = 64;
 const LOG = "cryptarchia::service";
 
@@ -23,10 +23,9 @@ interface Held extends Arrival {
 /** Imports blocks from other nodes: checks them, holds those that must wait, and adds the rest to the chain. */
 export class Importer {
   readonly #parts: MachineParts;
-  readonly #k: number;
   readonly #fetch: (id: HeaderId, from: string) => void;
   readonly #orphans = new Orphans();
-  /** Blocks whose slot has not come. */
+  /** Blocks whose slot hasn't begun yet. */
   readonly #early = new BoundedMap<HeaderId, Arrival>(MAX_EARLY);
   /** Blocks whose blobs are being sampled. */
   readonly #held = new BoundedMap<HeaderId, Held>(MAX_HELD);
@@ -35,13 +34,9 @@ export class Importer {
   #slot = 0;
   refused = 0;
 
-  /**
-   * @param k security parameter
-   * @param fetch fetches a missing block. `from`, which sent a descendant, is asked first
-   */
-  constructor(parts: MachineParts, k: number, fetch: (id: HeaderId, from: string) => void) {
+  /** @param fetch requests a missing block, first from `from`, the neighbour that sent its descendant */
+  constructor(parts: MachineParts, fetch: (id: HeaderId, from: string) => void) {
     this.#parts = parts;
-    this.#k = k;
     this.#fetch = fetch;
   }
 
@@ -50,7 +45,7 @@ export class Importer {
   }
 
   /** True if the block has arrived, even if it is still waiting or was ruled out. */
-  isThere(id: HeaderId): boolean {
+  hasArrived(id: HeaderId): boolean {
     return (
       this.#parts.chain.tree.has(id) ||
       this.#orphans.has(id) ||
@@ -63,7 +58,7 @@ export class Importer {
   /** True if a waiting block refers to the blob. */
   awaits(blob: BlobId): boolean {
     for (const { blobs } of this.#held.values()) if (blobs.has(blob)) return true;
-    for (const block of this.#orphans.blocks()) if (blobsOf(this.#parts.verifier, block).includes(blob)) return true;
+    for (const block of this.#orphans.blocks()) if (blobsOf(block).includes(blob)) return true;
     return false;
   }
 
@@ -73,13 +68,13 @@ export class Importer {
     return false;
   }
 
-  /** Samples the blobs of all orphans at once. One block at a time, a node that was away would never catch up. */
+  /** Samples the blobs of all orphans concurrently. Block by block, a node would never catch up after downtime. */
   sampleAhead(): void {
-    const { verifier, sampler } = this.#parts;
-    for (const block of this.#orphans.blocks()) for (const blob of blobsOf(verifier, block)) sampler.request(blob);
+    const { sampler } = this.#parts;
+    for (const block of this.#orphans.blocks()) for (const blob of blobsOf(block)) sampler.request(blob);
   }
 
-  /** Offers the blocks that waited for this slot, and retries the held ones. */
+  /** Imports the early blocks whose slot has now begun, and retries the held ones. */
   enterSlot(slot: number): void {
     this.#slot = slot;
     const waiting = [...this.#early.entries()];
@@ -121,7 +116,7 @@ export class Importer {
     const { block, from } = offered;
     const { tree } = this.#parts.chain;
     const { parent: parentId, slot } = block.header;
-    if (this.isThere(block.id)) return false;
+    if (this.hasArrived(block.id)) return false;
     if (slot > this.#slot + SLOT_ALLOWANCE) return this.#refuse(offered, `its slot ${slot} is in the future`);
     const check = this.#parts.verifier.block(block, (signed) => this.#parts.mempool.holds(signed));
     if (!check.ok) return this.#refuse(offered, check.reason);
@@ -141,7 +136,7 @@ export class Importer {
     if (!parent) {
       this.#orphans.add({ ...offered, waited: true });
       const missing = this.#orphans.missingBelow(block.id);
-      if (!this.isThere(missing)) this.#fetch(missing, from);
+      if (!this.hasArrived(missing)) this.#fetch(missing, from);
       return false;
     }
     return this.#takeOn(parent, offered);
@@ -149,22 +144,22 @@ export class Importer {
 
   /** Imports a verified block whose parent is live. */
   #takeOn(parent: TreeNode, offered: Arrival): boolean {
-    const { chain, gossip, outbox, verifier, sampler } = this.#parts;
+    const { chain, outbox, verifier, sampler } = this.#parts;
     const { block, from } = offered;
-    if (block.header.slot <= parent.slot) return this.#refuseForGood(offered, `its slot is not after its parent's`);
+    if (block.header.slot <= parent.slot) return this.#refusePermanently(offered, `its slot is not after its parent's`);
     const state = verifier.apply(chain.tree.stateOf(parent), block);
     if ("reason" in state) {
-      if (!state.byProofs) return this.#refuseForGood(offered, state.reason);
-      // An id doesn't cover proofs: the same block with valid ones may have been ignored while this one waited.
-      if (offered.waited) this.#fetch(block.id, gossip.peers().find((peer) => peer !== from) ?? from);
+      if (!state.byProofs) return this.#refusePermanently(offered, state.reason);
+      // An id doesn't cover proofs, so a valid copy may have been ignored as a duplicate while this one waited.
+      if (offered.waited) this.#fetch(block.id, [...outbox.peers].find((peer) => peer !== from) ?? from);
       return this.#refuse(offered, state.reason);
     }
-    // Relay only what will be remembered. A refused block would circulate among the neighbours forever.
-    if (offered.relay) gossip.flood({ type: "block", block }, from);
+    // Relay only blocks that this node keeps. Otherwise a refused block would circulate among the neighbours forever.
+    if (offered.relay) outbox.flood({ type: "block", block }, from);
     if (!this.#isAvailable(block)) {
-      for (const blob of blobsOf(verifier, block)) sampler.request(blob);
+      for (const blob of blobsOf(block)) sampler.request(blob);
       if (!this.#isAvailable(block)) {
-        this.#held.set(block.id, { ...offered, blobs: new Set(blobsOf(verifier, block)) });
+        this.#held.set(block.id, { ...offered, blobs: new Set(blobsOf(block)) });
         return false;
       }
     }
@@ -176,9 +171,9 @@ export class Importer {
 
   /** True if the block's blobs are sampled, or more than k blocks on top of it have arrived. */
   #isAvailable(block: Block): boolean {
-    const { verifier, sampler } = this.#parts;
-    if (blobsOf(verifier, block).every((blob) => sampler.isSampled(blob))) return true;
-    return this.#orphans.depthAbove(block.id) > this.#k;
+    const { sampler } = this.#parts;
+    if (blobsOf(block).every((blob) => sampler.isSampled(blob))) return true;
+    return this.#orphans.depthAbove(block.id) > this.#parts.config.consensus.k;
   }
 
   #refuse({ block, from }: Arrival, reason: string): false {
@@ -188,7 +183,7 @@ export class Importer {
   }
 
   /** Refuses a block for a fault that its id covers. Neither the block nor its descendants are checked again. */
-  #refuseForGood(offered: Arrival, reason: string): true {
+  #refusePermanently(offered: Arrival, reason: string): true {
     this.#ruledOut.set(offered.block.id, true);
     this.#refuse(offered, reason);
     return true;
@@ -213,6 +208,6 @@ export class Importer {
   }
 }
 
-function blobsOf(verifier: Verifier, block: Block): BlobId[] {
-  return block.txs.flatMap((signed) => verifier.facts(signed).blobs);
+function blobsOf(block: Block): BlobId[] {
+  return block.txs.flatMap((signed) => txFacts(signed).blobs);
 }

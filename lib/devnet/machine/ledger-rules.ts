@@ -10,14 +10,11 @@ export interface LedgerRules {
    * @param taken places already taken on the chain
    */
   apply(state: LedgerState, taken: ChainState["taken"], signed: SignedTx): Applied;
-  /**
-   * Returns one of these places if a transaction that takes it can never join the chain; undefined if none rules it
-   * out.
-   */
+  /** Returns the first of these places that permanently keeps a transaction out of the chain, if there is one. */
   ruledOut(takes: readonly Place[], lib: ChainState): Place | undefined;
 }
 
-/** The chain's own rules. */
+/** The rules that honest nodes follow. */
 export const LEDGER_RULES: LedgerRules = {
   apply: (state, _taken, signed) => applyTx(state, signed),
   ruledOut: (takes, lib) => takes.find((place) => lib.taken.has(place)),

@@ -12,8 +12,7 @@ import type {
 } from "../../chain/types.ts";
 import { BlockTree } from "./block-tree.ts";
 import { Chain } from "./chain.ts";
-import { type DaNode, DataAvailability } from "./data-availability.ts";
-import { Gossip } from "./gossip.ts";
+import { Disperser } from "./disperser.ts";
 import { Importer } from "./importer.ts";
 import { LEDGER_RULES, type LedgerRules } from "./ledger-rules.ts";
 import { Mempool } from "./mempool.ts";
@@ -22,14 +21,17 @@ import { Outbox } from "./outbox.ts";
 import type { MachineParts } from "./parts.ts";
 import { Producer } from "./producer.ts";
 import { restoreTree } from "./restore.ts";
+import { Sampler } from "./sampler.ts";
 import { createSharedMemo, type SharedMemo } from "./shared-memo.ts";
+import { Shares } from "./shares.ts";
 import { answerSync, Sync } from "./sync.ts";
+import { txFacts } from "./tx-facts.ts";
 import type { Input, Machine, MachineConfig, Message, Refusal, Snapshot, Step } from "./types.ts";
 import { Verifier } from "./verifier.ts";
 
 /**
- * Slots after which a node goes Online even if no neighbour has said hello (`alone`) or its first sync has stalled
- * (`syncing`).
+ * How many slots a node waits before it goes Online anyway: without a hello from any neighbour (`alone`), or with a
+ * stalled first sync (`syncing`).
  */
 const BOOTSTRAP_SLOTS = { alone: 1, syncing: 10 } as const;
 const LOG = "nomos::node";
@@ -56,10 +58,10 @@ export function createMachine(
 class NodeMachine implements Machine {
   readonly #config: MachineConfig;
   readonly #outbox = new Outbox();
-  readonly #gossip = new Gossip(this.#outbox);
   readonly #tree: BlockTree;
   readonly #parts: MachineParts;
-  readonly #da: DataAvailability;
+  readonly #shares: Shares;
+  readonly #disperser: Disperser;
   readonly #importer: Importer;
   readonly #sync: Sync;
   readonly #producer: Producer;
@@ -69,65 +71,51 @@ class NodeMachine implements Machine {
   #slotTicks = 0;
   #connections = 0;
   #online = false;
-  #heard = false;
-  /** True once a neighbour has named a tip to fetch. */
+  #gotHello = false;
+  /** True once a neighbour has announced a tip to fetch. */
   #fetching = false;
-  /** The time at which the node goes Online even if it has heard no hello or is still syncing. */
-  #patience: number;
+  /** The time at which the node goes Online even if it has received no hello or is still syncing. */
+  #bootstrapDeadline: number;
 
   constructor(config: MachineConfig, snapshot: Snapshot | null, now: number, memo: SharedMemo, rules: LedgerRules) {
-    const { genesis, consensus, identity } = config;
+    const { genesis, consensus } = config;
     const outbox = this.#outbox;
-    const gossip = this.#gossip;
     this.#config = config;
     this.#now = now;
-    this.#patience = now;
+    this.#bootstrapDeadline = now;
     const verifier = new Verifier(genesis, consensus, memo, rules);
     const tree = new BlockTree(genesis, verifier.origin.state, consensus);
     if (snapshot) restoreTree(tree, verifier, snapshot);
     const mempool = new Mempool(verifier, config.mempoolCapacity);
-    const node: DaNode = {
-      config,
-      outbox,
-      memo,
-      isWanted: (blob) => mempool.wants(blob) || this.#importer.awaits(blob),
-      submit: (signed) => this.#submit(signed),
-      isKnown: (signed) => this.#isKnown(verifier.facts(signed).hash),
-      sampled: () => this.#importer.retryHeld(),
-      now: () => this.#now,
-    };
-    this.#da = new DataAvailability(node, snapshot);
-    const chain = new Chain(tree, mempool, outbox);
-    const parts = { chain, verifier, mempool, sampler: this.#da.sampler, gossip, outbox };
-    this.#importer = new Importer(parts, consensus.k, (id, from) => this.#sync.want(id, from, this.#now));
-    this.#sync = new Sync(tree, gossip, outbox, consensus.slotMs, (id) => this.#importer.isThere(id));
-    this.#producer = new Producer(parts, identity.leaderSecret, snapshot?.lastProposedSlot ?? -1);
+    const node = { config, outbox, now: () => this.#now };
     this.#tree = tree;
-    this.#parts = parts;
+    this.#shares = new Shares(node, snapshot?.shares ?? []);
+    this.#disperser = new Disperser(node, this.#shares, (tx) => (this.#isKnown(tx) ? null : this.#submit(tx)));
+    const sampler = new Sampler(node, this.#shares, snapshot?.sampled ?? []);
+    this.#parts = { ...node, chain: new Chain(tree, mempool, outbox), verifier, mempool, sampler };
+    this.#importer = new Importer(this.#parts, (id, from) => this.#sync.want(id, from));
+    this.#sync = new Sync(node, tree, (id) => this.#importer.hasArrived(id));
+    this.#producer = new Producer(this.#parts, snapshot?.lastProposedSlot ?? -1);
   }
 
   start(now: number): Step {
     this.#now = Math.max(this.#now, now);
-    this.#patience = this.#now + BOOTSTRAP_SLOTS.alone * this.#config.consensus.slotMs;
+    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.alone * this.#config.consensus.slotMs;
     const { tip } = this.#tree;
     const { name, role } = this.#config.identity;
     this.#outbox.log("INFO", LOG, `${role} ${name} starts with tip 0x${tip.id} at height ${tip.height}`);
-    return this.#step(() => undefined, now);
+    return this.handle({ type: "tick" }, now);
   }
 
   handle(input: Input, now: number): Step {
-    return this.#step(() => this.#take(input), now);
-  }
-
-  /** Handles what is due at `now` before the input. */
-  #step(work: () => void, now: number): Step {
     this.#now = Math.max(this.#now, now);
     this.#advance();
-    work();
+    this.#take(input);
     this.#checkOnline();
     return { outputs: this.#outbox.take(), wake: this.#wake() };
   }
 
+  /** Handles everything that has become due: a new slot, timeouts and retries. */
   #advance(): void {
     const { chainStart, consensus } = this.#config;
     const slot = Math.max(0, Math.floor((this.#now - chainStart) / consensus.slotMs));
@@ -138,25 +126,27 @@ class NodeMachine implements Machine {
       if (this.#online) this.#producer.enterSlot(slot);
       this.#importer.enterSlot(slot);
     }
-    this.#sync.expire(this.#now);
-    this.#da.expire();
+    this.#sync.expire();
+    const { sampler, mempool } = this.#parts;
+    if (sampler.expire((blob) => mempool.wants(blob) || this.#importer.awaits(blob))) this.#importer.retryHeld();
+    this.#disperser.expire();
   }
 
   #wake(): number {
-    const online = this.#online ? Number.POSITIVE_INFINITY : this.#patience;
+    const online = this.#online ? Number.POSITIVE_INFINITY : this.#bootstrapDeadline;
     const { chainStart, consensus } = this.#config;
     const nextSlot = chainStart + (this.#slot + 1) * consensus.slotMs;
-    return Math.min(nextSlot, this.#sync.deadline, this.#da.deadline, online);
+    return Math.min(nextSlot, this.#sync.deadline, this.#parts.sampler.deadline, this.#disperser.deadline, online);
   }
 
   /**
-   * A node without neighbours goes Online at once. Others wait until they have fetched and imported the chain of their
-   * neighbours, or until patience runs out. A node that proposed earlier would fork off the chain it is about to join.
+   * A node without neighbours goes Online immediately. Any other node first imports its neighbours' chain, or waits
+   * until the bootstrap deadline. If it proposed earlier, it would fork off the chain that it is about to join.
    */
   #checkOnline(): void {
     if (this.#online) return;
-    const caughtUp = this.#heard && !this.#sync.busy && !this.#importer.isBehind;
-    this.#online = this.#config.neighbours.length === 0 || caughtUp || this.#now >= this.#patience;
+    const caughtUp = this.#gotHello && !this.#sync.busy && !this.#importer.isBehind;
+    this.#online = this.#config.neighbours.length === 0 || caughtUp || this.#now >= this.#bootstrapDeadline;
     if (this.#online) this.#outbox.log("INFO", LOG, `Online at height ${this.#tree.tip.height}`);
   }
 
@@ -167,14 +157,14 @@ class NodeMachine implements Machine {
       case "connected":
         return this.#connected(input.peer);
       case "disconnected":
-        this.#gossip.disconnect(input.peer);
-        return this.#sync.disconnected(input.peer, this.#now);
+        this.#outbox.peers.delete(input.peer);
+        return this.#sync.disconnected(input.peer);
       case "message":
-        return this.#hear(input.from, input.message);
+        return this.#receive(input.from, input.message);
       case "submit":
         return this.#outbox.submitted(input.call, this.#submit(input.tx));
       case "disperse":
-        return this.#da.disperser.start(input.call, input.request);
+        return this.#disperser.start(input.call, input.request);
     }
   }
 
@@ -183,14 +173,14 @@ class NodeMachine implements Machine {
    * when they arrived.
    */
   #connected(peer: string): void {
-    this.#gossip.connect(peer);
+    this.#outbox.peers.add(peer);
     this.#connections++;
     const { tip } = this.#tree;
     this.#outbox.send(peer, { type: "hello", genesis: this.#config.genesis.id, tip: tip.id, height: tip.height });
     for (const tx of this.#parts.mempool.pending()) this.#outbox.send(peer, { type: "tx", tx });
   }
 
-  #hear(from: string, message: Message): void {
+  #receive(from: string, message: Message): void {
     switch (message.type) {
       case "hello":
         return this.#greeted(from, message);
@@ -203,8 +193,19 @@ class NodeMachine implements Machine {
         return this.#outbox.send(from, answerSync(this.#tree, message));
       case "sync-reply":
         return this.#synced(from, message);
-      default:
-        return this.#da.hear(from, message);
+      case "share": {
+        const { blob, index } = message.share;
+        if (this.#shares.keep(message.share)) this.#outbox.send(from, { type: "share-ack", blob, index });
+        return;
+      }
+      case "share-ack":
+        return this.#disperser.acknowledged(from, message.blob, message.index);
+      case "sample-request": {
+        const { blob, index } = message;
+        return this.#outbox.send(from, { type: "sample-reply", blob, index, share: this.#shares.get(blob, index) });
+      }
+      case "sample-reply":
+        if (this.#parts.sampler.replied(from, message.blob, message.index, message.share)) this.#importer.retryHeld();
     }
   }
 
@@ -213,49 +214,50 @@ class NodeMachine implements Machine {
       this.#outbox.log("ERROR", LOG, `${from} is on another network: its genesis is 0x${hello.genesis}`);
       return;
     }
-    this.#heard = true;
-    if (hello.height < this.#tree.tip.height || this.#importer.isThere(hello.tip)) return;
-    if (!this.#fetching) this.#wait();
+    this.#gotHello = true;
+    if (hello.height < this.#tree.tip.height || this.#importer.hasArrived(hello.tip)) return;
+    if (!this.#fetching) this.#extendBootstrap();
     this.#fetching = true;
-    this.#sync.want(hello.tip, from, this.#now);
+    this.#sync.want(hello.tip, from);
   }
 
   /** Imports requested blocks. Neighbours are sent only the new tip, not every block. */
   #synced(from: string, reply: Extract<Message, { type: "sync-reply" }>): void {
     const before = this.#tree.tip;
-    const unknown = reply.blocks.filter(({ id }) => !this.#importer.isThere(id));
+    const unknown = reply.blocks.filter(({ id }) => !this.#importer.hasArrived(id));
     for (const block of reply.blocks) this.#importer.offer({ block, from, relay: false });
     this.#importer.retryHeld();
     this.#importer.sampleAhead();
     const { tip } = this.#tree;
-    if (tip !== before && tip.slot < this.#slot - BOOTSTRAP_SLOTS.syncing) this.#wait();
+    if (tip !== before && tip.slot < this.#slot - BOOTSTRAP_SLOTS.syncing) this.#extendBootstrap();
     if (tip !== before && tip.block && reply.blocks.includes(tip.block)) {
-      this.#gossip.flood({ type: "block", block: tip.block }, from);
+      this.#outbox.flood({ type: "block", block: tip.block }, from);
     }
-    const progress = unknown.some(({ id }) => this.#importer.isThere(id));
-    this.#sync.replied(from, reply, progress, this.#now);
+    const progress = unknown.some(({ id }) => this.#importer.hasArrived(id));
+    this.#sync.replied(from, reply, progress);
   }
 
   /**
-   * Extends the first sync's deadline: when it begins, and while it brings blocks that are far behind. A neighbour's
-   * claims alone don't extend it.
+   * Extends the bootstrap deadline when the first sync begins, and for as long as it delivers old blocks. A neighbour
+   * can't extend it merely by claiming a longer chain.
    */
-  #wait(): void {
-    this.#patience = this.#now + BOOTSTRAP_SLOTS.syncing * this.#config.consensus.slotMs;
+  #extendBootstrap(): void {
+    this.#bootstrapDeadline = this.#now + BOOTSTRAP_SLOTS.syncing * this.#config.consensus.slotMs;
   }
 
   /** Adds a transaction to the mempool and, if it is new, sends it to the neighbours. */
   #submit(signed: SignedTx, from?: string): Refusal | null {
     const { tip, lib } = this.#tree;
-    const { mempool, verifier, sampler } = this.#parts;
+    const { mempool, sampler } = this.#parts;
     const refusal = mempool.add(signed, this.#tree.stateOf(tip), this.#tree.stateOf(lib), this.#now);
     if (refusal) return refusal;
-    this.#gossip.flood({ type: "tx", tx: signed }, from);
-    for (const blob of verifier.facts(signed).blobs) sampler.request(blob);
+    this.#outbox.flood({ type: "tx", tx: signed }, from);
+    for (const blob of txFacts(signed).blobs) sampler.request(blob);
     return null;
   }
 
-  #isKnown(hash: TxHash): boolean {
+  #isKnown(signed: SignedTx): boolean {
+    const { hash } = txFacts(signed);
     return this.#parts.mempool.has(hash) || this.#tree.stateOf(this.#tree.tip).included.has(hash);
   }
 
@@ -296,15 +298,15 @@ class NodeMachine implements Machine {
   }
 
   peers(): readonly string[] {
-    return this.#gossip.peers();
+    return [...this.#outbox.peers];
   }
 
   share(blob: BlobId, index: number): Share | null {
-    return this.#da.shares.get(blob, index);
+    return this.#shares.get(blob, index);
   }
 
   shares(blob: BlobId): readonly Share[] {
-    return this.#da.shares.of(blob);
+    return this.#shares.of(blob);
   }
 
   totalValue(id: HeaderId = this.#tree.lib.id): bigint | null {

@@ -5,13 +5,13 @@ import { equalBytes } from "../../core/bytes.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { HeadMove, TreeNode } from "./block-tree.ts";
 import type { ChainState } from "./chain-state.ts";
-import type { Place } from "./tx-facts.ts";
+import { encodingFault, type Place, txFacts } from "./tx-facts.ts";
 import type { MempoolMetrics, Refusal } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
 /**
- * Limits on pending transactions, all of which are sent on every new connection. Transactions that don't apply yet may
- * fill only half of it, since they may have to wait forever.
+ * The mempool's limits. They also bound the traffic on a new connection, which receives every pending transaction.
+ * Transactions that don't apply yet may use only half of the capacity, because they might wait forever.
  */
 const CAPACITY = 65_536;
 const CAPACITY_BYTES = 16 * 2 ** 20;
@@ -19,7 +19,7 @@ const CAPACITY_BYTES = 16 * 2 ** 20;
 /** The contents of a new block. */
 export interface Selection {
   readonly txs: readonly SignedTx[];
-  /** The ledger after them. */
+  /** The ledger after applying the transactions. */
   readonly ledger: LedgerState;
   /** Number of transactions removed because they can never apply. */
   readonly removed: number;
@@ -30,8 +30,8 @@ export class Mempool {
   readonly #verifier: Verifier;
   readonly #capacity: number;
   /**
-   * By hash. A hash doesn't cover the owner's proof, and nobody can tell who owns inputs that don't exist yet: keep one
-   * version of the transaction for each claimed owner.
+   * Pending transactions by hash, with one version for each claimed owner. A hash doesn't cover the owner's proof, and
+   * the true owner is unknown until the inputs exist.
    */
   readonly #pending = new Map<TxHash, SignedTx[]>();
   #versions = 0;
@@ -67,7 +67,7 @@ export class Mempool {
 
   /** True if this exact transaction, signatures included, is pending and therefore verified. */
   holds(signed: SignedTx): boolean {
-    const versions = this.#pending.get(this.#verifier.facts(signed).hash) ?? [];
+    const versions = this.#pending.get(txFacts(signed).hash) ?? [];
     return versions.some((pending) => pending === signed || sameProofs(pending, signed));
   }
 
@@ -78,11 +78,11 @@ export class Mempool {
    * @returns the refusal, or null if it was added
    */
   add(signed: SignedTx, tip: ChainState, lib: ChainState, now: number): Refusal | null {
-    const fault = this.#verifier.encodingFault(signed);
+    const fault = encodingFault(signed);
     if (fault !== null) return failed(`Invalid transaction: ${fault}`);
-    const { hash, bytes, takes, owner } = this.#verifier.facts(signed);
+    const { hash, bytes, takes, owner } = txFacts(signed);
     const versions = this.#pending.get(hash) ?? [];
-    const isKnown = versions.some((version) => this.#verifier.facts(version).owner === owner);
+    const isKnown = versions.some((version) => txFacts(version).owner === owner);
     if (isKnown || tip.included.has(hash)) return failed(ALREADY_IN_MEMPOOL);
     if (bytes > MAX_BLOCK_BYTES) {
       return failed(`Invalid transaction: it has ${bytes} bytes; a block may have at most ${MAX_BLOCK_BYTES}`);
@@ -108,7 +108,7 @@ export class Mempool {
   }
 
   #insert(signed: SignedTx): void {
-    const { hash, bytes, takes, blobs } = this.#verifier.facts(signed);
+    const { hash, bytes, takes, blobs } = txFacts(signed);
     this.#versions++;
     this.#bytes += bytes;
     const versions = this.#pending.get(hash);
@@ -121,9 +121,9 @@ export class Mempool {
     for (const place of takes) getOrMake(this.#takers, place, () => new Set<TxHash>()).add(hash);
   }
 
-  /** Removes one version, and the transaction with its last version. Returns false if the version is already gone. */
+  /** Removes one version of a transaction. Returns false if that version was already gone. */
   #deleteVersion(signed: SignedTx): boolean {
-    const { hash, bytes } = this.#verifier.facts(signed);
+    const { hash, bytes } = txFacts(signed);
     const versions = this.#pending.get(hash);
     if (!versions?.includes(signed)) return false;
     if (versions.length === 1) this.#delete(hash);
@@ -143,7 +143,7 @@ export class Mempool {
     this.#pending.delete(hash);
     this.#versions -= versions.length;
     this.removed += versions.length;
-    const { bytes, takes, blobs } = this.#verifier.facts(signed);
+    const { bytes, takes, blobs } = txFacts(signed);
     this.#bytes -= bytes * versions.length;
     for (const blob of blobs) {
       const left = (this.#blobs.get(blob) ?? 0) - 1;
@@ -158,17 +158,17 @@ export class Mempool {
   }
 
   /**
-   * Follows the canonical chain: transactions that joined it are no longer pending, those that left it are pending
-   * again, and those that conflict with final ones are dropped.
+   * Updates the mempool after the tip has moved. It removes newly included transactions, restores those of abandoned
+   * blocks, and drops those that conflict with final ones.
    */
   follow(move: HeadMove, tip: ChainState, lib: ChainState): void {
-    for (const node of move.added) for (const signed of txsOf(node)) this.#delete(this.#verifier.facts(signed).hash);
+    for (const node of move.added) for (const signed of txsOf(node)) this.#delete(txFacts(signed).hash);
     for (const node of move.removed.toReversed()) {
       for (const signed of txsOf(node)) {
-        const { hash, takes } = this.#verifier.facts(signed);
-        const back =
+        const { hash, takes } = txFacts(signed);
+        const restorable =
           !this.#pending.has(hash) && !tip.included.has(hash) && !takes.some((place) => lib.taken.has(place));
-        if (back) this.#insert(signed);
+        if (restorable) this.#insert(signed);
       }
     }
     for (const node of move.finalised) for (const signed of txsOf(node)) this.#ruleOut(signed);
@@ -176,7 +176,7 @@ export class Mempool {
 
   /** Drops transactions that take the same places as a final one. */
   #ruleOut(final: SignedTx): void {
-    for (const place of this.#verifier.facts(final).takes) {
+    for (const place of txFacts(final).takes) {
       const takers = [...(this.#takers.get(place) ?? [])];
       for (const hash of takers) this.#delete(hash);
     }
@@ -189,7 +189,7 @@ export class Mempool {
   select(state: ChainState, available: (blob: BlobId) => boolean): Selection {
     const txs: SignedTx[] = [];
     const waiting = new Map<Place, SignedTx[]>();
-    const met = new Set<SignedTx>();
+    const deferred = new Set<SignedTx>();
     const chosen = new Set<SignedTx>();
     let { ledger } = state;
     let bytes = 0;
@@ -197,7 +197,7 @@ export class Mempool {
     for (const first of this.pending()) {
       const open = [first];
       for (let signed = open.pop(); signed && txs.length < MAX_BLOCK_TXS; signed = open.pop()) {
-        const facts = this.#verifier.facts(signed);
+        const facts = txFacts(signed);
         if (chosen.has(signed) || !facts.blobs.every(available) || bytes + facts.bytes > MAX_BLOCK_BYTES) continue;
         const applied = this.#verifier.rules.apply(ledger, state.taken, signed);
         if (applied.ok) {
@@ -208,8 +208,8 @@ export class Mempool {
           for (const place of facts.makes) open.push(...(waiting.get(place) ?? []));
         } else if (applied.permanent) {
           if (this.#deleteVersion(signed)) removed++;
-        } else if (!met.has(signed)) {
-          met.add(signed);
+        } else if (!deferred.has(signed)) {
+          deferred.add(signed);
           for (const place of facts.takes) getOrMake(waiting, place, (): SignedTx[] => []).push(signed);
         }
       }

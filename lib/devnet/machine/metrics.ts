@@ -17,7 +17,7 @@ const METRICS: Readonly<Record<string, (sources: MetricSources) => number>> = {
   consensus_current_slot: ({ slot }) => slot,
   consensus_current_epoch: () => 0,
   consensus_branches_count: ({ chain }) => chain.tree.branchTips().length,
-  consensus_peers_connected: ({ gossip }) => gossip.peers().length,
+  consensus_peers_connected: ({ outbox }) => outbox.peers.size,
   consensus_connections_total: ({ connections }) => connections,
   consensus_processed_blocks: ({ chain }) => chain.added,
   consensus_blocks_imported_total: ({ chain, producer }) => chain.added - producer.proposed,

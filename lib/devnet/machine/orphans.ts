@@ -2,17 +2,16 @@ import type { Block, HeaderId } from "../../chain/types.ts";
 import { BoundedMap } from "../../core/bounded-map.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 
-/** The most orphans kept. The oldest are dropped first. */
+/** The maximum number of orphans. The oldest are dropped first. */
 const CAPACITY = 512;
 
 /** A block from another node. */
 export interface Arrival {
   readonly block: Block;
-  /** The sender. */
   readonly from: string;
-  /** True if a valid block is passed on to neighbours: gossip is, requested blocks aren't. */
+  /** Whether to forward the block to neighbours if it is valid. True for gossip, false for blocks fetched by sync. */
   readonly relay: boolean;
-  /** True if the block had to wait. Blocks with the same id were ignored in that time. */
+  /** True if the block had to wait, during which time other blocks with the same id were ignored. */
   readonly waited?: boolean;
 }
 

@@ -2,6 +2,8 @@ import type { Dispersed, LogLevel, Message, Output, PersistRecord, Refusal } fro
 
 /** Collects the outputs of a step, in order. */
 export class Outbox {
+  /** The connected neighbours, in order of connection. */
+  readonly peers = new Set<string>();
   #outputs: Output[] = [];
 
   persist(record: PersistRecord): void {
@@ -10,6 +12,11 @@ export class Outbox {
 
   send(to: string, message: Message): void {
     this.#outputs.push({ type: "send", to, message });
+  }
+
+  /** Sends a message to every connected neighbour except `except`. */
+  flood(message: Message, except?: string): void {
+    for (const peer of this.peers) if (peer !== except) this.send(peer, message);
   }
 
   submitted(call: number, refusal: Refusal | null): void {

@@ -1,16 +1,22 @@
 import type { Chain } from "./chain.ts";
-import type { Gossip } from "./gossip.ts";
 import type { Mempool } from "./mempool.ts";
 import type { Outbox } from "./outbox.ts";
 import type { Sampler } from "./sampler.ts";
+import type { MachineConfig } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
-/** The parts of a machine that others use. */
-export interface MachineParts {
+/** The context that every part of a machine gets. */
+export interface NodeContext {
+  readonly config: MachineConfig;
+  readonly outbox: Outbox;
+  /** Returns the time of the current step. */
+  readonly now: () => number;
+}
+
+/** The parts of a machine that importing and producing blocks depend on. */
+export interface MachineParts extends NodeContext {
   readonly chain: Chain;
   readonly verifier: Verifier;
   readonly mempool: Mempool;
   readonly sampler: Sampler;
-  readonly gossip: Gossip;
-  readonly outbox: Outbox;
 }

@@ -1,11 +1,10 @@
-import { type Leader, leaderOf, sealBlock } from "../../chain/leadership.ts";
+import { type Leader, leaderOf, leads, sealBlock } from "../../chain/leadership.ts";
 import type { MachineParts } from "./parts.ts";
 
 const LOG = "cryptarchia::service";
 
 /**
- * Takes part in each slot's lottery and proposes a block on a win. It never proposes twice in a slot, even after a
- * restart.
+ * Enters each slot's lottery and proposes a block if it wins. It never proposes twice in a slot, even across restarts.
  */
 export class Producer {
   readonly #parts: MachineParts;
@@ -13,22 +12,22 @@ export class Producer {
   #lastProposed: number;
   proposed = 0;
 
-  /** @param lastProposed the latest slot for which `proposed` is on disk */
-  constructor(parts: MachineParts, leaderSecret: Uint8Array, lastProposed: number) {
+  /** @param lastProposed the latest slot in which the node proposed before it restarted */
+  constructor(parts: MachineParts, lastProposed: number) {
     this.#parts = parts;
-    this.#leader = leaderOf(leaderSecret);
+    this.#leader = leaderOf(parts.config.identity.leaderSecret);
     this.#lastProposed = lastProposed;
   }
 
   /** Proposes a block if this node leads the slot and hasn't proposed in it yet. */
   enterSlot(slot: number): void {
-    const { chain, verifier } = this.#parts;
+    const { chain, verifier, config } = this.#parts;
     if (slot <= this.#lastProposed || slot <= chain.tree.tip.slot) return;
-    if (verifier.leads(this.#leader, slot)) this.#propose(slot);
+    if (leads(this.#leader, verifier.origin.electorate, config.consensus, slot)) this.#propose(slot);
   }
 
   #propose(slot: number): void {
-    const { chain, mempool, sampler, gossip, verifier, outbox } = this.#parts;
+    const { chain, mempool, sampler, verifier, outbox } = this.#parts;
     this.#lastProposed = slot;
     this.proposed++;
     outbox.persist({ type: "proposed", slot });
@@ -42,6 +41,6 @@ export class Producer {
     const count = `${txs.length} transactions (${removed} removed)`;
     outbox.log("INFO", LOG, `proposed block with id 0x${block.id} containing ${count}`);
     chain.add(block, verifier.remember(state, block, ledger));
-    gossip.flood({ type: "block", block });
+    outbox.flood({ type: "block", block });
   }
 }

@@ -5,9 +5,9 @@ import type { Snapshot } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
 /**
- * Rebuilds the tree from disk, whichever record was written last. Blocks were verified before they were written; only
- * their transactions are applied again. The LIB is restored first, because it must never move back.
- * @throws CodedError NR-NODE-STORE when blocks are missing or don't apply: this node didn't write this state
+ * Rebuilds the tree from disk, even after a crash between records. Blocks were verified before they were written, so
+ * only their transactions are applied again. The LIB is restored first, because it must never move back.
+ * @throws CodedError NR-NODE-STORE if blocks are missing or don't apply
  */
 export function restoreTree(tree: BlockTree, verifier: Verifier, snapshot: Snapshot): void {
   const blocks = new Map(snapshot.blocks.map((block) => [block.id, block]));

@@ -1,11 +1,11 @@
 import type { BlobId, Share } from "../../chain/types.ts";
 import { type Random, randomStream } from "../../core/random.ts";
-import type { DaNode } from "./data-availability.ts";
+import type { NodeContext } from "./parts.ts";
 import type { Shares } from "./shares.ts";
 
-/** Slots that a member has to answer before the next one is asked. */
+/** How many slots to wait for a member's reply before asking the next member. */
 const ANSWER_SLOTS = 1;
-/** Slots to wait when no member had the share. The wait starts at `first` and doubles up to `most`. */
+/** The backoff after no member had the share, in slots. It starts at `first` and doubles up to `most`. */
 const PAUSE_SLOTS = { first: 1, most: 16 } as const;
 const LOG = "da::sampling";
 
@@ -22,22 +22,21 @@ interface Search {
 }
 
 /**
- * Checks that blobs are available. For each blob, it asks members of a few subnetworks for their share and verifies the
- * answers. The blob's id and the node's name determine which subnetworks. If no member of a subnetwork has its share (a
- * wiped disk may have held the last copy), all subnetworks are asked. Enough shares to reconstruct the blob then
- * suffice.
+ * Checks that blobs are available, by fetching and verifying the shares of a few subnetworks. The blob's id and the
+ * node's name determine which ones. If no member of a subnetwork has its share, for example after a disk was wiped, the
+ * sampler asks all subnetworks and settles for enough shares to reconstruct the blob.
  */
 export class Sampler {
-  readonly #node: DaNode;
+  readonly #node: NodeContext;
   readonly #shares: Shares;
   readonly #sampled: Set<BlobId>;
   readonly #open = new Map<BlobId, Search[]>();
   #deadline = Number.POSITIVE_INFINITY;
-  /** Valid shares (`verified`), and invalid or missing answers (`failed`). */
+  /** Counters of valid replies (`verified`) and of invalid or missing ones (`failed`). */
   verified = 0;
   failed = 0;
 
-  constructor(node: DaNode, shares: Shares, sampled: readonly BlobId[]) {
+  constructor(node: NodeContext, shares: Shares, sampled: readonly BlobId[]) {
     this.#node = node;
     this.#shares = shares;
     this.#sampled = new Set(sampled);
@@ -47,12 +46,12 @@ export class Sampler {
     return this.#sampled.has(blob);
   }
 
-  /** The latest time for the next call of {@link expire}. */
+  /** When {@link expire} must be called next. */
   get deadline(): number {
     return this.#deadline;
   }
 
-  /** Starts to sample a blob unless it is sampled or in progress. */
+  /** Starts sampling a blob, unless that is already done or in progress. */
   request(blob: BlobId): void {
     if (this.#sampled.has(blob) || this.#open.has(blob)) return;
     const { identity, da } = this.#node.config;
@@ -127,10 +126,7 @@ export class Sampler {
     this.#ask(blob, search);
   }
 
-  /**
-   * Completes a blob's sampling once all chosen shares are found, or enough shares to reconstruct it. Returns true if
-   * it did.
-   */
+  /** Marks a blob as sampled and returns true if all chosen shares were found, or enough to reconstruct it. */
   #settle(blob: BlobId): boolean {
     const { samples, needed } = this.#node.config.da;
     const searches = this.#open.get(blob);
@@ -144,8 +140,11 @@ export class Sampler {
     return true;
   }
 
-  /** Asks the next holders for overdue shares. Returns true if a blob became sampled. */
-  expire(): boolean {
+  /**
+   * Asks the next holders for overdue shares. Returns true if that completed the sampling of a blob.
+   * @param isWanted returns false for blobs that are no longer needed, whose sampling is then cancelled
+   */
+  expire(isWanted: (blob: BlobId) => boolean): boolean {
     const now = this.#node.now();
     if (now < this.#deadline) return false;
     this.#deadline = Number.POSITIVE_INFINITY;
@@ -158,7 +157,7 @@ export class Sampler {
         else this.#overdue(blob, search);
       }
       if (this.#settle(blob)) sampled = true;
-      else if (!this.#node.isWanted(blob)) this.#open.delete(blob);
+      else if (!isWanted(blob)) this.#open.delete(blob);
     }
     return sampled;
   }

@@ -1,14 +1,17 @@
 import { verifyShare } from "../../chain/blob.ts";
 import type { BlobId, Share } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { DaNode } from "./data-availability.ts";
+import type { NodeContext } from "./parts.ts";
+
+/** Caches `verifyShare`, because the nodes of a simulation pass the same objects around. */
+const verified = new WeakMap<Share, boolean>();
 
 /** The shares that this node holds as a member of subnetworks. */
 export class Shares {
-  readonly #node: DaNode;
+  readonly #node: NodeContext;
   readonly #byBlob = new Map<BlobId, Map<number, Share>>();
 
-  constructor(node: DaNode, stored: readonly Share[]) {
+  constructor(node: NodeContext, stored: readonly Share[]) {
     this.#node = node;
     for (const share of stored) this.#insert(share);
   }
@@ -22,10 +25,7 @@ export class Shares {
     return [...(this.#byBlob.get(blob)?.values() ?? [])].sort((a, b) => a.index - b.index);
   }
 
-  /**
-   * Persists and keeps a share. Returns false if the share is invalid or belongs to a subnetwork that this node isn't
-   * in.
-   */
+  /** Stores a share. Returns false if it is invalid or belongs to a subnetwork that this node isn't in. */
   keep(share: Share): boolean {
     if (this.get(share.blob, share.index)) return true;
     const { config, outbox } = this.#node;
@@ -37,10 +37,10 @@ export class Shares {
 
   /** True if a share uses this network's encoding and matches the commitment in its blob's id. */
   isSound(share: Share): boolean {
-    const { config, memo } = this.#node;
+    const { config } = this.#node;
     const { shares, needed } = share.commitments;
     if (shares !== config.da.shares || needed !== config.da.needed) return false;
-    return getOrMake(memo.shares, share, () => verifyShare(share).ok);
+    return getOrMake(verified, share, () => verifyShare(share).ok);
   }
 
   #insert(share: Share): void {

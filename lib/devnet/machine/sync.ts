@@ -1,57 +1,52 @@
 import type { Block, HeaderId } from "../../chain/types.ts";
 import type { BlockTree, TreeNode } from "./block-tree.ts";
-import type { Gossip } from "./gossip.ts";
-import type { Outbox } from "./outbox.ts";
+import type { NodeContext } from "./parts.ts";
 import type { Message } from "./types.ts";
 
-/** Limits of one reply: the number of blocks, and the number of transactions after which no further block is added. */
+/** A reply has at most this many blocks, and ends with the block that reaches this many transactions. */
 const BATCH_BLOCKS = 64;
 const BATCH_TXS = 4_096;
 /**
- * Time to wait for a reply before asking another neighbour. A fraction of a slot, so that a node hears of a fork long
- * before it is final even if half of all messages are lost. At least `leastMs`, to allow for a busy machine.
+ * How long to wait for a reply before asking another neighbour. It is a fraction of a slot, so that a node learns of a
+ * fork long before it is final, even if half of all messages are lost. The minimum allows for a busy machine.
  */
 const DEADLINE = { slots: 1 / 4, leastMs: 250 } as const;
 /**
- * Consecutive requests without anything new before a block is given up. It is fetched again if a neighbour names it
+ * The node gives up on a block after this many requests in a row without progress, until a neighbour announces it
  * again.
  */
-const MAX_FRUITLESS = 8;
+const MAX_ATTEMPTS = 8;
 
 /** A block that is being fetched together with its ancestors. */
 interface Want {
   readonly id: HeaderId;
-  /** The neighbour that named the block. It is asked first. */
+  /** The neighbour that announced the block. It is asked first. */
   readonly source: string;
   asked: string;
   /** The last block of the last useful reply. */
   resume: HeaderId | undefined;
-  fruitless: number;
+  failedAttempts: number;
   deadline: number;
 }
 
 /**
- * Fetches missing blocks in batches, from one neighbour after another. It fetches one chain at a time for each
- * neighbour that named one, so that a neighbour that names blocks nobody has delays only its own.
+ * Fetches missing blocks in batches, trying one neighbour after another. Each announcing neighbour gets one fetch at a
+ * time, so a neighbour that announces nonexistent blocks can't delay the fetches of the others.
  */
 export class Sync {
+  readonly #node: NodeContext;
   readonly #tree: BlockTree;
-  readonly #gossip: Gossip;
-  readonly #outbox: Outbox;
-  readonly #slotMs: number;
-  readonly #isThere: (id: HeaderId) => boolean;
-  /** Current fetches, by the neighbour that named the block. */
+  readonly #hasArrived: (id: HeaderId) => boolean;
+  /** Fetches in progress, by the neighbour that announced the block. */
   readonly #active = new Map<string, Want>();
-  /** The block that each of these neighbours has named since. */
+  /** For each of these neighbours, the latest block that it announced during its fetch. */
   readonly #next = new Map<string, HeaderId>();
 
-  /** @param isThere tells whether a block has arrived, even if it is still waiting */
-  constructor(tree: BlockTree, gossip: Gossip, outbox: Outbox, slotMs: number, isThere: (id: HeaderId) => boolean) {
+  /** @param hasArrived returns true if a block has arrived, even if it isn't imported yet */
+  constructor(node: NodeContext, tree: BlockTree, hasArrived: (id: HeaderId) => boolean) {
+    this.#node = node;
     this.#tree = tree;
-    this.#gossip = gossip;
-    this.#outbox = outbox;
-    this.#slotMs = slotMs;
-    this.#isThere = isThere;
+    this.#hasArrived = hasArrived;
   }
 
   /** True while blocks are being fetched. */
@@ -59,7 +54,7 @@ export class Sync {
     return this.#active.size > 0;
   }
 
-  /** The latest time for the next call of {@link expire}. */
+  /** When {@link expire} must be called next. */
   get deadline(): number {
     let least = Number.POSITIVE_INFINITY;
     for (const { deadline } of this.#active.values()) least = Math.min(least, deadline);
@@ -67,16 +62,17 @@ export class Sync {
   }
 
   /** Fetches `id` and its missing ancestors, first from `source`. */
-  want(id: HeaderId, source: string, now: number): void {
-    if (this.#isThere(id)) return;
+  want(id: HeaderId, source: string): void {
+    if (this.#hasArrived(id)) return;
     for (const want of this.#active.values()) if (want.id === id) return;
     if (this.#active.has(source)) this.#next.set(source, id);
-    else this.#ask({ id, source, asked: source, resume: undefined, fruitless: 0, deadline: 0 }, now);
+    else this.#ask({ id, source, asked: source, resume: undefined, failedAttempts: 0, deadline: 0 });
   }
 
   /** Sends the request to `want.asked`, or to the next neighbour if that one has disconnected. */
-  #ask(want: Want, now: number): void {
-    if (!this.#gossip.isConnected(want.asked)) {
+  #ask(want: Want): void {
+    const { config, outbox, now } = this.#node;
+    if (!outbox.peers.has(want.asked)) {
       const other = this.#nextPeer(want.asked);
       if (other === undefined) {
         this.#active.delete(want.source);
@@ -85,69 +81,70 @@ export class Sync {
       }
       want.asked = other;
     }
-    want.deadline = now + Math.max(DEADLINE.slots * this.#slotMs, DEADLINE.leastMs);
+    want.deadline = now() + Math.max(DEADLINE.slots * config.consensus.slotMs, DEADLINE.leastMs);
     this.#active.set(want.source, want);
     const have = want.resume === undefined ? locator(this.#tree) : [want.resume, ...locator(this.#tree)];
-    this.#outbox.send(want.asked, { type: "sync-request", want: want.id, have });
+    outbox.send(want.asked, { type: "sync-request", want: want.id, have });
   }
 
   /** Returns the neighbour to ask after `peer`. */
   #nextPeer(peer: string): string | undefined {
-    const peers = this.#gossip.peers();
+    const peers = [...this.#node.outbox.peers];
     return peers[(peers.indexOf(peer) + 1) % peers.length];
   }
 
   /**
-   * Continues once the blocks of a reply are imported: with the next batch, another neighbour, or the next block named.
+   * Continues once the blocks of a reply are imported: with the next batch, another neighbour, or the next announced block.
    * @param progress true if the reply brought a new block
    */
-  replied(from: string, reply: Extract<Message, { type: "sync-reply" }>, progress: boolean, now: number): void {
+  replied(from: string, reply: Extract<Message, { type: "sync-reply" }>, progress: boolean): void {
     for (const want of [...this.#active.values()]) {
       if (want.id !== reply.want) continue;
-      if (this.#isThere(want.id)) {
-        this.#finish(want, now);
+      if (this.#hasArrived(want.id)) {
+        this.#finish(want);
         continue;
       }
       if (progress) {
         want.resume = reply.blocks.at(-1)?.id;
-        want.fruitless = 0;
+        want.failedAttempts = 0;
       }
       // A late reply still helps, but another neighbour has already been asked.
       if (want.asked !== from) continue;
-      if (reply.more && progress) this.#ask(want, now);
-      else this.#askAnother(want, now);
+      if (reply.more && progress) this.#ask(want);
+      else this.#askAnother(want);
     }
   }
 
-  #askAnother(want: Want, now: number): void {
-    want.fruitless++;
+  #askAnother(want: Want): void {
+    want.failedAttempts++;
     want.asked = this.#nextPeer(want.asked) ?? want.asked;
-    if (want.fruitless >= MAX_FRUITLESS) this.#finish(want, now);
-    else this.#ask(want, now);
+    if (want.failedAttempts >= MAX_ATTEMPTS) this.#finish(want);
+    else this.#ask(want);
   }
 
   /** Ends a fetch and starts the next one from the same source, if any. */
-  #finish(want: Want, now: number): void {
+  #finish(want: Want): void {
     const { source } = want;
     this.#active.delete(source);
     const next = this.#next.get(source);
     this.#next.delete(source);
-    if (next !== undefined) this.want(next, source, now);
+    if (next !== undefined) this.want(next, source);
   }
 
-  /** Asks other neighbours where a reply is overdue. */
-  expire(now: number): void {
+  /** Retries requests that have timed out, with the next neighbour. */
+  expire(): void {
+    const now = this.#node.now();
     if (now < this.deadline) return;
     for (const want of [...this.#active.values()]) {
       if (now < want.deadline) continue;
-      if (this.#isThere(want.id)) this.#finish(want, now);
-      else this.#askAnother(want, now);
+      if (this.#hasArrived(want.id)) this.#finish(want);
+      else this.#askAnother(want);
     }
   }
 
-  /** Asks other neighbours for what was requested from a disconnected one. */
-  disconnected(peer: string, now: number): void {
-    for (const want of [...this.#active.values()]) if (want.asked === peer) this.#askAnother(want, now);
+  /** Retries the requests to a disconnected neighbour with the next one. */
+  disconnected(peer: string): void {
+    for (const want of [...this.#active.values()]) if (want.asked === peer) this.#askAnother(want);
   }
 }
 

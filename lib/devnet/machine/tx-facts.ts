@@ -5,11 +5,10 @@ import type { BlobId, Hex32, SignedTx, TxHash } from "../../chain/types.ts";
 import { ledgerKey } from "../../chain/verify-tx.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { SharedMemo } from "./shared-memo.ts";
 
 /**
- * A place on the chain that can be taken only once: a note, or the successor of a channel's message. Each transaction
- * takes some places and makes others, and nothing else restricts the order of transactions.
+ * A resource that the chain lets only one transaction take: a note, or the position after a channel's message. Each
+ * transaction takes some places and creates others. Nothing else constrains the order of transactions.
  */
 export type Place = string;
 
@@ -20,26 +19,24 @@ export interface TxFacts {
   readonly bytes: number;
   /** The key that must own the inputs. Empty without inputs, where any key's proof is valid. */
   readonly owner: Hex32 | "";
-  /** Places it takes that other transactions must have made. */
+  /** The places that it takes, which earlier transactions must have created. */
   readonly takes: readonly Place[];
-  /** Places it makes, including those it takes itself. */
+  /** The places that it creates, including any that it takes itself. */
   readonly makes: readonly Place[];
-  /** Blobs it refers to. */
   readonly blobs: readonly BlobId[];
 }
 
-/** Returns a transaction's facts and remembers them for this object. */
-export function txFacts(memo: SharedMemo, signed: SignedTx): TxFacts {
-  return getOrMake(memo.facts, signed, factsOf);
+const cache = new WeakMap<SignedTx, TxFacts>();
+
+/** Returns a transaction's facts. Cached per object. */
+export function txFacts(signed: SignedTx): TxFacts {
+  return getOrMake(cache, signed, factsOf);
 }
 
-/**
- * Returns the reason why a transaction can't be encoded, and so has no hash: too many operations or notes. Null if it
- * can.
- */
-export function encodingFault(memo: SharedMemo, signed: SignedTx): string | null {
+/** Returns why a transaction can't be encoded, and therefore has no hash, or null if it can be encoded. */
+export function encodingFault(signed: SignedTx): string | null {
   try {
-    txFacts(memo, signed);
+    txFacts(signed);
     return null;
   } catch (error) {
     if (error instanceof CodedError && error.code === "NR-CHAIN-ENCODE") return error.message;

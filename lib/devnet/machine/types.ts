@@ -15,7 +15,6 @@ import type {
   TxStatus,
 } from "../../chain/types.ts";
 
-/** A node's name, role and secret. */
 export interface Identity {
   readonly name: string;
   readonly role: "validator" | "executor";
@@ -32,7 +31,7 @@ export interface MachineConfig {
   readonly chainStart: number;
   /** Names of the nodes that this one exchanges gossip with. */
   readonly neighbours: readonly string[];
-  /** Most pending transactions, if fewer than usual. */
+  /** Overrides the maximum number of pending transactions. */
   readonly mempoolCapacity?: number;
 }
 
@@ -57,14 +56,14 @@ export interface DisperseRequest {
 
 /** Everything that a machine can react to. */
 export type Input =
-  /** The passing of time. Due at the last `wake` or later. */
+  /** Lets time pass. The host sends it at the previous step's `wake` time, or later. */
   | { readonly type: "tick" }
   | { readonly type: "connected"; readonly peer: string }
   | { readonly type: "disconnected"; readonly peer: string }
   | { readonly type: "message"; readonly from: string; readonly message: Message }
   /** A client's transaction. The answer is a `submitted` output with the same `call`. */
   | { readonly type: "submit"; readonly call: number; readonly tx: SignedTx }
-  /** A client's blob. The answer is a `dispersed` output with the same `call`, at the dispersal deadline or before. */
+  /** A client's blob. The answer is a `dispersed` output with the same `call`, by the dispersal deadline at the latest. */
   | { readonly type: "disperse"; readonly call: number; readonly request: DisperseRequest };
 
 /** Records that must be on disk before any later output of the same step takes effect. */
@@ -75,7 +74,6 @@ export type PersistRecord =
   | { readonly type: "share"; readonly share: Share }
   | { readonly type: "sampled"; readonly blob: BlobId };
 
-/** The result of a dispersal. */
 export type Dispersed = { readonly blob: BlobId } | { readonly refusal: Refusal };
 
 export type LogLevel = "DEBUG" | "INFO" | "WARN" | "ERROR";
@@ -85,17 +83,8 @@ export type Output =
   | { readonly type: "persist"; readonly record: PersistRecord }
   | { readonly type: "send"; readonly to: string; readonly message: Message }
   | { readonly type: "submitted"; readonly call: number; readonly refusal: Refusal | null }
-  | {
-      readonly type: "dispersed";
-      readonly call: number;
-      readonly result: Dispersed;
-    }
-  | {
-      readonly type: "log";
-      readonly level: LogLevel;
-      readonly target: string;
-      readonly text: string;
-    };
+  | { readonly type: "dispersed"; readonly call: number; readonly result: Dispersed }
+  | { readonly type: "log"; readonly level: LogLevel; readonly target: string; readonly text: string };
 
 /** The reason for refusing a client's request. `status` is the real node's HTTP status. */
 export interface Refusal {
@@ -119,7 +108,7 @@ export interface Step {
   readonly wake: number;
 }
 
-/** `GET /mantle/metrics`. */
+/** The data behind `GET /mantle/metrics`. */
 export interface MempoolMetrics {
   readonly pendingItems: number;
   /** The time at which the newest item was added, in ms on the machine's clock; 0 if none was. */
@@ -127,8 +116,8 @@ export interface MempoolMetrics {
 }
 
 /**
- * One node without its sockets and disk. Only steps change it. Everything it does follows from its configuration, its
- * snapshot and its inputs: machines with the same ones produce identical outputs, byte for byte. `now` never goes back.
+ * A node's state machine, without sockets or disk. It is deterministic: the same configuration, snapshot and inputs
+ * produce the same outputs, byte for byte. It changes only in `start` and `handle`, and its time never goes backwards.
  */
 export interface Machine {
   /** Takes the first step. Must be called once, before {@link handle}. */

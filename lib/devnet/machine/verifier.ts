@@ -1,4 +1,4 @@
-import { electorateOf, type Leader, leads, verifyBlock } from "../../chain/leadership.ts";
+import { electorateOf, verifyBlock } from "../../chain/leadership.ts";
 import { type Applied, applyBlock, type LedgerState } from "../../chain/ledger.ts";
 import type { Block, Check, ConsensusParams, Genesis, SignedTx } from "../../chain/types.ts";
 import { type TxCheck, verifyTx } from "../../chain/verify-tx.ts";
@@ -6,9 +6,8 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { type ChainState, extendState, genesisState } from "./chain-state.ts";
 import { LEDGER_RULES, type LedgerRules } from "./ledger-rules.ts";
 import type { Origin, SharedMemo } from "./shared-memo.ts";
-import { encodingFault, type TxFacts, txFacts } from "./tx-facts.ts";
 
-/** Checks objects against the chain's rules, each object only once. */
+/** Checks blocks and transactions against the chain's rules, and caches the results. */
 export class Verifier {
   readonly origin: Origin;
   readonly rules: LedgerRules;
@@ -23,22 +22,6 @@ export class Verifier {
     }));
     this.#params = params;
     this.#memo = memo;
-  }
-
-  /** Returns true if `leader` may propose a block in `slot`. */
-  leads(leader: Leader, slot: number): boolean {
-    return getOrMake(this.#memo.draws, `${slot}/${leader.key}`, () =>
-      leads(leader, this.origin.electorate, this.#params, slot),
-    );
-  }
-
-  facts(signed: SignedTx): TxFacts {
-    return txFacts(this.#memo, signed);
-  }
-
-  /** Returns the reason why a client's transaction can't be encoded; null if it can. */
-  encodingFault(signed: SignedTx): string | null {
-    return encodingFault(this.#memo, signed);
   }
 
   /**
@@ -75,9 +58,9 @@ export class Verifier {
     return this.remember(parent, block, applied.state);
   }
 
-  /** Computes and remembers the state after a block. `ledger` is the ledger after it. */
+  /** Computes and caches the state after a block. `ledger` is the ledger after it. */
   remember(parent: ChainState, block: Block, ledger: LedgerState): ChainState {
-    const state = extendState(this.#memo, parent, block, ledger);
+    const state = extendState(parent, block, ledger);
     this.#memo.states.set(block, state);
     return state;
   }

@@ -10,7 +10,7 @@ import { registryOf, simulate } from "../../support/simulate.ts";
 
 type Builder = ReturnType<typeof scenario>;
 
-/** Three validators. @param misbehave the misbehaviour of validator-1 */
+/** Returns a scenario with three validators. @param misbehave the misbehaviour of validator-1 */
 function network(misbehave?: string): Builder {
   return scenario("planted")
     .topologyWith((t) => {
@@ -26,7 +26,7 @@ const paying = (builder: Builder, max: "3s" | "4s" | "5s") =>
     .expect("transaction-inclusion", { max });
 const gapless = (builder: Builder) => builder.expectConsensusLiveness().expectThreshold("liveness.longestGap < 1");
 
-/** Planted causes, each with the expectation that it fails and the words that name it. */
+/** Injected causes of failure, each with the expectation that it must fail and the finding that must name it. */
 const PLANTED: readonly [cause: string, written: Builder, fails: string, named: RegExp][] = [
   [
     "a withheld block",
@@ -43,7 +43,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
     /it was missing from block .* during chaos 1 \(delay of validator-1\)/,
   ],
   [
-    "a gap of the lottery",
+    "a run of empty slots",
     paying(network(), "3s"),
     "transaction-inclusion",
     /^transaction \w+ \(transactions \d+\) took \S+ to reach a block; slots? [\d to]+ had no block: chance explains it/,
@@ -113,7 +113,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
 ];
 
 for (const [cause, written, fails, named] of PLANTED) {
-  test(`names ${cause} first, in the verdict and in its explanation`, async () => {
+  test(`the verdict and its explanation both name ${cause} as the first culprit`, async () => {
     const { plan, report, events } = await simulate(written.build(), { seed: "planted" });
     const { outcome, findings } = must(
       report.expectations.find(({ expectation }) => expectation === fails),
@@ -129,7 +129,7 @@ for (const [cause, written, fails, named] of PLANTED) {
   });
 }
 
-test("blames a fault only for the slots of a gap in which its nodes were down", async () => {
+test("blames a fault only for those empty slots during which its nodes were down", async () => {
   const written = scenario("pay")
     .topologyWith((t) => t.networkFull().validators(5))
     .wallets(30)

@@ -32,7 +32,7 @@ const ENTRIES: readonly ((chaos: ChaosBuilder, s: (least: number, most: number) 
 const memo = createSharedMemo();
 const RUNS = 8;
 
-/** Runs a random selection of the faults; returns null if the plan is refused because they don't go together. */
+/** Runs a random selection of the faults; returns null if the plan is refused because they conflict. */
 async function runOf(seed: string): Promise<SimulatedRun | null> {
   const random = randomStream(seed, "entries");
   const s = (least: number, most: number) => `${least + Math.floor(random.float() * (most - least + 1))}s` as const;

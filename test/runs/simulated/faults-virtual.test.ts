@@ -25,7 +25,7 @@ const idle = (...acts: readonly (NodeAct | "clock")[]): Idle => {
 };
 const idleLinks: Idle = () => ({ setLinks: async () => undefined });
 
-/** Every fault, the ways in which it can fail to take effect, and the length of its run in seconds. */
+/** Lists every fault, with the ways in which it can fail to take effect and its run time in seconds. */
 const FAULTS: readonly {
   readonly what: string;
   readonly make: (chaos: ChaosBuilder) => ChaosBuilder;
@@ -64,7 +64,7 @@ const FAULTS: readonly {
     what: "partition",
     make: (c) => c.partition(held),
     idle: {
-      "nothing is cut": idleLinks,
+      "no link is cut": idleLinks,
       "one link stays open": (cluster) => {
         const real = cluster.setLinks.bind(cluster);
         return { setLinks: (conditions, signal) => real(conditions.slice(2), signal) };
@@ -84,29 +84,29 @@ const FAULTS: readonly {
   {
     what: "one-way partition",
     make: (c) => c.partition({ ...held, targets: "validator-2", oneWay: true }),
-    idle: { "nothing is cut": idleLinks },
+    idle: { "no link is cut": idleLinks },
   },
   {
     what: "delay",
     make: (c) => c.delay({ ...held, delay: "200ms", jitter: "50ms" }),
-    idle: { "nothing is slow": idleLinks },
+    idle: { "no link is delayed": idleLinks },
   },
   {
-    what: "delay smaller than the links' own",
+    what: "delay below the links' normal latency",
     make: (c) => c.delay({ ...held, delay: "8ms" }),
-    idle: { "nothing is slow": idleLinks },
+    idle: { "no link is delayed": idleLinks },
   },
-  { what: "loss", make: (c) => c.loss({ ...held, loss: 0.2 }), idle: { "nothing is lost": idleLinks } },
+  { what: "loss", make: (c) => c.loss({ ...held, loss: 0.2 }), idle: { "no message is dropped": idleLinks } },
   {
     what: "total loss",
     make: (c) => c.loss({ ...held, loss: 1, targets: "validator-1" }),
-    idle: { "nothing is lost": idleLinks },
+    idle: { "no message is dropped": idleLinks },
   },
   {
     what: "flapping links",
     make: (c) => c.flap({ at, for: "12s", cut: "2s", period: "5s", targets: "validator-1" }),
     idle: {
-      "nothing is cut": idleLinks,
+      "no link is cut": idleLinks,
       "the links are cut only once": (cluster) => {
         const real = cluster.setLinks.bind(cluster);
         let cuts = 0;
@@ -131,13 +131,13 @@ const FAULTS: readonly {
   {
     what: "clock ahead",
     make: (c) => c.clockOffset({ at, for: "4s", offset: "8s" }),
-    idle: { "the clock stays right": idle("clock") },
+    idle: { "the clock is not shifted": idle("clock") },
     seconds: 32,
   },
   {
     what: "clock behind",
     make: (c) => c.clockOffset({ at, for: "6s", offset: "-4s" }),
-    idle: { "the clock stays right": idle("clock") },
+    idle: { "the clock is not shifted": idle("clock") },
     seconds: 30,
   },
 ];
@@ -153,7 +153,7 @@ function written(faults: (chaos: ChaosBuilder) => ChaosBuilder, seconds = 26, al
 }
 
 for (const { what, make, idle: ways, seconds } of FAULTS) {
-  test(`${what}: takes effect and heals`, async () => {
+  test(`${what}: the fault takes effect and the network recovers`, async () => {
     const run = await runVirtually(written(make, seconds), { seed: "fault", memo });
     const steps = run.events.flatMap(({ type }) => (type.startsWith("fault.") ? [type] : []));
     const rounds = steps.filter((step) => step === "fault.started").length;

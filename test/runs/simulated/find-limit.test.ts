@@ -62,7 +62,7 @@ function limitOf(run: ConductedRun) {
 const probesOf = (run: ConductedRun) =>
   run.events.filter((event): event is EventOf<"limit.probe"> => event.type === "limit.probe");
 
-test("finds a network's highest transaction rate with the requested precision, and finds it again in the recorded events", async () => {
+test("finds a network's highest transaction rate to the requested precision, and a recheck agrees", async () => {
   const plan = searching("limit", SEARCH);
   const perSlot = 3;
   const run = await runVirtually(plan, { seed: "limit", profile: "fast", tampering: taking(perSlot) });
@@ -86,7 +86,7 @@ test("finds a network's highest transaction rate with the requested precision, a
     assert.ok(rate > limit || countUntil - countFrom >= 32 * SLOT_MS, `${rate} was counted for too short a time`);
   }
   const numbers = run.events.filter((event) => event.type === "tx.planned").map(({ n }) => n);
-  assert.deepEqual(numbers, [...numbers.keys()], "the numbers of starts continue from one rate to the next");
+  assert.deepEqual(numbers, [...numbers.keys()], "transaction numbers continue from one rate to the next");
 
   const again = (options: object) =>
     transactionLimit.judge(
@@ -112,7 +112,7 @@ test("reports no limit for a network that sustains the highest rate tried", asyn
   assert.deepEqual([figures.low, figures.high, figures.probes], [3, null, 2]);
 });
 
-test("a rate that the generator itself can't keep is inconclusive", () => {
+test("the result is inconclusive if the generator itself can't sustain the rate", () => {
   const window = [
     { type: "chain.scheduled", chainStart: 0, slotMs: 1_000 },
     { type: "window.opened", slot: 0, height: 0 },

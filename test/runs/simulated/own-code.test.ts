@@ -26,7 +26,7 @@ const witness: Expectation = {
   },
 };
 
-test("an expectation that changes its evidence affects no other judgement", async () => {
+test("an expectation that mutates its evidence doesn't affect other expectations", async () => {
   const shared = { outcome: "passed" as const, summary: "", figures: {}, limits: {}, findings: [] };
   const judged = async (meddle: Expectation["judge"], observe: Expectation["observe"] = async () => undefined) => {
     const meddler = { name: "meddler", judge: meddle, observe };
@@ -116,7 +116,7 @@ test("refuses events that custom code may not emit, and data that can't be read 
   assert.deepEqual(reader.end("").events, run.events);
 });
 
-test("a workload whose settle throws or never ends makes the run and its recheck inconclusive", async () => {
+test("a run and its recheck are inconclusive if a workload's settle() throws or hangs", async () => {
   const settled = async (settle: NonNullable<Workload["settle"]>) => {
     const plan = own()
       .withWorkload({ name: "open", start: async () => undefined, settle })
@@ -162,7 +162,7 @@ test("ends a run whose custom code keeps sleeping for 0 ms, and names the code",
   }
 });
 
-test("doesn't record events that a workload emits after the run's last line", async () => {
+test("doesn't record events that a workload emits after the run has ended", async () => {
   let say: () => void = () => assert.fail("the workload was not started");
   const plan = own()
     .withWorkload({
@@ -181,7 +181,7 @@ test("doesn't record events that a workload emits after the run's last line", as
   assert.equal(reader.end("").ended.seq, run.events.length - 1);
 });
 
-test("abandons a workload that catches its signal's abort and waits again", async () => {
+test("abandons a workload that ignores its abort signal", async () => {
   const start = async (ctx: RunContext) => {
     for (;;) await ctx.clock.sleep(500, ctx.signal).catch(() => undefined);
   };

@@ -24,7 +24,7 @@ const files = ["../../../scenarios", "./regressions"]
 const { registry } = builtIn();
 const SIMULATED = ["chaos", "data-availability", "late-join", "partition", "slow-links", "smoke"];
 
-/** Digests events without their texts: wording may change. */
+/** Hashes the events without their prose, so that rewording a message doesn't change the digest. */
 function digestOf(events: readonly RunEvent[]): string {
   const hash = createHash("sha256");
   const plain = (_: string, value: unknown) => (typeof value === "string" && value.includes(" ") ? "text" : value);
@@ -34,7 +34,7 @@ function digestOf(events: readonly RunEvent[]): string {
 
 for (const path of files) {
   const name = basename(path, ".scenario.ts");
-  test(`${name} has the recorded plan and events`, async () => {
+  test(`${name} still produces the recorded plan and events`, async () => {
     const { default: plan } = await importScenario(path);
     for (const profile of ["default", "fast"] as const) {
       try {

@@ -40,7 +40,7 @@ const chaos = () =>
     .withRunDuration("60s")
     .build();
 
-test("equal seeds give equal event streams, byte for byte, without the time of day", async () => {
+test("the same seed gives a byte-identical event stream that contains no wall-clock time", async () => {
   const [one, two, other] = [
     await simulate(chaos(), { seed: "a" }),
     await simulate(chaos(), { seed: "a" }),
@@ -57,7 +57,7 @@ test("equal seeds give equal event streams, byte for byte, without the time of d
   assert.equal(first, 0);
 });
 
-test("a workload that waits with ctx.clock needs no change, and its waits take no real time", async () => {
+test("a workload that sleeps with ctx.clock runs unchanged in virtual time", async () => {
   const at: number[] = [];
   const run = await simulate(
     withOwn(async (ctx) => {
@@ -79,7 +79,7 @@ test("a workload that waits with ctx.clock needs no change, and its waits take n
   );
 });
 
-test("reports a workload that waits for the real world, with what it waits for", async (t) => {
+test("reports a workload that waits for a real timer, file or socket", async (t) => {
   const server = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   t.after(() => server.close());
   await once(server, "listening");
@@ -126,7 +126,7 @@ test("reports an expectation that waits for a real timer, but not one that write
   assert.match(run.report.why, /the expectation patient waits for a real timer/);
 });
 
-test("lets the last work finish in real time, and reports work that nothing can finish", async () => {
+test("with no events left, the clock allows real work a grace period and then reports it as stuck", async () => {
   const { VirtualClock } = await import("../../../lib/deployers/simulation/virtual-clock.ts");
   const clock = new VirtualClock();
   assert.equal(await clock.drive(realSleep(20, "late")), "late");
@@ -145,7 +145,7 @@ test("no virtual time passes while files are written", async () => {
   assert.equal(await clock.drive(work()), 10);
 });
 
-test("each control has the same visible effect as on real processes", async () => {
+test("each node control has the same visible effect in a simulation as on real processes", async () => {
   const seen: string[] = [];
   const run = await simulate(
     withOwn(async ({ cluster, clock, feed }) => {
@@ -203,7 +203,7 @@ test("each control has the same visible effect as on real processes", async () =
   ]);
 });
 
-test("a delay on a link holds its messages back and keeps their order", async () => {
+test("a node behind a delayed link falls behind its neighbour", async () => {
   const times: number[] = [];
   await simulate(
     withOwn(async ({ cluster, clock, feed }) => {

@@ -57,7 +57,7 @@ test("a healthy network passes every expectation while nodes restart under load"
   assert.ok(offered.length > 0, "no blob's transaction got lost and was offered again");
 });
 
-test("sends transactions and blobs again after a partition's losing side drops them", async () => {
+test("resends transactions and blobs after a partition's losing side drops them", async () => {
   const plan = scenario("partition")
     .topologyWith((t) => t.networkStar().validators(3).executors(1))
     .wallets(40)
@@ -88,7 +88,7 @@ test("sends transactions and blobs again after a partition's losing side drops t
   assert.equal(blobs.includedPercent, 100);
 });
 
-test("offers a refused transaction to another node", async () => {
+test("retries a refused transaction on another node", async () => {
   const seen = new Set<unknown>();
   const run = await runVirtually(transfers("refusals").build(), {
     seed: "refusals",
@@ -107,7 +107,7 @@ test("offers a refused transaction to another node", async () => {
   assert.equal(run.verdict, "passed", run.why);
 });
 
-test("a silent node delays neither the generator nor the transactions", async () => {
+test("an unresponsive node delays neither the generator nor the transactions", async () => {
   const run = await runVirtually(transfers("silence").build(), {
     seed: "silence",
     profile: "fast",
@@ -125,7 +125,7 @@ test("a silent node delays neither the generator nor the transactions", async ()
   assert.equal(figures.includedPercent, 100);
 });
 
-test("a run fails if a node dies by itself, and its transactions are offered again", async () => {
+test("a run fails if a node crashes, and that node's transactions are resubmitted", async () => {
   const run = await runVirtually(transfers("death").build(), {
     seed: "death",
     profile: "fast",
@@ -159,7 +159,7 @@ test("names the holder of corrupt shares and recovers the blobs from the others"
   assert.match(findings[0] ?? "", /^validator-1: corrupt, \d+ of its shares/);
 });
 
-test("recognises a dispersal from the chain if the executor's answer is lost", async () => {
+test("detects a dispersed blob on the chain even if the executor's response is lost", async () => {
   const plan = scenario("unanswered")
     .topologyWith((t) => t.networkStar().validators(2).executors(1))
     .daWith((da) => da.channelRate(2).blobRate(2))

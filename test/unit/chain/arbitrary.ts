@@ -3,7 +3,7 @@ import { blobId, headerId } from "../../../lib/chain/suite.ts";
 import type { Block, Header, Op, Share, SignedTx } from "../../../lib/chain/types.ts";
 import { bytesToHex } from "../../../lib/core/bytes.ts";
 
-/** Well-formed values, valid or not: a codec must convert them in any case. */
+/** Generators of well-formed values. They need not be valid on the chain, because codecs must handle both. */
 
 /** fast-check also creates records without a prototype, which no codec returns. */
 const record = <T extends object>(model: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary<T> =>

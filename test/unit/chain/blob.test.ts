@@ -119,7 +119,7 @@ test("refuses to recover a blob with inconsistent columns", () => {
   }
 });
 
-test("changes the blob id with the data, length and layout", () => {
+test("the blob id depends on the data, its length and the layout", () => {
   const ids = [
     encodeBlob(Uint8Array.of(1, 2, 3), 4, 2),
     encodeBlob(Uint8Array.of(1, 2, 3, 0), 4, 2),
@@ -145,7 +145,7 @@ test("refuses sizes and layouts beyond the limits", () => {
   }
 });
 
-test("encodes the largest blob, and the most shares", () => {
+test("handles the maximum blob size and the maximum number of shares", () => {
   const data = new Uint8Array(MAX_BLOB_BYTES).map((_, i) => i * 31);
   const { shares } = encodeBlob(data, 4, 2);
   assert.equal(Buffer.compare(recoverBlob(shares.slice(2)), data), 0);

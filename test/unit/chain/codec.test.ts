@@ -3,13 +3,9 @@ import test from "node:test";
 import * as fc from "fast-check";
 import {
   decodeBlock,
-  decodeHeader,
-  decodeMantleTx,
   decodeShare,
   decodeSignedTx,
   encodeBlock,
-  encodeHeader,
-  encodeMantleTx,
   encodeShare,
   encodeSignedTx,
 } from "../../../lib/chain/binary.ts";
@@ -36,12 +32,10 @@ const blobIdFromJson = (json: unknown) => readJson(blobIdSchema, json, "blob id"
 
 const RUNS = { numRuns: 60 };
 
-test("binary: decodes encoded values unchanged", () => {
+test("binary: values survive a round trip", () => {
   fc.assert(
     fc.property(signedTx(U64), block(U64), share, (tx, aBlock, aShare) => {
-      assert.deepEqual(decodeMantleTx(encodeMantleTx(tx.tx)), tx.tx);
       assert.deepEqual(decodeSignedTx(encodeSignedTx(tx)), tx);
-      assert.deepEqual(decodeHeader(encodeHeader(aBlock.header)), aBlock.header);
       assert.deepEqual(decodeBlock(encodeBlock(aBlock)), aBlock);
       assert.deepEqual(decodeShare(encodeShare(aShare)), aShare);
     }),
@@ -66,11 +60,11 @@ test("binary: refuses truncated and extended encodings", () => {
   );
 });
 
-test("binary: refuses any bytes that would not encode to the same bytes again", () => {
+test("binary: accepts only canonical encodings", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       for (const [decode, encode] of [
-        [decodeMantleTx, encodeMantleTx],
+        [decodeSignedTx, encodeSignedTx],
         [decodeShare, encodeShare],
       ] as const) {
         try {
@@ -85,18 +79,18 @@ test("binary: refuses any bytes that would not encode to the same bytes again", 
 });
 
 test("binary: reports the type, the missing bytes and the position", () => {
-  assert.throws(() => decodeHeader(new Uint8Array(5)), {
-    message: "can't decode a header: 12 bytes needed, 5 left at byte 0",
+  assert.throws(() => decodeBlock(new Uint8Array(5)), {
+    message: "can't decode a block: 12 bytes needed, 5 left at byte 0",
   });
-  assert.throws(() => decodeHeader(new Uint8Array(400)), { message: /this is not a Bedrock header/ });
-  assert.throws(() => decodeMantleTx(Uint8Array.of(1, 0x20)), { message: /opcode 32 is unknown/ });
+  assert.throws(() => decodeBlock(new Uint8Array(400)), { message: /this is not a Bedrock header/ });
+  assert.throws(() => decodeSignedTx(Uint8Array.of(1, 0x20)), { message: /opcode 32 is unknown/ });
 });
 
 test("binary: refuses to encode the genesis transaction, which has no proofs", () => {
   assert.throws(() => encodeSignedTx(network("codec", 1, 0).genesis.tx), { code: "NR-CHAIN-ENCODE" });
 });
 
-test("JSON: reads written values unchanged", () => {
+test("JSON: values survive a round trip", () => {
   const through = (json: unknown) => JSON.parse(JSON.stringify(json)) as unknown;
   fc.assert(
     fc.property(signedTx(SAFE), block(SAFE), (tx, aBlock) => {
@@ -173,7 +167,7 @@ test("JSON: reads hex with 0x and upper case", () => {
   assert.deepEqual(signedTxFromJson(json), transfer);
 });
 
-test("JSON: refuses malformed values, with their path", () => {
+test("JSON: refuses malformed values and reports their path", () => {
   const json = () => structuredClone(signedTxToJson(transfer));
   type Json = ReturnType<typeof json>;
   const cases: [RegExp, (good: Json) => unknown][] = [

@@ -58,7 +58,7 @@ test("a public key matches RFC 8032 and its signer", () => {
   assert.throws(() => publicKeyOf(secret.subarray(1)), /32 bytes, not 31/);
 });
 
-test("wallets made in several steps equal those made at once", () => {
+test("wallets created in batches are the same as those created in one call", () => {
   const wallets = new DerivedWallets("parts");
   assert.equal(wallets.first(2).length, 2);
   assert.deepEqual(wallets.first(5), new DerivedWallets("parts").first(5));
@@ -67,7 +67,7 @@ test("wallets made in several steps equal those made at once", () => {
   assert.deepEqual(wallets.first(5)[4], { secret: walletSecret("parts", 4), key: signer.key, isSecret: false, pk });
 });
 
-test("making many wallets lets other work run, reports progress, and stops at once on an abort", async () => {
+test("creating many wallets yields to other work, reports progress, and can be aborted", async () => {
   const plan = planWith("many", 1_000_000, 1_000_000);
   const lines: string[] = [];
   const events: EventSink = { emit: (type, data) => void lines.push(`${type} ${JSON.stringify(data)}`) };
@@ -80,7 +80,7 @@ test("making many wallets lets other work run, reports progress, and stops at on
   assert.match(lines[0] ?? "", /task\.note .*\d+ of 1000000 made/);
 });
 
-test("making few wallets reports nothing", async () => {
+test("creating only a few wallets reports no progress", async () => {
   const emitted: string[] = [];
   const events: EventSink = { emit: (type) => void emitted.push(type) };
   await makeWallets(planWith("few", 100, 100), { clock: systemClock, events, signal: new AbortController().signal });

@@ -44,13 +44,13 @@ test("starts the ledger with the genesis channel, all notes, and locked leader n
   assert.deepEqual(state.channels.get(ZERO_ID), { tip: messageId(inscription), signer: ZERO_ID });
 });
 
-test("changes the id with the number of leader notes", () => {
+test("the genesis id depends on the number of leader notes", () => {
   const json = genesisToJson(genesis);
   const fewer = genesisFromJson({ ...json, leader_keys: json.leader_keys.slice(0, 2) });
   assert.notEqual(fewer.id, genesis.id);
 });
 
-test("supports 50 nodes and 1,000 wallets, also in JSON", () => {
+test("a genesis with 50 nodes and 1,000 wallets survives a JSON round trip", () => {
   const big = network("big", 50, 1_000);
   const state = genesisLedger(big.genesis);
   assert.equal(state.notes.size, 1_050);

@@ -36,12 +36,12 @@ function resigned(block: Block, header: Header, by = anna): Block {
   return { ...block, id, header, signature: by.signer.sign(hexToBytes(id)) };
 }
 
-test("accepts a winner's block", () => {
+test("accepts a block from the winner of a slot", () => {
   const block = sealBlock(anna, electorate, net.genesis.id, slotWhere(anna, true), []);
   assert.deepEqual(verifyBlock(block, electorate, PARAMS), { ok: true });
 });
 
-test("refuses a loser's block, even if everything else is valid", () => {
+test("refuses an otherwise valid block from a node that lost the lottery", () => {
   const slot = slotWhere(anna, false);
   const block = sealBlock(anna, electorate, net.genesis.id, slot, []);
   assert.deepEqual(verifyBlock(block, electorate, PARAMS), {
@@ -88,14 +88,14 @@ test("refuses altered blocks, with the reason", () => {
   }
 });
 
-test("refuses other transactions under the same header", () => {
+test("refuses a block whose transactions don't match its header", () => {
   const first = signSelfTransfer(must(net.wallets[0], "wallet"), net.note(0), WALLET_VALUE);
   const block = sealBlock(anna, electorate, net.genesis.id, slotWhere(anna, true), [first]);
   assert.equal(block.header.blockRoot, blockRoot([txHash(first.tx)]));
   assert.deepEqual(verifyBlock(block, electorate, PARAMS), { ok: true });
 });
 
-test("draws different tickets without the leader's secret", () => {
+test("an impostor without the leader's secret draws different tickets", () => {
   const impostor = { ...carl.vrf, key: anna.key, keyBytes: anna.vrf.keyBytes };
   const nonce = electorate.nonce;
   for (let slot = 1; slot <= 20; slot++) {

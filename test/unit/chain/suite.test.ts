@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import test from "node:test";
 import { blake2b } from "@noble/hashes/blake2.js";
-import { encodeHeader, encodeMantleTx } from "../../../lib/chain/binary.ts";
+import { Writer, writeHeader, writeMantleTx } from "../../../lib/chain/encoding.ts";
 import { isSoundKey, signerOf, verifySignature } from "../../../lib/chain/keys.ts";
 import { merklePaths, rootFromPath } from "../../../lib/chain/merkle.ts";
 import {
@@ -119,7 +119,7 @@ test("hashes a transaction in the real node's format", () => {
   };
   const op = `01${BLOB_OP.channel}0200000000000000${BLOB_OP.blob}f8000000000000000300000000000000${BLOB_OP.parent}${BLOB_OP.signer}`;
   const bytes = `01${op}01${"55".repeat(32)}010201000000000000${"66".repeat(32)}07000000000000000800000000000000`;
-  assert.equal(bytesToHex(encodeMantleTx(tx)), bytes);
+  assert.equal(bytesToHex(writeMantleTx(new Writer(), tx).finish()), bytes);
   assert.equal(txHash(tx), hashToField("NOMOS_MANTLE_TXHASH_V1", hexToBytes(bytes)));
 });
 
@@ -136,7 +136,7 @@ test("hashes a header in the real node's format", () => {
     },
   };
   const bytes = `${bytesToHex(text.encode("BLOCK_ID_V1"))}01${"aa".repeat(32)}0102000000000000${"bb".repeat(32)}${"ee".repeat(32)}${"cc".repeat(32)}${"01".repeat(128)}${"dd".repeat(32)}`;
-  assert.equal(bytesToHex(encodeHeader(header)), bytes);
+  assert.equal(bytesToHex(writeHeader(new Writer(), header).finish()), bytes);
   assert.equal(headerId(header), bytesToHex(hash(hexToBytes(bytes))));
 });
 

@@ -18,7 +18,7 @@ export interface SeriesResult {
   readonly sigma: number;
 }
 
-/** Makes healthy runs of all sizes in turn, in virtual time, with traffic where there are wallets. */
+/** Simulates healthy networks, cycling through all sizes. Networks with wallets also get traffic. */
 export async function healthySeries(runs: number, seed: string): Promise<SeriesResult> {
   const alarms: string[] = [];
   let blocks = 0;
@@ -44,7 +44,7 @@ export async function healthySeries(runs: number, seed: string): Promise<SeriesR
   return { runs, alarms, blocks, expected, sigma: Math.sqrt(variance) };
 }
 
-/** Counts the runs with a tampered chain that liveness fails. */
+/** Counts the runs in which the liveness check detects the tampering. */
 export async function caughtOf(
   runs: number,
   seed: string,

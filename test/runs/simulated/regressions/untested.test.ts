@@ -52,8 +52,8 @@ const toAll = (
 ): CustomWorkload => ({
   name: "power-cut",
   async start({ clock, cluster, plan, signal }) {
-    const each = async (does: typeof act) => {
-      for (const { name } of plan.topology.nodes) await does(cluster.control, name, signal);
+    const each = async (action: typeof act) => {
+      for (const { name } of plan.topology.nodes) await action(cluster.control, name, signal);
     };
     await clock.sleep(10_000, signal);
     await each(act);
@@ -63,18 +63,18 @@ const toAll = (
 });
 
 const OUTAGES: Readonly<Record<string, { readonly workload: CustomWorkload; readonly says: RegExp }>> = {
-  "all are killed and come back": {
+  "all nodes are killed and restarted": {
     workload: toAll(
       (control, node, signal) => control.kill(node, signal),
       (control, node, signal) => control.start(node, signal),
     ),
     says: /no node was up for 2\d(\.\d)?s, from 15\.\ds on.*: validator-2, the last, ended: SIGKILL/,
   },
-  "all are stopped for good": {
+  "all nodes are stopped permanently": {
     workload: toAll((control, node, signal) => control.stop(node, signal)),
     says: /no node was up for 40(\.\d)?s, from 15\.\ds on/,
   },
-  "all are frozen": {
+  "all nodes are paused": {
     workload: toAll(
       (control, node, signal) => control.pause(node, signal),
       (control, node, signal) => control.resume(node, signal),
@@ -99,7 +99,7 @@ const OUTAGES: Readonly<Record<string, { readonly workload: CustomWorkload; read
 };
 
 for (const [what, { workload, says }] of Object.entries(OUTAGES)) {
-  test(`is inconclusive when there is no network for a while: ${what}`, async () => {
+  test(`a full network outage makes the run inconclusive: ${what}`, async () => {
     const written = () => network("outage", 3).withWorkload(workload).expectConsensusLiveness().withRunDuration("50s");
     const { verdict, why, findings, liveness } = await coverageOf(written());
     assert.equal(verdict, "inconclusive", why);
@@ -111,7 +111,7 @@ for (const [what, { workload, says }] of Object.entries(OUTAGES)) {
   });
 }
 
-test("accepts a restart of all nodes at once, and a planned fault of the hub", async () => {
+test("a run still passes if all nodes restart together, or if a planned fault kills the hub", async () => {
   const restart = toAll((control, node, signal) => control.restart(node, signal));
   const restarted = await coverageOf(network("restart", 3).withWorkload(restart).withRunDuration("40s"));
   assert.equal(restarted.verdict, "passed", restarted.why);

@@ -42,7 +42,7 @@ test("a node killed 50 times while writing never reverts its LIB or proposes twi
   assert.ok(finality.heights().most > 20, `LIB at ${finality.heights().most}`);
 });
 
-/** The number of blocks that the slot of the kill ends up with, by the records written before it. */
+/** How many blocks the slot ends up with, depending on which records were written before the crash. */
 const BLOCKS_BY_CUT = [
   { written: [], blocks: 1, why: "proposes in that slot after its restart" },
   { written: ["proposed"], blocks: 0, why: "proposes no other block in that slot" },

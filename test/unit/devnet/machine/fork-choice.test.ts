@@ -37,7 +37,7 @@ function branch(forge: Forge, name: string, parent: string, fromSlot: number, le
   return blocks;
 }
 
-test("of two chains of equal length, picks the smaller tip id or the first seen", () => {
+test("breaks a tie between chains by the smaller tip id or by first-seen, as configured", () => {
   for (const tieBreak of ["smaller-id", "first-seen"] as const) {
     const { world, forge } = worldOf(tieBreak);
     const rivals = world.names.map((name) => forge.block(name, 1)).sort((a, b) => (a.id < b.id ? -1 : 1));

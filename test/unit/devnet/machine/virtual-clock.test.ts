@@ -77,7 +77,7 @@ test("ends a sleep when it is aborted", async () => {
   await assert.rejects(clock.sleep(1, abort.signal), /enough/);
 });
 
-test("lets code continue at the time at which an event aborts its sleep", async () => {
+test("code resumes at the virtual time at which its sleep was aborted", async () => {
   const clock = new VirtualClock();
   const abort = new AbortController();
   clock.at(10, () => abort.abort());
@@ -86,7 +86,7 @@ test("lets code continue at the time at which an event aborts its sleep", async 
   assert.equal(await clock.drive(aborted), 10);
 });
 
-test("stands still during work with the real world that an event begins", async () => {
+test("doesn't advance while real work that an event started is in progress", async () => {
   const clock = new VirtualClock();
   const done = Promise.withResolvers<number>();
   clock.at(10, () => void clock.outside(() => systemClock.sleep(5)).then(() => done.resolve(clock.now())));

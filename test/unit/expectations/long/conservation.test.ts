@@ -32,10 +32,10 @@ function recorded(options: { more?: ReturnType<typeof transfer>; a?: number; b?:
   recording.at(6_000, "block.transfers", { block: "b1", transfers: [tx1] });
   if (more) recording.at(6_000, "block.transfers", { block: "b2", transfers: [more] });
   for (const node of ["validator-0", "validator-1"]) {
-    const told = node === "validator-1" ? { "wallet-user-0": String(a), "wallet-user-1": String(b) } : null;
+    const reported = node === "validator-1" ? { "wallet-user-0": String(a), "wallet-user-1": String(b) } : null;
     recording.at(6_000, "node.mempool", { node, pending: node === "validator-1" ? pending : 0 });
     const right = { "wallet-user-0": "60", "wallet-user-1": "140" };
-    recording.at(6_000, "node.balances", { node, tip: more ? "b2" : "b1", balances: told ?? right });
+    recording.at(6_000, "node.balances", { node, tip: more ? "b2" : "b1", balances: reported ?? right });
   }
   return recording;
 }
@@ -63,11 +63,11 @@ test("names the block of a double spend or of newly created value", () => {
   assert.equal(made.figures.endTokens, "201");
 });
 
-test("names a mempool that doesn't become empty", () => {
+test("names a node whose mempool never drains", () => {
   assert.deepEqual(judge(recorded({ pending: 3 })).findings, ["validator-1 still has 3 transactions in its mempool"]);
 });
 
-test("accepts only invalid transactions in mempools at the end", () => {
+test("only invalid transactions may remain in mempools at the end of a run", () => {
   const withInvalid = (pending: number) => {
     const recording = recorded({ pending });
     recording.at(6_100, "tx.planned", { workload: "transactions", n: 7, intended: 6_100 });
@@ -115,7 +115,7 @@ test("passes in a run with transfers and restarts", async () => {
   assert.ok(run.events.filter(({ type }) => type === "block.transfers").length > 10);
 });
 
-test("ignores transactions that were in a mempool during the run", () => {
+test("ignores mempool sizes that were sampled before the end of the run", () => {
   const recording = new Recording(plan).boot().at(1_000, "node.mempool", { node: "executor-0", pending: 7 });
   recording.events.push(...recorded().events.slice(recording.events.length - 1));
   assert.equal(judge(recording).outcome, "passed", judge(recording).summary);

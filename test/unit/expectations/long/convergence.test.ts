@@ -36,7 +36,7 @@ test("passes when nodes share a chain again in time", () => {
   assert.equal(judgement.figures.slowestMs, 4_500);
 });
 
-test("names a node that returns too late, and the time that it took", () => {
+test("reports a node that catches up too late, and how long it took", () => {
   const recording = restarted();
   for (let height = 10; height <= 19; height++) recording.block(height, { slot: height + 3, on: others });
   const judgement = judge(recording.block(20, { slot: 23 }).closed(40, 20));
@@ -44,7 +44,7 @@ test("names a node that returns too late, and the time that it took", () => {
   assert.match(judgement.findings[0] ?? "", /^f0 \(restart of validator-2\).*22.5s later/);
 });
 
-test("excuses nodes after a later fault only if it begins within the limit", () => {
+test("a second fault excuses slow convergence only if it starts within the time limit", () => {
   const judged = (next: number) => {
     const recording = restarted();
     for (let height = 10; height <= 15; height++) recording.block(height, { slot: height + 3, on: others });
@@ -97,7 +97,7 @@ test("refuses a time limit that is too short for healthy nodes", () => {
   );
 });
 
-test("refuses first-seen ties in plans with faults", () => {
+test("refuses a plan that has faults and breaks ties by first-seen", () => {
   const changed = (from: Plan) => ({ ...from, consensus: { ...from.consensus, tieBreak: "first-seen" as const } });
   const piece = pieceOf("convergence");
   assert.match(
@@ -140,7 +140,7 @@ test("names a healthy node only when it lags by more than the limit", () => {
   assert.equal(judge(lagging(100)).figures["stale"], 1);
 });
 
-test("excuses the lag of a paused node or of slow links", () => {
+test("tolerates lag that is caused by a pause or by slow links", () => {
   const paused = lagging(8);
   paused.events.splice(20, 0, { ...event(paused), type: "node.paused", node: "validator-2", paused: true } as never);
   assert.equal(judge(paused).outcome, "passed");
@@ -150,7 +150,7 @@ test("excuses the lag of a paused node or of slow links", () => {
   assert.equal(judge(slow).outcome, "passed");
 });
 
-test("blames no other node for a withheld block", () => {
+test("doesn't blame other nodes for lacking a withheld block", () => {
   const recording = new Recording(plan).boot().opened(2, 1);
   for (let height = 1; height <= 10; height++) recording.block(height);
   recording.block(11, { slot: 12, branch: "x", parent: "b10", on: ["validator-0"] });
@@ -164,7 +164,7 @@ function event(recording: Recording) {
   return { v: 1 as const, t, seq };
 }
 
-test("doesn't judge a fault that another one overtakes", () => {
+test("skips a fault if the next one starts before the nodes have converged", () => {
   const recording = restarted();
   recording
     .at(26_000, "fault.planned", { fault: "f1", kind: "restart", target: "validator-1", at: 26_000 })

@@ -19,7 +19,7 @@ function chain(slots: number, leader: (slot: number) => string | undefined): Rec
   return recording.closed(slots, slots);
 }
 
-test("computes the same share as many random slots show", () => {
+test("the computed share of blocks matches a Monte Carlo estimate", () => {
   const win = [0.6, 0.3, 0.1];
   const random = randomStream("fair-share", "test");
   const led = [0, 0, 0];
@@ -66,7 +66,7 @@ test("widens the limits for slots in which nodes were down", () => {
   assert.equal(judge(recording.closed(200, 200)).outcome, "inconclusive");
 });
 
-test("refuses first-seen ties", () => {
+test("refuses a plan that breaks ties by first-seen", () => {
   const changed = { ...plan, consensus: { ...plan.consensus, tieBreak: "first-seen" as const } };
   assert.match(fairShare.object?.(optionsOf(fairShare), changed, {} as never)[0]?.message ?? "", /first-seen/);
 });

@@ -10,7 +10,7 @@ test("requires enough samples that a percentile isn't simply the largest one", (
   assert.deepEqual([50, 90, 95, 99, 99.9].map(samplesFor), [5, 10, 20, 100, 1_000]);
 });
 
-test("the bounds of a percentile hold for any missing samples", () => {
+test("a percentile's bounds hold whatever values the missing samples have", () => {
   const value = fc.integer({ min: 0, max: 20 });
   fc.assert(
     fc.property(fc.array(value, { maxLength: 20 }), fc.array(value, { maxLength: 20 }), (there, missing) => {
@@ -25,14 +25,14 @@ test("the bounds of a percentile hold for any missing samples", () => {
   );
 });
 
-test("judges few samples only if more of them couldn't change the result", () => {
+test("with too few samples, gives a verdict only if more samples couldn't change it", () => {
   const outcome = (samples: readonly number[], percent: number, limit: number, minSamples: number | null) => {
     const value = aggregate(`p${percent}`, samples) ?? 0;
     return judgePercentile(samples, percent, value, { of: "thresholds", op: "<", limit, minSamples }).outcome;
   };
   const [quick, one, two] = [Array(6).fill(1), [1, 1, 1, 1, 1, 9], [1, 1, 1, 1, 9, 9]];
   assert.equal(outcome(quick, 99, 5, null), "inconclusive");
-  assert.equal(outcome(one, 99, 5, null), "inconclusive", "a healthy hundred has one such sample too");
+  assert.equal(outcome(one, 99, 5, null), "inconclusive", "100 healthy samples may also contain one outlier");
   assert.equal(outcome(two, 99, 5, null), "failed");
   assert.equal(outcome(quick, 50, 5, null), "passed");
   assert.equal(outcome(quick, 99, 5, 6), "passed", "the scenario asks for fewer");
@@ -65,7 +65,7 @@ async function thresholdsOf(written: ReturnType<typeof asks>, profile: "default"
   return { ...judged, verdict: report.verdict, why: report.why };
 }
 
-test("the profile fast doesn't scale a limit on HTTP, and 8 samples are too few for a p99", async () => {
+test("the fast profile doesn't scale thresholds on custom metrics, and 8 samples are too few for a p99", async () => {
   const few = await thresholdsOf(asks(60, () => 100).expectThreshold("p99(ask.askMs) < 500ms"), "fast");
   assert.equal(few.verdict, "inconclusive", few.why);
   assert.match(
@@ -79,7 +79,7 @@ test("the profile fast doesn't scale a limit on HTTP, and 8 samples are too few 
   assert.equal((await thresholdsOf(allowed, "fast")).verdict, "passed");
 });
 
-test("limits on latencies need enough samples too, and findings name the slowest transactions", async () => {
+test("latency thresholds need enough samples too, and findings name the slowest transactions", async () => {
   const written = asks(40, () => 1)
     .expectThreshold("transaction-inclusion.inclusionP99Ms < 1m")
     .expect("transaction-inclusion", { p99: "1m" });

@@ -58,7 +58,7 @@ test("reads metrics with their labels", () => {
   assert.deepEqual(parseSelector('b{status="200"}'), { name: "b", labels: { status: "200" }, value: 0 });
 });
 
-test("limits nodes' metrics, and names the node that exceeds a limit", () => {
+test("checks thresholds on node metrics, and names the node that violates one", () => {
   assert.equal(judge("max(pending)", "<=", 9).outcome, "passed");
   const failed = judge("max(pending)", "<", 9);
   assert.equal(failed.outcome, "failed");
@@ -73,7 +73,7 @@ test("is inconclusive when a node lacks a metric", () => {
   assert.match(judgement.summary, /validator-0 did not show it/);
 });
 
-test("limits figures of other expectations, and lists them when the name is unknown", () => {
+test("checks thresholds on another expectation's figures, and lists the valid names after a typo", () => {
   assert.equal(judge("agreement.highestFinal", ">=", 20).outcome, "passed");
   assert.equal(judge("agreement.highestFinal", ">", 20).summary, "agreement.highestFinal > 20: it was 20");
   const unknown = judge("agreement.highest", ">", 1);
@@ -107,7 +107,7 @@ test("aggregates samples, and counters across restarts", () => {
   );
 });
 
-/** A scenario with custom metrics: the duration of each look, and failures, which never happen. */
+/** A scenario with custom metrics: a duration, and a failure count that is never recorded. */
 function looking(...limits: readonly string[]) {
   const written = scenario("looking")
     .topologyWith((t) => t.networkStar().validators(3))
@@ -144,7 +144,7 @@ async function outcomeOf(...limits: readonly string[]) {
   return { outcome: judged?.outcome, summary: judged?.summary, figures: judged?.figures, limits: judged?.limits };
 }
 
-test("limits figures, percentiles, and metrics of nodes and custom workloads in a run", async () => {
+test("checks thresholds on figures, percentiles, node metrics and custom metrics in a full run", async () => {
   const judged = await outcomeOf(
     "transaction-inclusion.inclusionP90Ms < 30s",
     "last(consensus_tip_height) > 10",
@@ -159,13 +159,13 @@ test("limits figures, percentiles, and metrics of nodes and custom workloads in 
   assert.equal(judged.figures?.["p50(looks.lookMs)"], 10);
 });
 
-test("names each exceeded limit and, for nodes' metrics, the node", async () => {
+test("reports every violated threshold, and the node if it is a node metric", async () => {
   const judged = await outcomeOf("p99(looks.lookMs) <= 100ms", "last(consensus_tip_height) < 5", "own.events > 100");
   assert.equal(judged.outcome, "failed");
   assert.match(judged.summary ?? "", /^p99\(looks\.lookMs\) <= 100ms: it was 300ms; last\(.*\d+ on validator-0, /);
 });
 
-test("is inconclusive when the run lacks a value", async () => {
+test("is inconclusive when the run recorded no value for a threshold", async () => {
   const judged = await outcomeOf(
     "max(looks.failures) < 1",
     "own.word == 1",
@@ -222,7 +222,7 @@ test("the list of known metrics matches those of a running node", async () => {
   assert.deepEqual([...shown], [...METRIC_NAMES]);
 });
 
-test("limits a single node", async () => {
+test("a threshold can apply to a single node", async () => {
   assert.equal(judge("max(pending) on validator-0", "<", 5).outcome, "passed");
   assert.equal(
     judge("max(pending) on validator-1", "<", 5).summary,

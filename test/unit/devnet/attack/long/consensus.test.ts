@@ -73,7 +73,7 @@ test("refuses a leader's altered proof even if the leader signed the block", () 
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
 });
 
-test("keys of small order never lead, whatever the proof", () => {
+test("refuses a leader key of small order, regardless of its proof", () => {
   const torsion = ["01", "ec", "00"].map(
     (first) => first + (first === "ec" ? `${"ff".repeat(30)}7f` : "00".repeat(31)),
   );
@@ -132,7 +132,7 @@ test("all proofs that a leader can make for a slot give the same ticket", () => 
   assert.ok(shown > 1, `${shown} proofs`);
 });
 
-test("refuses a signature with a response beyond the order or a key in another encoding", () => {
+test("refuses signatures with a non-canonical scalar or key", () => {
   const beyond = (signature: Uint8Array) => {
     const s = littleEndian(signature.subarray(32)) + ORDER;
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => Number((s >> BigInt(8 * i)) & 0xffn));

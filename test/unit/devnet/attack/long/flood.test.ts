@@ -48,7 +48,7 @@ function timeToChoose(parentOf: (index: number) => string): number {
   return timed(() => assert.deepEqual(mempool.select(state, () => true).txs, []));
 }
 
-/** Returns the processor time that the work takes, in ms. Unlike real time, it doesn't pass while others work. */
+/** Returns the processor time that the work takes, in ms. Unlike wall time, it doesn't depend on other processes. */
 function timed(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
@@ -64,13 +64,13 @@ const BLOB_OP = {
   storageGasPrice: 0n,
 } as const;
 
-test("thousands of transactions waiting for one parent don't delay a proposal more than with one parent each", () => {
+test("selecting transactions stays fast when thousands of them wait for the same parent", () => {
   const own = timeToChoose((index) => index.toString(16).padStart(64, "e"));
   const common = timeToChoose(() => "e".repeat(64));
   assert.ok(common < 5 * own, `${common.toFixed(0)} ms against ${own.toFixed(0)} ms`);
 });
 
-test("verifying a block takes time for its signatures, not for the square of its missing blobs", () => {
+test("holding a block with thousands of missing blobs doesn't take quadratic time", () => {
   const da: DaParams = { shares: 1, needed: 1, members: [["absent"]], samples: 1 };
   const world = createWorld({ nodes: 2, consensus: { f: 1 }, da });
   const [victim, leader] = world.names as [string, string];
@@ -113,7 +113,7 @@ test("transactions whose parent never arrives leave room for valid ones", () => 
   );
 });
 
-test("hundreds of signed blocks with unknown parents fill only the room for orphans", () => {
+test("a flood of signed blocks with unknown parents can't exceed the orphan limit", () => {
   const world = createWorld({ nodes: 2, consensus: { f: 1 } });
   const [victim, name] = world.names as [string, string];
   const forge = new Forge(world);

@@ -7,7 +7,7 @@ import { createNetwork, createWorld, slotTime, type WorldOptions } from "../../m
 /** The time within a slot by which its blocks have reached every node. */
 const MID_SLOT = 900;
 
-interface Trouble {
+interface Disruption {
   readonly from: number;
   readonly slots: number;
   begin(network: VirtualNetwork): void;
@@ -15,18 +15,18 @@ interface Trouble {
 }
 
 /**
- * Returns the slots from the end of the trouble until all tips are equal, or -1 after 20 slots. Asserts that no two
+ * Returns the slots from the end of the disruption until all tips are equal, or -1 after 20 slots. Asserts that no two
  * nodes ever differ in what is final.
  */
-function slotsToHeal(options: WorldOptions, seed: string, trouble: Trouble): number {
+function slotsToHeal(options: WorldOptions, seed: string, disruption: Disruption): number {
   const world = createWorld(options);
   const { network, clock } = createNetwork(world, { seed });
   const finality = new FinalityWatch(network, world.genesis.id, 1_000n * BigInt(world.names.length));
-  const end = trouble.from + trouble.slots;
+  const end = disruption.from + disruption.slots;
   let healed = -1;
   for (let slot = 1; slot < end + 20; slot++) {
-    if (slot === trouble.from) trouble.begin(network);
-    if (slot === end) trouble.end(network);
+    if (slot === disruption.from) disruption.begin(network);
+    if (slot === end) disruption.end(network);
     clock.runUntil(slotTime(slot) + MID_SLOT);
     finality.look();
     const tips = new Set(network.running().map(([, machine]) => machine.info().tip));
@@ -41,7 +41,7 @@ function setLoss(network: VirtualNetwork, loss: number): void {
   network.links.common = { ...network.links.common, loss };
 }
 
-const HALF_LOST: Trouble = {
+const HALF_LOST: Disruption = {
   from: 5,
   slots: 30,
   begin: (network) => setLoss(network, 0.5),
@@ -55,7 +55,7 @@ const LOSSY: readonly [string, WorldOptions][] = [
 ];
 
 for (const [title, options] of LOSSY) {
-  test(`${title} agree at the LIB while half of all messages are lost for 30 slots, and at the tip two slots later`, () => {
+  test(`${title} agree on final blocks during 50 % message loss, and on the tip two slots after it ends`, () => {
     const healed = slotsToHeal(options, "lossy", HALF_LOST);
     assert.ok(healed >= 0 && healed <= 2, `healed after ${healed} slots`);
   });

@@ -25,7 +25,7 @@ function worldOf(tieBreak: ConsensusParams["tieBreak"]): { world: World; forge: 
  * Creates a tree of valid blocks with many forks, in an order in which blocks may precede their parents and some come
  * twice.
  */
-function wildTree(forge: Forge, world: World, random: Random): Block[] {
+function forkedTree(forge: Forge, world: World, random: Random): Block[] {
   const blocks: Block[] = [];
   const slots = new Map<HeaderId, number>([[world.genesis.id, 0]]);
   while (blocks.length < BLOCKS) {
@@ -113,7 +113,7 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
     for (let seed = 0; seed < 6; seed++) {
       const { world, forge } = worldOf(tieBreak);
       const random = randomStream("histories", tieBreak, seed);
-      const order = wildTree(forge, world, random);
+      const order = forkedTree(forge, world, random);
       const subject = new Subject(world);
       for (const block of order) {
         subject.show(block, random.float() < 0.25 ? random.int(0, 2) : Number.POSITIVE_INFINITY);
@@ -167,11 +167,11 @@ test("ignores a long branch that forks below the LIB, and stops fetching it", ()
   assert.equal(branch.slice(5).filter(({ id }) => machine.block(id)).length, 0, "none of it is stored");
 });
 
-test("a node restarted after any write has the state that it had before", () => {
+test("a node restarted after any write recovers its previous state", () => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-attack-"));
   try {
     const { world, forge } = worldOf("smaller-id");
-    const order = wildTree(forge, world, randomStream("store"));
+    const order = forkedTree(forge, world, randomStream("store"));
     const owner = { name: "validator-0", genesis: world.genesis.id };
     const config = { ...world.config(owner.name), neighbours: ["peer"] };
     const path = join(folder, "state.sqlite");

@@ -46,7 +46,7 @@ function submit(machine: Machine, tx: SignedTx): string | null {
 const LARGE = 2_900_000;
 const large = [0, 1, 2, 3, 4, 5].map((index) => inscription(index, LARGE));
 
-test("whatever clients send, every block fits a frame and the mempool fits a connection's queue", () => {
+test("even with the largest transactions, each block fits in a frame and the mempool in a send queue", () => {
   const machine = lonely();
   const taken = large.filter((tx) => submit(machine, tx) === null);
   assert.equal(taken.length, 5);

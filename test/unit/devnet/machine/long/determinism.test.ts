@@ -40,7 +40,7 @@ function history(seed: string, memo = createSharedMemo()): string {
   return digest.digest("hex");
 }
 
-test("the same seed gives the same history byte for byte, whatever the memo holds", () => {
+test("the same seed gives the same history byte for byte, regardless of what is cached", () => {
   const memo = createSharedMemo();
   const first = history("one", memo);
   assert.equal(history("one", memo), first, "with a memo from the same history");

@@ -92,8 +92,8 @@ test("a node withholds the configured share of its blocks", () => {
 test("honest nodes still agree when a leader signs two blocks for a slot", () => {
   const { network, clock, logs } = networkWith({ kind: "equivocate" });
   clock.runUntil(slotTime(12.9));
-  const told = logs.find((line) => /signs a second block/.test(line)) ?? "";
-  const [first = "", second = ""] = [...told.matchAll(/0x([0-9a-f]{64})/g)].map(([, id]) => id);
+  const notice = logs.find((line) => /signs a second block/.test(line)) ?? "";
+  const [first = "", second = ""] = [...notice.matchAll(/0x([0-9a-f]{64})/g)].map(([, id]) => id);
   for (const name of ["validator-0", "validator-3"]) {
     const blocks = [first, second].map((id) => network.machine(name).block(id));
     assert.ok(
@@ -197,7 +197,7 @@ test("a stalled node answers but doesn't follow the chain", () => {
   assert.ok(network.machine("validator-0").info().slot > 25);
 });
 
-test("reports the field of an unknown misbehaviour or an invalid dose", () => {
+test("names the offending field of an invalid misbehaviour setting", () => {
   const text = (value: unknown) => {
     const fault = misbehaviourFault(value);
     return fault && `${fault.field}: ${fault.message}`;

@@ -73,7 +73,7 @@ test("a wiped node fetches the whole chain again", () => {
   assertOneTip(network);
 });
 
-test("includes a transaction again after its block is reorganised away", () => {
+test("includes a transaction again after a reorganisation drops its block", () => {
   const world = createWorld({ nodes: 8, wallets: 1 });
   const { network, clock } = createNetwork(world);
   const [minority, majority] = [world.names.slice(0, 1), world.names.slice(1)];

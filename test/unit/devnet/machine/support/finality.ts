@@ -13,7 +13,7 @@ export class FinalityWatch {
   readonly #supply: bigint;
   readonly #genesis: HeaderId;
   readonly #chains = new Map<string, Map<number, HeaderId>>();
-  readonly #weighed = new Set<HeaderId>();
+  readonly #valueChecked = new Set<HeaderId>();
 
   constructor(network: VirtualNetwork, genesis: HeaderId, supply: bigint) {
     this.#network = network;
@@ -40,8 +40,8 @@ export class FinalityWatch {
       id = block.header.parent;
     }
     fresh.reverse().forEach((id, i) => chain.set(known + 1 + i, id));
-    if (this.#weighed.has(lib)) return;
-    this.#weighed.add(lib);
+    if (this.#valueChecked.has(lib)) return;
+    this.#valueChecked.add(lib);
     assert.equal(machine.totalValue(), this.#supply, `${name}: value at LIB ${lib}`);
   }
 

@@ -23,7 +23,7 @@ function within(count: number, runs: number, probability: number, what: string):
   assert.ok(low <= probability && probability <= high, `${what}: ${count} of ${runs} seen, ${probability} computed`);
 }
 
-test("the lottery occupies and contests as many slots as the formula predicts", () => {
+test("the numbers of occupied and contested slots match the formula", () => {
   const run = simulate({ shares: equal(5), f: F, k: 10, tieBreak: "smaller-id" }, 50_000, "lottery");
   within(run.occupied, run.slots, F, "occupied slots");
   within(run.contested, run.slots, F - 5 * occupancy(0.2) * (1 - F) ** 0.8, "contested slots");
@@ -95,7 +95,7 @@ test("computes natural conflicts for both tie rules, and a sufficient security p
   assert.equal(sufficientSecurityParam(always), Number.POSITIVE_INFINITY);
 });
 
-test("computes the longest safe partition of a three to two split", () => {
+test("computes the longest safe partition for a 3:2 split", () => {
   const safe = (k: number) => longestSafePartition({ sides: THREE_TWO, k });
   assert.deepEqual([safe(10), safe(40)], [6, 42]);
   for (const k of [1, 2, 5, 20, 30]) {
@@ -121,7 +121,7 @@ test("simulated partitions conflict as often as computed, and less often than th
   }
 });
 
-test("three sides conflict when any two of them have long branches", () => {
+test("a three-way partition causes a conflict when any two sides grow long branches", () => {
   const sides = [occupancy(0.4), occupancy(0.3), occupancy(0.3)];
   const partition = { from: 12, to: 32, groupOf: [0, 0, 1, 2] };
   const network: Network = { shares: [0.2, 0.2, 0.3, 0.3], f: F, k: 8, tieBreak: "smaller-id", partition };
@@ -136,7 +136,7 @@ test("a partition of safe length never breaks agreement", () => {
   assert.equal(conflicts(network, 45, 2_000, "safe"), 0);
 });
 
-test("equal seeds give equal runs", () => {
+test("the same seed gives the same run", () => {
   const network: Network = { shares: equal(5), f: F, k: 10, tieBreak: "first-seen", delaySlots: 1, lateness: 0.2 };
   assert.deepEqual(simulate(network, 200, "seed", 7), simulate(network, 200, "seed", 7));
   assert.notDeepEqual(simulate(network, 200, "seed", 7).chain, simulate(network, 200, "seed", 8).chain);

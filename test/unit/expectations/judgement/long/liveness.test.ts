@@ -36,7 +36,7 @@ test("a healthy chain that loses stake for a while raises no false alarm", () =>
   }
 });
 
-test("a chain at half speed is caught with the stated power", () => {
+test("a chain at half speed is detected as often as the stated power predicts", () => {
   for (const slots of [15, 30, 45]) {
     const stated = livenessLimits(Array.from({ length: slots }, () => 0.9));
     const runs = 2_000;
@@ -105,7 +105,7 @@ test("a chain with unseen blocks is inconclusive", () => {
   assert.equal(within.figures.blocks, 35, "counts no more unseen blocks than the gap has slots within the window");
 });
 
-test("a window that ends with finality raises no more false alarms than promised", () => {
+test("the false-alarm bound also holds for a window that is extended until finality", () => {
   // The settle stage waits for k blocks, so a window's length depends on chance: the slots of the drive, plus the slots
   // until the kth block.
   for (const p of [0.9, 0.658]) {
@@ -125,7 +125,7 @@ test("a window that ends with finality raises no more false alarms than promised
   }
 });
 
-test("accepts other limits", () => {
+test("accepts a custom false-alarm rate and power", () => {
   const strict = { falseAlarm: 1e-6, power: 0.999 };
   const chain = Array.from({ length: 45 }, (_, i) => i);
   const judged = judgeLiveness(
@@ -135,7 +135,7 @@ test("accepts other limits", () => {
   assert.equal(judged.outcome, "inconclusive");
 });
 
-test("every window from the shortest one on keeps the promise", () => {
+test("a window is conclusive if and only if it has the minimum length", () => {
   for (const p of [0.999, 0.9, 0.85, 0.66, 0.3]) {
     const shortest = shortestWindow(p);
     assert.ok(!livenessLimits(Array.from({ length: shortest - 1 }, () => p)).conclusive);
