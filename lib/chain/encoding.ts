@@ -17,7 +17,7 @@ const LOWER_HEX = /^[0-9a-f]*$/;
 
 /** Appends little-endian values to a growing buffer. */
 export class Writer {
-  #bytes = Buffer.alloc(256);
+  #bytes = Buffer.allocUnsafe(256);
   #length = 0;
 
   u8(value: number): this {
@@ -43,10 +43,10 @@ export class Writer {
 
   u64(value: bigint | number): this {
     if (typeof value === "number") this.#checkRange(value, Number.MAX_SAFE_INTEGER, "u64");
-    const integer = BigInt(value);
-    if (integer < 0n || integer >= U64_END) throw unencodable(`${integer} is not a u64`);
+    if (value < 0 || value >= U64_END) throw unencodable(`${value} is not a u64`);
+    if (value <= 0xffff_ffff) return this.u32(Number(value)).u32(0);
     const at = this.#grow(8);
-    this.#bytes.writeBigUInt64LE(integer, at);
+    this.#bytes.writeBigUInt64LE(BigInt(value), at);
     return this;
   }
 

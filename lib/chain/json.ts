@@ -22,10 +22,12 @@ export const hex32Schema = v.pipe(
 );
 
 /** A field element: 32 bytes, little-endian, below the field's order. */
-export const fieldSchema = v.pipe(
-  hex32Schema,
-  v.check((hex) => bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER, "not a field element"),
-);
+const fieldSchema = v.pipe(hex32Schema, v.check(isFieldElement, "not a field element"));
+
+function isFieldElement(hex: string): boolean {
+  // The highest byte almost always decides, and is much cheaper to compare.
+  return hex.slice(-2) < FIELD_ORDER.slice(0, 2) || bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER;
+}
 
 /** A u64 in JSON. Refuses numbers beyond 2^53, because JSON would round them. */
 export const u64Schema = v.pipe(
@@ -43,14 +45,17 @@ const amountSchema = v.pipe(
 
 /** An array of numbers from 0 to 255, optionally of a fixed length. */
 export function bytesSchema(length?: number) {
-  const isBytes = (input: unknown): boolean =>
-    Array.isArray(input) &&
-    (length === undefined || input.length === length) &&
-    input.every((byte) => Number.isInteger(byte) && byte >= 0 && byte <= 255);
+  const isBytes = (input: unknown): boolean => {
+    if (!Array.isArray(input) || input.length !== (length ?? input.length)) return false;
+    // A blob has millions of bytes, and `every` takes several times as long as a loop.
+    for (let i = 0; i < input.length; i++)
+      if (typeof input[i] !== "number" || input[i] !== (input[i] & 0xff)) return false;
+    return true;
+  };
   const what = length === undefined ? "not an array of bytes" : `not an array of ${length} bytes`;
   return v.pipe(
     v.custom<number[]>(isBytes, what),
-    v.transform((bytes) => Uint8Array.from(bytes)),
+    v.transform((bytes) => new Uint8Array(bytes)),
   );
 }
 
@@ -194,7 +199,7 @@ export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, 
 }
 
 /** Converts bytes to a JSON array. Uses a loop, because the iterator of a typed array takes ten times as long. */
-function numbersOf(bytes: Uint8Array): number[] {
+export function numbersOf(bytes: Uint8Array): number[] {
   const numbers = new Array<number>(bytes.length);
   for (let i = 0; i < bytes.length; i++) numbers[i] = bytes[i] as number;
   return numbers;

@@ -1,10 +1,10 @@
 import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from "node:crypto";
-import { ed25519 } from "@noble/curves/ed25519.js";
 import { BoundedMap } from "../core/bounded-map.ts";
-import { concatBytes, hexToBytes } from "../core/bytes.ts";
+import { equalBytes, hexToBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
+import { getOrMake } from "../core/get-or-make.ts";
+import { decodePoint, hasSmallOrder } from "./edwards25519.ts";
 import type { Hex32 } from "./types.ts";
-import { withoutStacks } from "./without-stacks.ts";
 
 /** An Ed25519 key pair for signing. */
 export interface Signer {
@@ -14,68 +14,69 @@ export interface Signer {
   sign(message: Uint8Array): Uint8Array;
 }
 
-/** DER encoding of an Ed25519 public key, up to the 32 raw bytes (RFC 8410). */
-const SPKI_HEAD = hexToBytes("302a300506032b6570032100");
-
 /** Returns the signer of a 32-byte secret seed. Creating one costs as much as a signature, so keep it. */
 export function signerOf(secret: Uint8Array): Signer {
-  const { privateKey, key } = keyPairOf(secret);
-  return { key, sign: (message) => new Uint8Array(sign(null, message, privateKey)) };
+  if (secret.length !== 32) {
+    throw new CodedError("NR-CORE-INTERNAL", `an Ed25519 secret has 32 bytes, not ${secret.length}`);
+  }
+  const d = Buffer.from(secret).toString("base64url");
+  // Node imports a JSON web key faster than DER. OpenSSL computes the public key and ignores `x`.
+  const privateKey = withoutStacks(() => createPrivateKey({ key: { ...JWK, d, x: "" }, format: "jwk" }));
+  const { x = "" } = withoutStacks(() => privateKey.export({ format: "jwk" }));
+  const key = Buffer.from(x, "base64url").toString("hex");
+  return { key, sign: (message) => rememberSignature(key, message, new Uint8Array(sign(null, message, privateKey))) };
 }
 
 /** Returns the Ed25519 public key of a 32-byte secret seed. */
 export function publicKeyOf(secret: Uint8Array): Hex32 {
-  return keyPairOf(secret).key;
+  return signerOf(secret).key;
 }
 
-/** Imports a secret key as a JSON web key, which Node reads twice as fast as DER. */
-function keyPairOf(secret: Uint8Array): { privateKey: KeyObject; key: Hex32 } {
-  if (secret.length !== 32) {
-    throw new CodedError("NR-CORE-INTERNAL", `an Ed25519 secret has 32 bytes, not ${secret.length}`);
-  }
-  const d = Buffer.from(secret.buffer, secret.byteOffset, secret.length).toString("base64url");
-  return withoutStacks(() => {
-    // OpenSSL computes the public key and ignores `x`.
-    const privateKey = createPrivateKey({ key: { kty: "OKP", crv: "Ed25519", d, x: "" }, format: "jwk" });
-    const { x = "" } = privateKey.export({ format: "jwk" });
-    return { privateKey, key: Buffer.from(x, "base64url").toString("hex") };
-  });
-}
+const JWK = { kty: "OKP", crv: "Ed25519" } as const;
 
-/** Most imported public keys in the cache; each wallet and node needs one. */
-const REMEMBERED_KEYS = 4_096;
-const publicKeys = new BoundedMap<Hex32, KeyObject | null>(REMEMBERED_KEYS);
-
-/**
- * Returns the key in OpenSSL's form; null if it is not a canonical point or has a small order, which makes signatures
- * meaningless.
- */
-function publicKey(key: Hex32): KeyObject | null {
-  const known = publicKeys.get(key);
-  if (known !== undefined) return known;
-  const imported = isSoundKey(key)
-    ? createPublicKey({ key: Buffer.from(concatBytes(SPKI_HEAD, hexToBytes(key))), format: "der", type: "spki" })
-    : null;
-  publicKeys.set(key, imported);
-  return imported;
-}
-
-/** Returns true if `key` is a canonically encoded curve point that is not of small order. */
-export function isSoundKey(key: Hex32): boolean {
+/** Node checks the type of a key by throwing and catching errors. Their stack traces would take a fifth of the time. */
+function withoutStacks<T>(work: () => T): T {
+  const { stackTraceLimit } = Error;
+  Error.stackTraceLimit = 0;
   try {
-    return !ed25519.Point.fromHex(key, false).isSmallOrder();
-  } catch {
-    // noble reports invalid points only by throwing.
-    return false;
+    return work();
+  } finally {
+    Error.stackTraceLimit = stackTraceLimit;
   }
 }
 
+/** Returns true if `key` is a canonically encoded point and not of small order, which would let anyone sign. */
+export function isSoundKey(key: Hex32): boolean {
+  const point = /^[0-9a-f]{64}$/i.test(key) ? decodePoint(hexToBytes(key)) : null;
+  return point !== null && !hasSmallOrder(point);
+}
+
+/** Caches the result of {@link importKey} for each wallet and node. */
+const publicKeys = new BoundedMap<Hex32, KeyObject | null>(4_096);
+
+function importKey(key: Hex32): KeyObject | null {
+  if (!isSoundKey(key)) return null;
+  return createPublicKey({ key: { ...JWK, x: Buffer.from(key, "hex").toString("base64url") }, format: "jwk" });
+}
+
 /**
- * Returns true if `signature` is the key's signature of `message`. Returns false for malformed keys and signatures;
- * never throws.
+ * Recent signatures that this process created, indexed by one of their bytes. The nodes of a simulation would otherwise
+ * spend a sixth of their time verifying them.
  */
+const ownSignatures: { readonly key: Hex32; readonly message: Uint8Array; readonly signature: Uint8Array }[] = [];
+const indexOf = (signature: Uint8Array) => signature[32] as number;
+
+/** Records a signature that is known to be valid, and returns it. Keeps copies, in case the caller changes the bytes. */
+export function rememberSignature(key: Hex32, message: Uint8Array, signature: Uint8Array): Uint8Array {
+  ownSignatures[indexOf(signature)] = { key, message: new Uint8Array(message), signature: new Uint8Array(signature) };
+  return signature;
+}
+
+/** Returns true if `signature` is the key's signature of `message`. Never throws, even for a malformed key. */
 export function verifySignature(key: Hex32, message: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== 64) return false;
-  const imported = publicKey(key);
+  const own = ownSignatures[indexOf(signature)];
+  if (own?.key === key && equalBytes(own.signature, signature) && equalBytes(own.message, message)) return true;
+  const imported = getOrMake(publicKeys, key, importKey);
   return imported !== null && verify(null, message, imported, signature);
 }

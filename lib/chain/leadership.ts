@@ -1,5 +1,5 @@
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
-import { type Signer, signerOf, verifySignature } from "./keys.ts";
+import { type Signer, verifySignature } from "./keys.ts";
 import { drawTicket, lotteryInput, lotteryNonce, ticketOf, wins } from "./lottery.ts";
 import { blockRoot, digestToField, headerId, txHash } from "./suite.ts";
 import {
@@ -25,10 +25,10 @@ export interface Leader {
   readonly signer: Signer;
 }
 
-/** Derives a leader's keys from a 32-byte secret seed. This is slow, so keep the result. */
+/** Derives a leader's keys from a 32-byte secret seed. */
 export function leaderOf(secret: Uint8Array): Leader {
-  const signer = signerOf(secret);
-  return { key: signer.key, vrf: vrfKey(secret), signer };
+  const vrf = vrfKey(secret);
+  return { key: vrf.key, vrf, signer: vrf };
 }
 
 /** The possible leaders of a chain, from its genesis. */
@@ -94,7 +94,7 @@ function verifyLeadership(header: Header, electorate: Electorate, params: Pick<C
   if (proof.length !== 128) return invalid(`proof of leadership has ${proof.length} bytes, not 128`);
   const note = electorate.byKey.get(leaderKey);
   if (!note) return invalid(`leader key ${leaderKey} holds no leader note`);
-  if (bytesToHex(proof.subarray(0, 32)) !== leaderKey) return invalid("proof of leadership is of another key");
+  if (bytesToHex(proof.subarray(0, 32)) !== leaderKey) return invalid("proof of leadership is for another key");
   if (proof.subarray(32 + VRF_PROOF_BYTES).some((byte) => byte !== 0)) return invalid("proof is not padded with zeros");
   if (voucher !== ZERO_ID) return invalid("voucher is not zero");
   const alpha = lotteryInput(electorate.nonce, header.slot);
@@ -116,7 +116,7 @@ export function verifyBlock(block: Block, electorate: Electorate, params: Pick<C
   if (!Number.isSafeInteger(header.slot) || header.slot < 1) return invalid(`slot ${header.slot} can't have a block`);
   if (headerId(header) !== block.id) return invalid("block id is not the hash of the header");
   if (blockRoot(block.txs.map((signed) => txHash(signed.tx))) !== header.blockRoot) {
-    return invalid("block root is not that of the transactions");
+    return invalid("block root does not match the transactions");
   }
   if (!verifySignature(header.leadership.leaderKey, hexToBytes(block.id), block.signature)) {
     return invalid("header signature is not the leader's");

@@ -1,4 +1,6 @@
 import { Map as ImmutableMap, Set as ImmutableSet } from "immutable";
+import { BoundedMap } from "../core/bounded-map.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { signedTxBytes } from "./encoding.ts";
 import { gasCost } from "./gas.ts";
 import { ledgerHash, messageId, noteId, notePk } from "./suite.ts";
@@ -51,6 +53,9 @@ export type Applied =
       readonly byProofs: boolean;
     };
 
+/** Caches `notePk`, because a few wallets send many transactions. */
+const owners = new BoundedMap<Hex32, Hex32>(1_024);
+
 function refuse(reason: string, permanent: boolean, byProofs = false): Applied {
   return { ok: false, reason, permanent, byProofs };
 }
@@ -62,7 +67,7 @@ function refuse(reason: string, permanent: boolean, byProofs = false): Applied {
  */
 export function applyTx(state: LedgerState, signed: SignedTx): Applied {
   const { ledger } = signed.tx;
-  const owner = ledger.inputs.length > 0 ? notePk(ledgerKey(signed)) : undefined;
+  const owner = ledger.inputs.length > 0 ? getOrMake(owners, ledgerKey(signed), notePk) : undefined;
   let incoming = 0n;
   for (const input of ledger.inputs) {
     const note = state.notes.get(input);
@@ -74,7 +79,7 @@ export function applyTx(state: LedgerState, signed: SignedTx): Applied {
   const outgoing = ledger.outputs.reduce((sum, note) => sum + note.value, 0n);
   const cost = gasCost(signed.tx);
   if (incoming - outgoing !== cost) {
-    return refuse(`inputs ${incoming} less outputs ${outgoing} is not the gas cost ${cost}`, true);
+    return refuse(`inputs ${incoming} minus outputs ${outgoing} is not the gas cost ${cost}`, true);
   }
   let { channels } = state;
   for (const op of signed.tx.ops) {
@@ -85,7 +90,13 @@ export function applyTx(state: LedgerState, signed: SignedTx): Applied {
     }
     channels = channels.set(op.channel, channelAfter(op));
   }
-  return { ok: true, state: { ...state, notes: moveNotes(state.notes, ledger), channels } };
+  return {
+    ok: true,
+    // Computed on demand, because a mempool only needs to know whether the transaction applies.
+    get state() {
+      return { ...state, notes: moveNotes(state.notes, ledger), channels };
+    },
+  };
 }
 
 function moveNotes(notes: LedgerState["notes"], ledger: LedgerTx): LedgerState["notes"] {

@@ -1,7 +1,6 @@
-import { hash } from "node:crypto";
 import { hexToBytes } from "../core/bytes.ts";
-import { expandSecret, littleEndian, ORDER } from "./expanded-secret.ts";
-import { publicKeyOf, type Signer } from "./keys.ts";
+import { publicKeyOf, rememberSignature, type Signer } from "./keys.ts";
+import { expandSecret, fromLittleEndian, ORDER, sha512, toLittleEndian } from "./scalars.ts";
 import type { Hex32 } from "./types.ts";
 
 /** A scalar r and the point R = r B. */
@@ -33,12 +32,11 @@ export function openSignerOf(secret: Uint8Array, key: Hex32 = publicKeyOf(secret
     key,
     sign(message) {
       expanded ??= { scalar: expandSecret(secret).scalar, head: Buffer.concat([point, hexToBytes(key)]) };
-      const challenge = littleEndian(hash("sha512", Buffer.concat([expanded.head, message]), "buffer"));
-      const digits = ((r + challenge * expanded.scalar) % ORDER).toString(16).padStart(64, "0");
+      const challenge = fromLittleEndian(sha512(expanded.head, message));
       const signature = new Uint8Array(64);
       signature.set(point);
-      signature.set(Buffer.from(digits, "hex").reverse(), 32);
-      return signature;
+      signature.set(toLittleEndian((r + challenge * expanded.scalar) % ORDER), 32);
+      return rememberSignature(key, message, signature);
     },
   };
 }

@@ -44,7 +44,7 @@ function formFault({ tx, opProofs, ledgerProof }: SignedTx): TxCheck | undefined
     if (length > MAX_COUNT) return fail("malformed", `${length} ${what}, at most ${MAX_COUNT} are allowed`);
   }
   if (tx.ops.length + inputs.length + outputs.length === 0) {
-    return fail("malformed", "an empty transaction could be repeated for ever");
+    return fail("malformed", "an empty transaction could be repeated forever");
   }
   if (new Set(inputs).size !== inputs.length) return fail("malformed", "an input is spent twice");
   for (const { value } of outputs) {

@@ -77,10 +77,12 @@ export function channelSigner(): Signer {
 export function signTx(ops: readonly Op[], opSigner: Signer, ledger: LedgerTx, owner: Signer): SignedTx {
   const tx: MantleTx = { ops, ledger, executionGasPrice: 0n, storageGasPrice: 0n };
   const message = hexToBytes(txHash(tx));
+  const signature = owner.sign(message);
+  const opSignature = opSigner === owner ? signature : opSigner.sign(message);
   return {
     tx,
-    opProofs: ops.map(() => ({ type: "ed25519", signature: opSigner.sign(message) })),
-    ledgerProof: ledgerProof(owner, owner.sign(message)),
+    opProofs: ops.map(() => ({ type: "ed25519", signature: opSignature.slice() })),
+    ledgerProof: ledgerProof(owner, signature),
   };
 }
 

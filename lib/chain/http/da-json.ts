@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { blobIdSchema, blobIdToJson, bytesSchema, hex32Schema } from "../json.ts";
+import { blobIdSchema, blobIdToJson, bytesSchema, hex32Schema, numbersOf } from "../json.ts";
 import { blobId } from "../suite.ts";
 import type { BlobId, Commitments, Share } from "../types.ts";
 import { type Codec, codec, list, plain, renamed } from "./codec.ts";
@@ -39,7 +39,7 @@ const commitmentsSchema = v.pipe(
 );
 
 function commitmentsToJson({ root, shares, needed, size }: Commitments) {
-  return { rows_commitments: [Array.from(hexToBytes(root))], shares, needed, size };
+  return { rows_commitments: [numbersOf(hexToBytes(root))], shares, needed, size };
 }
 
 export const commitmentsCodec: Codec<Commitments> = codec(commitmentsSchema, commitmentsToJson);
@@ -63,7 +63,7 @@ export const shareCodec: Codec<Share> = codec(
   ),
   ({ index, column, path, commitments }) => ({
     share_idx: indexCodec.encode(index),
-    column: Array.from(column),
+    column: numbersOf(column),
     combined_column_proof: path,
     ...commitmentsToJson(commitments),
   }),
@@ -113,5 +113,5 @@ export const disperseCodec = renamed<DisperseData>({
   channel: ["channel_id", hex32Codec],
   parent: ["parent_msg_id", hex32Codec],
   signer: ["signer", hex32Codec],
-  data: ["data", codec(bytesSchema(), (bytes) => Array.from(bytes))],
+  data: ["data", codec(bytesSchema(), numbersOf)],
 });

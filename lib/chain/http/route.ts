@@ -60,7 +60,8 @@ export function writeRequest<Q, A>(route: Route<Q, A>, request: Q): PlainRequest
     const body = codec.write?.(request) ?? JSON.stringify(codec.encode(request));
     return { method: route.method, target: route.path, body };
   }
-  const strings = new Map(Object.entries(route.request.in === "url" ? (request as Record<string, string>) : {}));
+  if (route.request.in === "none") return { method: route.method, target: route.path, body: null };
+  const strings = new Map(Object.entries(request as Record<string, string>));
   const path = route.path.replaceAll(PARAMETER, (_match, name: string) => {
     const value = strings.get(name) ?? "";
     strings.delete(name);

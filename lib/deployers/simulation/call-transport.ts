@@ -1,6 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
-import { Interruptions } from "../../core/interruptions.ts";
+import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
 import type { Dispatch } from "../../devnet/shell/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
@@ -19,69 +19,105 @@ export interface SimulatedServers {
   readonly died: AbortSignal;
 }
 
-/** Shared by all nodes, so that the run's signal has one listener instead of one per node. */
-const inFlight = new Interruptions();
-
-/**
- * Creates a transport to a simulated node, with the same routes, codecs and errors as over sockets. It creates no abort
- * signals per request, because they would cost more than the request itself.
- */
+/** Creates a transport to a simulated node, with the same routes, codecs and errors as over sockets. */
 export function createCallTransport(node: string, servers: SimulatedServers, clock: VirtualClock): Transport {
-  async function serve({ server, method, path, body }: NodeRequest): Promise<NodeResponse> {
+  async function awake(call: Call): Promise<void> {
+    for (let paused = servers.paused(); paused; paused = servers.paused()) await call.wait(paused);
+  }
+
+  async function serve({ server, method, path, body }: NodeRequest, call: Call): Promise<NodeResponse> {
+    await call.travel();
+    await awake(call);
     const dispatch = servers.dispatch(server);
     if (!dispatch) {
       throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node}${path}: it isn't listening yet`, {
         hint: "The node is still starting.",
       });
     }
-    const answer = await dispatch.answer({
-      method,
-      target: path,
-      contentType: body === undefined ? undefined : "application/json",
-      body: typeof body === "object" ? new TextDecoder().decode(body) : (body ?? ""),
-    });
-    let text = "";
-    if (typeof answer.body === "string") text = answer.body;
-    else await answer.body((line) => (text += `${line}\n`), servers.died);
-    return { status: answer.status, text };
+    const contentType = body === undefined ? undefined : "application/json";
+    const text = typeof body === "object" ? decoder.decode(body) : (body ?? "");
+    const answer = await call.wait(dispatch.answer({ method, target: path, contentType, body: text }));
+    servers.onAnswered(answer.status);
+    if (typeof answer.body === "string") return { status: answer.status, text: answer.body };
+    const lines: string[] = [];
+    await call.wait(answer.body((line) => lines.push(`${line}\n`), servers.died));
+    return { status: answer.status, text: lines.join("") };
   }
 
-  async function request(request: NodeRequest): Promise<NodeResponse> {
-    const { method, path, timeoutMs, signal } = request;
-    const signals = signal ? [signal, servers.died] : [servers.died];
-    for (const one of signals) one.throwIfAborted();
-    const { promise, resolve, reject } = Promise.withResolvers<NodeResponse>();
-    let pending = true;
-    const fail = (reason: unknown) => {
-      pending = false;
-      clock.wake();
-      reject(reason);
-    };
-    const arrive = () => {
-      if (!pending) return;
-      clock.wake();
-      const paused = servers.paused();
-      if (paused) void paused.then(arrive);
-      else serve(request).then(resolve, reject);
-    };
-    const call = { interrupted: () => fail(signals.find(({ aborted }) => aborted)?.reason) };
-    for (const one of signals) inFlight.begin(one, call);
-    clock.at(clock.now() + timeoutMs, () => {
-      if (!pending) return;
-      fail(
-        new CodedError("NR-NODE-TIMEOUT", `${method} to ${node}${path} took longer than ${formatDuration(timeoutMs)}`),
-      );
+  return {
+    async request(request) {
+      const { method, path, timeoutMs, signal } = request;
+      const call = new Call(clock, signal ? [signal, servers.died] : [servers.died]);
+      return call.run(`${method} to ${node}${path}`, timeoutMs, () => serve(request, call));
+    },
+    close: async () => undefined,
+  };
+}
+
+const decoder = new TextDecoder();
+/** Shared by all nodes, so that the run's signal has one listener instead of one per node. */
+const inFlight = new Interruptions();
+
+/** A request in flight. It works like `withDeadline`, whose abort signals would cost more than the request itself. */
+class Call implements Interruptible {
+  readonly #clock: VirtualClock;
+  readonly #signals: readonly AbortSignal[];
+  /** Rejects the promise that the request is currently waiting for. */
+  #cancel: ((reason: unknown) => void) | undefined;
+
+  constructor(clock: VirtualClock, signals: readonly AbortSignal[]) {
+    this.#clock = clock;
+    this.#signals = signals;
+  }
+
+  /** Runs `work` until it ends or times out. */
+  async run<T>(what: string, timeoutMs: number, work: () => Promise<T>): Promise<T> {
+    const timeout = Promise.withResolvers<never>();
+    this.#clock.at(this.#clock.now() + timeoutMs, () => {
+      if (!this.#cancel) return;
+      const error = new CodedError("NR-NODE-TIMEOUT", `${what} took longer than ${formatDuration(timeoutMs)}`);
+      this.#fail(error);
+      timeout.reject(error);
     });
-    clock.at(clock.now() + CALL_MS, arrive);
+    for (const signal of this.#signals) inFlight.begin(signal, this);
     try {
-      const response = await promise;
-      servers.onAnswered(response.status);
-      return response;
+      return await Promise.race([work(), timeout.promise]);
     } finally {
-      pending = false;
-      for (const one of signals) inFlight.end(one, call);
+      this.#cancel = undefined;
+      for (const signal of this.#signals) inFlight.end(signal, this);
     }
   }
 
-  return { request, close: async () => undefined };
+  /** Waits until the request has reached the node. */
+  travel(): Promise<void> {
+    const { promise, resolve } = this.#cancellable<void>();
+    this.#clock.at(this.#clock.now() + CALL_MS, () => {
+      this.#clock.wake();
+      resolve();
+    });
+    return promise;
+  }
+
+  /** Waits for `work`, unless the request fails first. */
+  async wait<T>(work: Promise<T>): Promise<T> {
+    return await Promise.race([this.#cancellable<never>().promise, work]);
+  }
+
+  interrupted(): void {
+    const aborted = this.#signals.find((signal) => signal.aborted);
+    if (aborted) this.#fail(aborted.reason);
+  }
+
+  #cancellable<T>(): PromiseWithResolvers<T> {
+    const resolvers = Promise.withResolvers<T>();
+    this.#cancel = resolvers.reject;
+    // A signal may have aborted while the request wasn't waiting.
+    this.interrupted();
+    return resolvers;
+  }
+
+  #fail(reason: unknown): void {
+    this.#clock.wake();
+    this.#cancel?.(reason);
+  }
 }

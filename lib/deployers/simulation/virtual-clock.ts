@@ -5,34 +5,34 @@ import { Interruptions } from "../../core/interruptions.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { SimulatedTime } from "../../model/deployer.ts";
 
-/** Real time that work may take when no virtual event can settle it. */
+/** How long to wait in real time for pending work once no virtual events are left. */
 const GRACE_MS = 2_000;
 
 /**
- * Most waits of zero length at one point in time; beyond that, the code is assumed to do nothing else. A run needs one
- * or two, even with 200 nodes, so this leaves room for code that starts thousands of things at once.
+ * After this many zero-length sleeps at the same virtual time, the code is assumed to be in a busy loop. A normal run
+ * needs only one or two, even with 200 nodes.
  */
-const MOST_IDLE_WAITS = 100_000;
+const MAX_IDLE_WAITS = 100_000;
 
 /**
- * A clock that advances only on request. Events happen in the order of their time, then of their scheduling, so equal
- * programs have equal histories.
+ * A clock that advances only on request. Events run in order of time, and ties in the order they were scheduled, so the
+ * same program always produces the same history.
  */
 export class VirtualClock implements SimulatedTime {
   readonly #events = new EventQueue<() => void>();
   #now: number;
   #woken = false;
-  /** Number of waits of zero length at the time `#idleSince`. */
+  /** The number of zero-length sleeps at the virtual time `#idleSince`. */
   #idleWaits = 0;
   #idleSince = Number.NEGATIVE_INFINITY;
   #onStandstill: () => void = () => undefined;
-  /** The shortest wait. Becomes greater than 0 once time has stood still, so the run ends whatever its code does. */
-  #leastMs = 0;
+  /** The minimum length of a sleep. It is raised once a busy loop is detected, so that the run can still end. */
+  #minSleepMs = 0;
   readonly #sleepers = new Interruptions();
-  /** Work that takes real time while virtual time stands still. */
+  /** Real work in progress. Virtual time doesn't advance until it is done. */
   readonly #outside = new Set<Promise<unknown>>();
 
-  /** @param start first time of the clock in ms */
+  /** @param start the initial time in ms */
   constructor(start = 0) {
     this.#now = start;
   }
@@ -41,7 +41,7 @@ export class VirtualClock implements SimulatedTime {
     return this.#now;
   }
 
-  /** Runs `event` at the time `time`, or next if that has passed. */
+  /** Schedules `event` for `time`, or for now if that time has already passed. */
   at(time: number, event: () => void): void {
     this.#events.push(Math.max(time, this.#now), event);
   }
@@ -63,7 +63,7 @@ export class VirtualClock implements SimulatedTime {
       },
     };
     if (signal) this.#sleepers.begin(signal, sleeper);
-    this.at(this.#now + Math.max(ms, this.#leastMs), () => {
+    this.at(this.#now + Math.max(ms, this.#minSleepMs), () => {
       if (over) return;
       if (signal) this.#sleepers.end(signal, sleeper);
       this.#woken = true;
@@ -75,21 +75,17 @@ export class VirtualClock implements SimulatedTime {
   /** Completes work outside the simulation, such as writing a file, without letting virtual time pass. */
   async outside<T>(work: () => Promise<T>): Promise<T> {
     const running = work();
-    const settled = running.then(
-      () => undefined,
-      () => undefined, // The caller gets the error.
-    );
-    this.#outside.add(settled);
-    // An event may have begun the work, and time would pass until the next event that settles a promise.
+    this.#outside.add(running);
+    // If an event started this work, `drive` must wait for it before running the next event.
     this.#woken = true;
     try {
       return await running;
     } finally {
-      this.#outside.delete(settled);
+      this.#outside.delete(running);
     }
   }
 
-  /** Must be called by events that settle a promise: code that awaits it then runs before time advances. */
+  /** An event that settles a promise must call this, so that code awaiting the promise runs before time advances. */
   wake(): void {
     this.#woken = true;
   }
@@ -137,8 +133,8 @@ export class VirtualClock implements SimulatedTime {
     if (this.#idleSince !== this.#now) this.#idleWaits = 0;
     this.#idleSince = this.#now;
     this.#idleWaits++;
-    if (this.#idleWaits <= MOST_IDLE_WAITS || this.#leastMs > 0) return;
-    this.#leastMs = 1;
+    if (this.#idleWaits <= MAX_IDLE_WAITS || this.#minSleepMs > 0) return;
+    this.#minSleepMs = 1;
     this.#onStandstill();
   }
 
@@ -146,28 +142,20 @@ export class VirtualClock implements SimulatedTime {
   async #quiet(): Promise<void> {
     await macrotask();
     while (this.#outside.size > 0) {
-      await Promise.all(this.#outside);
+      await Promise.allSettled(this.#outside);
       await macrotask();
     }
     this.#woken = false;
   }
 
-  /**
-   * Gives work some real time when no event is scheduled, since only something outside the simulation can settle it.
-   */
+  /** Waits briefly in real time. With no events scheduled, only something outside the simulation can settle `work`. */
   async #grace(work: Promise<unknown>): Promise<void> {
     const cancel = new AbortController();
     const late = systemClock.sleep(GRACE_MS, cancel.signal).then(
       () => true,
       () => false, // Cancelled below when the work finishes first.
     );
-    const expired = await Promise.race([
-      late,
-      work.then(
-        () => false,
-        () => false,
-      ),
-    ]);
+    const expired = await Promise.race([late, Promise.allSettled([work]).then(() => false)]);
     cancel.abort();
     if (!expired || this.#events.size > 0) return;
     throw new CodedError(
@@ -183,7 +171,6 @@ export class VirtualClock implements SimulatedTime {
   }
 }
 
-/** An event at a point in virtual time. */
 interface Entry<T> {
   readonly time: number;
   /** Order of scheduling, which decides between events at the same time. */

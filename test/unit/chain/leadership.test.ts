@@ -68,11 +68,11 @@ test("refuses altered blocks, with the reason", () => {
   const stranger = leaderOf(leaderSecret("another", "validator-0"));
   const cases: [string, Block][] = [
     ["block id is not the hash of the header", { ...block, header: { ...header, slot: slot + 1 } }],
-    ["block root is not that of the transactions", { ...block, txs: [tx] }],
+    ["block root does not match the transactions", { ...block, txs: [tx] }],
     ["header signature is not the leader's", { ...block, signature: carl.signer.sign(hexToBytes(block.id)) }],
     ["slot 0 can't have a block", resigned(block, { ...header, slot: 0 })],
     [
-      "proof of leadership is of another key",
+      "proof of leadership is for another key",
       resigned(block, { ...header, leadership: { ...leadership, leaderKey: carl.key } }, carl),
     ],
     ["proof is not padded with zeros", resigned(block, { ...header, leadership: { ...leadership, proof: padded } })],

@@ -93,10 +93,10 @@ test("refuses a double spend in one transaction, in two, and in one block", () =
 
 test("refuses transfers whose outputs don't match their inputs", () => {
   const cases: [SignedTx, RegExp][] = [
-    [signSelfTransfer(anna, net.note(0), WALLET_VALUE + 1n), /inputs 100 less outputs 101/],
-    [signSelfTransfer(anna, net.note(0), WALLET_VALUE - 1n), /inputs 100 less outputs 99/],
-    [transfer(anna, [], [{ value: 1n, pk: anna.pk }]), /inputs 0 less outputs 1/],
-    [transfer(anna, [net.note(0)], []), /inputs 100 less outputs 0/],
+    [signSelfTransfer(anna, net.note(0), WALLET_VALUE + 1n), /inputs 100 minus outputs 101/],
+    [signSelfTransfer(anna, net.note(0), WALLET_VALUE - 1n), /inputs 100 minus outputs 99/],
+    [transfer(anna, [], [{ value: 1n, pk: anna.pk }]), /inputs 0 minus outputs 1/],
+    [transfer(anna, [net.note(0)], []), /inputs 100 minus outputs 0/],
     // In 64 bits, this sum would wrap around to that of the inputs.
     [
       transfer(

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createPublicKey, verify } from "node:crypto";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
@@ -20,6 +21,8 @@ test("creates signatures that OpenSSL and noble verify strictly", () => {
       assert.equal(key, signerOf(secret).key);
       const signature = sign(message);
       assert.ok(verifySignature(key, message, signature));
+      const jwk = { kty: "OKP", crv: "Ed25519", x: Buffer.from(key, "hex").toString("base64url") };
+      assert.ok(verify(null, message, createPublicKey({ key: jwk, format: "jwk" }), signature));
       assert.ok(ed25519.verify(signature, message, hexToBytes(key), { zip215: false }));
       assert.deepEqual(sign(message), signature, "the same signature each time");
       assert.ok(!verifySignature(key, Uint8Array.of(...message, 0), signature));
@@ -29,6 +32,18 @@ test("creates signatures that OpenSSL and noble verify strictly", () => {
     }),
     { numRuns: 200 },
   );
+});
+
+test("refuses a signature made in this process after the caller has changed it or its message", () => {
+  for (const { key, sign } of [signerOf, openSignerOf].map((create) => create(new Uint8Array(32).fill(3)))) {
+    const message = Uint8Array.of(1);
+    const signature = sign(message);
+    assert.ok(!verifySignature(signerOf(new Uint8Array(32)).key, message, signature), "with another key");
+    message[0] = 2;
+    assert.ok(!verifySignature(key, message, signature));
+    signature[0] = (signature[0] as number) ^ 1;
+    assert.ok(!verifySignature(key, Uint8Array.of(1), signature));
+  }
 });
 
 test("refuses a secret of the wrong length", () => {

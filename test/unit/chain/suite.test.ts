@@ -155,11 +155,12 @@ test("derives a note's id from transaction, index, value and owner", () => {
 test("passes RFC 8032 test 2, and refuses invalid Ed25519 signatures", () => {
   const signer = signerOf(hexToBytes("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb"));
   const message = Uint8Array.of(0x72);
-  const signature = signer.sign(message);
-  assert.equal(
-    bytesToHex(signature),
+  const signature = hexToBytes(
     "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00",
   );
+  // Verify before signing, because a signature made in this process is accepted without any arithmetic.
+  assert.equal(verifySignature(signer.key, message, signature), true);
+  assert.deepEqual(signer.sign(message), signature);
   assert.equal(verifySignature(signer.key, message, signature), true);
   assert.equal(verifySignature(signer.key, Uint8Array.of(0x73), signature), false);
   assert.equal(verifySignature(channelSigner().key, message, signature), false);

@@ -78,12 +78,21 @@ test("a signal shared by thousands of sleeps has one listener, and none after th
 test("an abort interrupts each operation once and in order, except those that have ended", () => {
   const interruptions = new Interruptions();
   const abort = new AbortController();
-  const told: string[] = [];
-  const [one, two, three] = ["one", "two", "three"].map((name) => ({ interrupted: () => void told.push(name) }));
+  const interrupted: string[] = [];
+  const [one, two, three] = ["one", "two", "three"].map((name) => ({ interrupted: () => void interrupted.push(name) }));
   assert.ok(one && two && three);
   for (const operation of [one, two, three]) interruptions.begin(abort.signal, operation);
   interruptions.end(abort.signal, two);
   abort.abort();
   interruptions.end(abort.signal, one);
-  assert.deepEqual(told, ["one", "three"]);
+  assert.deepEqual(interrupted, ["one", "three"]);
+});
+
+test("an abort interrupts operations even if the signal already had another listener", () => {
+  const abort = new AbortController();
+  abort.signal.addEventListener("abort", () => undefined);
+  let interrupted = 0;
+  new Interruptions().begin(abort.signal, { interrupted: () => interrupted++ });
+  abort.abort();
+  assert.equal(interrupted, 1);
 });

@@ -86,6 +86,8 @@ test("holding a block with thousands of missing blobs doesn't take quadratic tim
     return signTx(ops, signer, { inputs: [], outputs: [] }, signer);
   });
   const block = new Forge(world).block(leader, 1, world.genesis.id, txs);
+  // Evict these signatures from the cache of recent ones, so that verifying them takes as long as on a real network.
+  for (let i = 0; i < 2_000; i++) signer.sign(bytesOf(i));
   const machine = createMachine({ ...world.config(victim), neighbours: ["peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   const took = timed(() =>

@@ -1,3 +1,4 @@
+import { fastBlake2b } from "../../../../../lib/chain/blake2b.ts";
 import { buildGenesis } from "../../../../../lib/chain/genesis.ts";
 import { signerOf } from "../../../../../lib/chain/keys.ts";
 import type { ConsensusParams, DaParams, Genesis } from "../../../../../lib/chain/types.ts";
@@ -8,6 +9,9 @@ import type { LinkModel } from "../../../../../lib/deployers/simulation/virtual-
 import { VirtualNetwork } from "../../../../../lib/deployers/simulation/virtual-network.ts";
 import { createSharedMemo, type SharedMemo } from "../../../../../lib/devnet/machine/shared-memo.ts";
 import type { MachineConfig, Output } from "../../../../../lib/devnet/machine/types.ts";
+
+// Synchronous tests would otherwise finish with the slow hash before the fast one is compiled.
+await fastBlake2b;
 
 /** Start of slot 0. Leaves time for nodes to start and connect. */
 export const CHAIN_START = 1_000;
