@@ -167,7 +167,7 @@ function computePowers(point: Point, count: number): void {
 
 /** Multiplies a point by a scalar below 2^256 in absolute value, with Yao's method. */
 export function multiplyPoint(point: Point, scalar: bigint): Point {
-  const digits = [...(scalar < 0n ? -scalar : scalar).toString(16)].reverse();
+  const digits = (scalar < 0n ? -scalar : scalar).toString(16).split("").reverse();
   computePowers(point, digits.length);
   load(current, IDENTITY);
   load(operand, IDENTITY);

@@ -16,6 +16,6 @@ test("reads large blobs back sequentially, and small ones concurrently", async (
     assert.ok(reads.length >= 4, `${reads.length} blobs`);
     return new Set(reads).size / reads.length;
   };
-  assert.equal(await moments(1_500_000), 1);
+  assert.equal(await moments(1_100_000), 1);
   assert.ok((await moments(248)) < 1);
 });
