@@ -22,10 +22,12 @@ export const hex32Schema = v.pipe(
 );
 
 /** A field element: 32 bytes, little-endian, below the field's order. */
-export const fieldSchema = v.pipe(
-  hex32Schema,
-  v.check((hex) => bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER, "not a field element"),
-);
+const fieldSchema = v.pipe(hex32Schema, v.check(isFieldElement, "not a field element"));
+
+function isFieldElement(hex: string): boolean {
+  // The highest byte almost always decides, and is much cheaper to compare.
+  return hex.slice(-2) < FIELD_ORDER.slice(0, 2) || bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER;
+}
 
 /** A u64 in JSON. Refuses numbers beyond 2^53, because JSON would round them. */
 export const u64Schema = v.pipe(
@@ -41,16 +43,19 @@ const amountSchema = v.pipe(
   v.transform((value) => BigInt(value)),
 );
 
-/** An array of numbers from 0 to 255, of this length if given. */
+/** An array of numbers from 0 to 255, optionally of a fixed length. */
 export function bytesSchema(length?: number) {
-  const isBytes = (input: unknown): boolean =>
-    Array.isArray(input) &&
-    (length === undefined || input.length === length) &&
-    input.every((byte) => Number.isInteger(byte) && byte >= 0 && byte <= 255);
+  const isBytes = (input: unknown): boolean => {
+    if (!Array.isArray(input) || input.length !== (length ?? input.length)) return false;
+    // A blob has millions of bytes, and `every` takes several times as long as a loop.
+    for (let i = 0; i < input.length; i++)
+      if (typeof input[i] !== "number" || input[i] !== (input[i] & 0xff)) return false;
+    return true;
+  };
   const what = length === undefined ? "not an array of bytes" : `not an array of ${length} bytes`;
   return v.pipe(
     v.custom<number[]>(isBytes, what),
-    v.transform((bytes) => Uint8Array.from(bytes)),
+    v.transform((bytes) => new Uint8Array(bytes)),
   );
 }
 
@@ -83,7 +88,6 @@ const blobSchema = v.object({
   }),
 });
 
-/** A channel operation. */
 export const opSchema = v.pipe(
   v.variant("opcode", [inscribeSchema, blobSchema]),
   v.transform(({ opcode, payload }): Op => {
@@ -115,7 +119,6 @@ const groth16Schema = v.pipe(
   v.transform(({ pi_a, pi_b, pi_c }) => concatBytes(pi_a, pi_b, pi_c)),
 );
 
-/** A signed transaction. */
 export const signedTxSchema = v.pipe(
   v.object({
     mantle_tx: v.object({
@@ -184,10 +187,7 @@ export const blockSchema = v.pipe(
   v.transform(({ header, signature, transactions }): Block => ({ ...header, signature, txs: transactions })),
 );
 
-/**
- * Reads JSON with a schema of this file.
- * @throws CodedError NR-CHAIN-JSON with the path and kind of the first problem
- */
+/** Parses a JSON value with a schema. @throws CodedError NR-CHAIN-JSON with the path of the first problem */
 export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
   const result = v.safeParse(schema, json, { abortEarly: true });
   if (result.success) return result.output;
@@ -199,20 +199,17 @@ export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, 
 }
 
 /** Converts bytes to a JSON array. Uses a loop, because the iterator of a typed array takes ten times as long. */
-function numbersOf(bytes: Uint8Array): number[] {
+export function numbersOf(bytes: Uint8Array): number[] {
   const numbers = new Array<number>(bytes.length);
   for (let i = 0; i < bytes.length; i++) numbers[i] = bytes[i] as number;
   return numbers;
 }
 
-/** Converts a blob id to 32 numbers. */
 export function blobIdToJson(blob: BlobId): number[] {
   return numbersOf(hexToBytes(blob));
 }
 
-/**
- * Converts a signed transaction. @throws CodedError NR-CHAIN-JSON for an amount that a JSON number can't hold exactly
- */
+/** @throws CodedError NR-CHAIN-JSON for an amount that a JSON number can't represent exactly */
 export function signedTxToJson(signed: SignedTx) {
   const { ledgerProof } = signed;
   return {
@@ -225,10 +222,7 @@ export function signedTxToJson(signed: SignedTx) {
   };
 }
 
-/**
- * Converts a signed transaction without the proof of its ledger part, which comes last. @throws like {@link
- * signedTxToJson}
- */
+/** Converts everything in a signed transaction except its ledger proof, which is the last field. */
 export function unprovenTxToJson({ tx, opProofs }: Omit<SignedTx, "ledgerProof">) {
   return {
     mantle_tx: {
@@ -246,9 +240,7 @@ export function unprovenTxToJson({ tx, opProofs }: Omit<SignedTx, "ledgerProof">
   };
 }
 
-/**
- * Converts a block without its id, which the client knows. @throws CodedError NR-CHAIN-JSON like {@link signedTxToJson}
- */
+/** Converts a block. The JSON omits the id, because the client already knows it. */
 export function blockToJson({ header, signature, txs }: Block) {
   const { proof, entropy, leaderKey, voucher } = header.leadership;
   return {

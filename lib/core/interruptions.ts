@@ -31,7 +31,7 @@ export class Interruptions {
   }
 
   readonly #aborted = (event: Event): void => {
-    const signal = event.currentTarget as AbortSignal;
+    const signal = event.target as AbortSignal;
     const waiting = this.#waiting.get(signal) ?? [];
     this.#waiting.delete(signal);
     for (const one of waiting) one.interrupted();

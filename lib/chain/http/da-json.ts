@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { blobIdSchema, blobIdToJson, bytesSchema, hex32Schema } from "../json.ts";
+import { blobIdSchema, blobIdToJson, bytesSchema, hex32Schema, numbersOf } from "../json.ts";
 import { blobId } from "../suite.ts";
 import type { BlobId, Commitments, Share } from "../types.ts";
 import { type Codec, codec, list, plain, renamed } from "./codec.ts";
@@ -39,7 +39,7 @@ const commitmentsSchema = v.pipe(
 );
 
 function commitmentsToJson({ root, shares, needed, size }: Commitments) {
-  return { rows_commitments: [Array.from(hexToBytes(root))], shares, needed, size };
+  return { rows_commitments: [numbersOf(hexToBytes(root))], shares, needed, size };
 }
 
 export const commitmentsCodec: Codec<Commitments> = codec(commitmentsSchema, commitmentsToJson);
@@ -63,13 +63,13 @@ export const shareCodec: Codec<Share> = codec(
   ),
   ({ index, column, path, commitments }) => ({
     share_idx: indexCodec.encode(index),
-    column: Array.from(column),
+    column: numbersOf(column),
     combined_column_proof: path,
     ...commitmentsToJson(commitments),
   }),
 );
 
-/** A request for the commitments of a blob, which a member of a session may still have. */
+/** A request for a blob's commitments. The embedded node ignores the session. */
 export const commitmentsRequestCodec: Codec<{ readonly blob: BlobId }> = codec(
   v.pipe(
     v.object({ blob_id: blobIdSchema, session: v.optional(v.number()) }),
@@ -86,7 +86,7 @@ export const shareRequestCodec = renamed<{ readonly blob: BlobId; readonly index
 /** A request for a blob's shares. */
 export interface SharesRequest {
   readonly blob: BlobId;
-  /** Shares to return in any case. */
+  /** Shares that are always returned. */
   readonly requested: readonly number[];
   /** Shares to omit when `returnAvailable` asks for all shares that the node has. */
   readonly filter: readonly number[];
@@ -113,5 +113,5 @@ export const disperseCodec = renamed<DisperseData>({
   channel: ["channel_id", hex32Codec],
   parent: ["parent_msg_id", hex32Codec],
   signer: ["signer", hex32Codec],
-  data: ["data", codec(bytesSchema(), (bytes) => Array.from(bytes))],
+  data: ["data", codec(bytesSchema(), numbersOf)],
 });

@@ -1,67 +1,123 @@
-import type { Lines } from "../../chain/http/route.ts";
+import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
-import { orAbort, withDeadline } from "../../core/wait.ts";
+import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
 import type { Dispatch } from "../../devnet/shell/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
-/** Duration of a request in ms: that of one over a loopback interface, including the answer. */
+/** How long a request takes, in ms: about one round trip over a loopback interface. */
 const CALL_MS = 2;
 
-/** The servers of one life of a simulated node. */
+/** The HTTP servers of a simulated process. */
 export interface SimulatedServers {
-  /** Returns the server on a port; null if it isn't listening yet. */
+  /** Returns the server on a port, or null if it isn't listening yet. */
   dispatch(server: NodeRequest["server"]): Dispatch | null;
-  /** Resolves when the node isn't paused. */
-  awake(signal: AbortSignal): Promise<void>;
+  /** If the process is paused, returns a promise that resolves when it resumes. */
+  paused(): Promise<void> | undefined;
   onAnswered(status: number): void;
-  /** Aborts when the node ends. */
+  /** Aborts when the process exits. */
   readonly died: AbortSignal;
 }
 
-/**
- * Creates a transport for requests to a node in this process, with the same routes, codecs and refusals as over
- * sockets, in virtual time.
- */
+/** Creates a transport to a simulated node, with the same routes, codecs and errors as over sockets. */
 export function createCallTransport(node: string, servers: SimulatedServers, clock: VirtualClock): Transport {
-  return {
-    async request({ server, method, path, body, timeoutMs, signal }: NodeRequest): Promise<NodeResponse> {
-      const options = {
-        clock,
-        what: `${method} to ${node}${path}`,
-        timeoutMs,
-        signal: signal ? AbortSignal.any([signal, servers.died]) : servers.died,
-        code: "NR-NODE-TIMEOUT",
-      } as const;
-      return withDeadline(options, async (inner) => {
-        await clock.sleep(CALL_MS, inner);
-        await servers.awake(inner);
-        const dispatch = servers.dispatch(server);
-        if (!dispatch) {
-          throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node}${path}: it isn't listening yet`, {
-            hint: "The node is still starting.",
-          });
-        }
-        const contentType = body === undefined ? undefined : "application/json";
-        const answer = dispatch.answer({
-          method,
-          target: path,
-          contentType,
-          body: typeof body === "object" ? new TextDecoder().decode(body) : (body ?? ""),
-        });
-        const { status, body: answered } = await orAbort(answer, inner);
-        servers.onAnswered(status);
-        return { status, text: typeof answered === "string" ? answered : await joined(answered, inner) };
+  async function awake(call: Call): Promise<void> {
+    for (let paused = servers.paused(); paused; paused = servers.paused()) await call.wait(paused);
+  }
+
+  async function serve({ server, method, path, body }: NodeRequest, call: Call): Promise<NodeResponse> {
+    await call.travel();
+    await awake(call);
+    const dispatch = servers.dispatch(server);
+    if (!dispatch) {
+      throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node}${path}: it isn't listening yet`, {
+        hint: "The node is still starting.",
       });
+    }
+    const contentType = body === undefined ? undefined : "application/json";
+    const text = typeof body === "object" ? decoder.decode(body) : (body ?? "");
+    const answer = await call.wait(dispatch.answer({ method, target: path, contentType, body: text }));
+    servers.onAnswered(answer.status);
+    if (typeof answer.body === "string") return { status: answer.status, text: answer.body };
+    const lines: string[] = [];
+    await call.wait(answer.body((line) => lines.push(`${line}\n`), servers.died));
+    return { status: answer.status, text: lines.join("") };
+  }
+
+  return {
+    async request(request) {
+      const { method, path, timeoutMs, signal } = request;
+      const call = new Call(clock, signal ? [signal, servers.died] : [servers.died]);
+      return call.run(`${method} to ${node}${path}`, timeoutMs, () => serve(request, call));
     },
     close: async () => undefined,
   };
 }
 
-async function joined(lines: Lines<string>, signal: AbortSignal): Promise<string> {
-  let text = "";
-  await lines((line) => {
-    text += `${line}\n`;
-  }, signal);
-  return text;
+const decoder = new TextDecoder();
+/** Shared by all nodes, so that the run's signal has one listener instead of one per node. */
+const inFlight = new Interruptions();
+
+/** A request in flight. It works like `withDeadline`, whose abort signals would cost more than the request itself. */
+class Call implements Interruptible {
+  readonly #clock: VirtualClock;
+  readonly #signals: readonly AbortSignal[];
+  /** Rejects the promise that the request is currently waiting for. */
+  #cancel: ((reason: unknown) => void) | undefined;
+
+  constructor(clock: VirtualClock, signals: readonly AbortSignal[]) {
+    this.#clock = clock;
+    this.#signals = signals;
+  }
+
+  /** Runs `work` until it ends or times out. */
+  async run<T>(what: string, timeoutMs: number, work: () => Promise<T>): Promise<T> {
+    const timeout = Promise.withResolvers<never>();
+    this.#clock.at(this.#clock.now() + timeoutMs, () => {
+      if (!this.#cancel) return;
+      const error = new CodedError("NR-NODE-TIMEOUT", `${what} took longer than ${formatDuration(timeoutMs)}`);
+      this.#fail(error);
+      timeout.reject(error);
+    });
+    for (const signal of this.#signals) inFlight.begin(signal, this);
+    try {
+      return await Promise.race([work(), timeout.promise]);
+    } finally {
+      this.#cancel = undefined;
+      for (const signal of this.#signals) inFlight.end(signal, this);
+    }
+  }
+
+  /** Waits until the request has reached the node. */
+  travel(): Promise<void> {
+    const { promise, resolve } = this.#cancellable<void>();
+    this.#clock.at(this.#clock.now() + CALL_MS, () => {
+      this.#clock.wake();
+      resolve();
+    });
+    return promise;
+  }
+
+  /** Waits for `work`, unless the request fails first. */
+  async wait<T>(work: Promise<T>): Promise<T> {
+    return await Promise.race([this.#cancellable<never>().promise, work]);
+  }
+
+  interrupted(): void {
+    const aborted = this.#signals.find((signal) => signal.aborted);
+    if (aborted) this.#fail(aborted.reason);
+  }
+
+  #cancellable<T>(): PromiseWithResolvers<T> {
+    const resolvers = Promise.withResolvers<T>();
+    this.#cancel = resolvers.reject;
+    // A signal may have aborted while the request wasn't waiting.
+    this.interrupted();
+    return resolvers;
+  }
+
+  #fail(reason: unknown): void {
+    this.#clock.wake();
+    this.#cancel?.(reason);
+  }
 }

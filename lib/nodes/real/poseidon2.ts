@@ -2,9 +2,10 @@
  * Poseidon2 over the scalar field of BN254, with width 3, the S-box x^5, and 8 full and 56 partial rounds. Real nodes
  * use it to derive public keys and note ids.
  */
-import { FIELD, loadField } from "./field.ts";
+import { loadField } from "../../chain/prime-field.ts";
 
-export { FIELD };
+/** The order of BN254's scalar field. */
+export const FIELD = 21888242871839275222246405745257275088548364400416034343698204186575808495617n;
 
 const WIDTH = 3;
 const FULL_ROUNDS = 8;
@@ -68,7 +69,7 @@ function fieldElements(): () => bigint {
 
 /** Loads the field arithmetic and returns the permutation. Each `number` here is the memory address of an element. */
 function createPermute() {
-  const { add, multiply, create, write, read } = loadField();
+  const { add, multiply, create, write, read } = loadField(FIELD);
   const createRow = ([x, y, z]: State) => [create(x), create(y), create(z)] as const;
   const first = constants().first.map(createRow);
   const partial = constants().partial.map(create);

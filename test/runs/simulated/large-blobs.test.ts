@@ -3,7 +3,7 @@ import test from "node:test";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
-test("reads large blobs back one by one, and small ones several at a time", async () => {
+test("reads large blobs back sequentially, and small ones concurrently", async () => {
   const moments = async (blobSize: number) => {
     const plan = scenario("blobs")
       .topologyWith((t) => t.networkFull().validators(2).executors(1))
@@ -16,6 +16,6 @@ test("reads large blobs back one by one, and small ones several at a time", asyn
     assert.ok(reads.length >= 4, `${reads.length} blobs`);
     return new Set(reads).size / reads.length;
   };
-  assert.equal(await moments(1_500_000), 1);
+  assert.equal(await moments(1_100_000), 1);
   assert.ok((await moments(248)) < 1);
 });

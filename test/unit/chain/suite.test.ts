@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import test from "node:test";
 import { blake2b } from "@noble/hashes/blake2.js";
-import { encodeHeader, encodeMantleTx } from "../../../lib/chain/binary.ts";
+import { Writer, writeHeader, writeMantleTx } from "../../../lib/chain/encoding.ts";
 import { isSoundKey, signerOf, verifySignature } from "../../../lib/chain/keys.ts";
 import { merklePaths, rootFromPath } from "../../../lib/chain/merkle.ts";
 import {
@@ -119,7 +119,7 @@ test("hashes a transaction in the real node's format", () => {
   };
   const op = `01${BLOB_OP.channel}0200000000000000${BLOB_OP.blob}f8000000000000000300000000000000${BLOB_OP.parent}${BLOB_OP.signer}`;
   const bytes = `01${op}01${"55".repeat(32)}010201000000000000${"66".repeat(32)}07000000000000000800000000000000`;
-  assert.equal(bytesToHex(encodeMantleTx(tx)), bytes);
+  assert.equal(bytesToHex(writeMantleTx(new Writer(), tx).finish()), bytes);
   assert.equal(txHash(tx), hashToField("NOMOS_MANTLE_TXHASH_V1", hexToBytes(bytes)));
 });
 
@@ -136,7 +136,7 @@ test("hashes a header in the real node's format", () => {
     },
   };
   const bytes = `${bytesToHex(text.encode("BLOCK_ID_V1"))}01${"aa".repeat(32)}0102000000000000${"bb".repeat(32)}${"ee".repeat(32)}${"cc".repeat(32)}${"01".repeat(128)}${"dd".repeat(32)}`;
-  assert.equal(bytesToHex(encodeHeader(header)), bytes);
+  assert.equal(bytesToHex(writeHeader(new Writer(), header).finish()), bytes);
   assert.equal(headerId(header), bytesToHex(hash(hexToBytes(bytes))));
 });
 
@@ -155,11 +155,12 @@ test("derives a note's id from transaction, index, value and owner", () => {
 test("passes RFC 8032 test 2, and refuses invalid Ed25519 signatures", () => {
   const signer = signerOf(hexToBytes("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb"));
   const message = Uint8Array.of(0x72);
-  const signature = signer.sign(message);
-  assert.equal(
-    bytesToHex(signature),
+  const signature = hexToBytes(
     "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00",
   );
+  // Verify before signing, because a signature made in this process is accepted without any arithmetic.
+  assert.equal(verifySignature(signer.key, message, signature), true);
+  assert.deepEqual(signer.sign(message), signature);
   assert.equal(verifySignature(signer.key, message, signature), true);
   assert.equal(verifySignature(signer.key, Uint8Array.of(0x73), signature), false);
   assert.equal(verifySignature(channelSigner().key, message, signature), false);

@@ -73,7 +73,7 @@ test("rejects a block with a tampered leadership proof, even if the leader signe
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
 });
 
-test("small-order keys never win a slot, whatever the proof", () => {
+test("refuses a leader key of small order, regardless of its proof", () => {
   const torsion = ["01", "ec", "00"].map(
     (first) => first + (first === "ec" ? `${"ff".repeat(30)}7f` : "00".repeat(31)),
   );
@@ -132,7 +132,7 @@ test("every valid proof that a leader can create for a slot yields the same lott
   assert.ok(shown > 1, `${shown} proofs`);
 });
 
-test("rejects a signature with an out-of-range scalar or a non-canonical key encoding", () => {
+test("refuses signatures with a non-canonical scalar or key", () => {
   const beyond = (signature: Uint8Array) => {
     const s = littleEndian(signature.subarray(32)) + ORDER;
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => Number((s >> BigInt(8 * i)) & 0xffn));

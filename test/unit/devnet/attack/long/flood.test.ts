@@ -51,7 +51,7 @@ function timeToChoose(parentOf: (index: number) => string): number {
   return timed(() => assert.deepEqual(mempool.select(state, () => true).txs, []));
 }
 
-/** Returns the CPU time of the work, in ms. Unlike wall-clock time, it isn't affected by other processes. */
+/** Returns the processor time that the work takes, in ms. Unlike wall time, it doesn't depend on other processes. */
 function timed(work: () => unknown): number {
   const before = process.cpuUsage();
   work();
@@ -67,13 +67,13 @@ const BLOB_OP = {
   storageGasPrice: 0n,
 } as const;
 
-test("proposing is no slower when thousands of transactions wait for the same parent than for different ones", () => {
+test("selecting transactions stays fast when thousands of them wait for the same parent", () => {
   const own = timeToChoose((index) => index.toString(16).padStart(64, "e"));
   const common = timeToChoose(() => "e".repeat(64));
   assert.ok(common < 5 * own, `${common.toFixed(0)} ms against ${own.toFixed(0)} ms`);
 });
 
-test("block verification time is dominated by signatures, and isn't quadratic in the number of missing blobs", () => {
+test("holding a block with thousands of missing blobs doesn't take quadratic time", () => {
   const da: DaParams = { shares: 1, needed: 1, members: [["absent"]], samples: 1 };
   const world = createWorld({ nodes: 2, consensus: { f: 1 }, da });
   const [victim, leader] = world.names as [string, string];
@@ -89,6 +89,8 @@ test("block verification time is dominated by signatures, and isn't quadratic in
     return signTx(ops, signer, { inputs: [], outputs: [] }, signer);
   });
   const block = new Forge(world).block(leader, 1, world.genesis.id, txs);
+  // Evict these signatures from the cache of recent ones, so that verifying them takes as long as on a real network.
+  for (let i = 0; i < 2_000; i++) signer.sign(bytesOf(i));
   const machine = createMachine({ ...world.config(victim), neighbours: ["peer"] }, null, slotTime(5));
   machine.start(slotTime(5));
   const took = timed(() =>
@@ -116,7 +118,7 @@ test("transactions whose parent never arrives don't crowd out valid ones", () =>
   );
 });
 
-test("a flood of signed blocks with unknown parents fills only the orphan pool", () => {
+test("a flood of signed blocks with unknown parents can't exceed the orphan limit", () => {
   const world = createWorld({ nodes: 2, consensus: { f: 1 } });
   const [victim, name] = world.names as [string, string];
   const forge = new Forge(world);
