@@ -27,7 +27,9 @@ const SIMULATED = ["chaos", "data-availability", "late-join", "partition", "slow
 /** Hashes the events without their prose, so that rewording a message doesn't change the digest. */
 function digestOf(events: readonly RunEvent[]): string {
   const hash = createHash("sha256");
-  const plain = (_: string, value: unknown) => (typeof value === "string" && value.includes(" ") ? "text" : value);
+  // The checksum in `run.ended` covers the prose too.
+  const isProse = (key: string, value: unknown) => key === "sha256" || (typeof value === "string" && value.includes(" "));
+  const plain = (key: string, value: unknown) => (isProse(key, value) ? "text" : value);
   for (const event of events) hash.update(`${JSON.stringify(event, plain)}\n`);
   return hash.digest("hex");
 }
