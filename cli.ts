@@ -1,14 +1,14 @@
 import { finishCompiling } from "./lib/host/runtime/before-exit.ts";
 
 /** Exit code for an internal error of a node or guardian (EX_SOFTWARE). A node uses 3 for a taken port. */
-const EXIT_FAULT = 70;
+const EXIT_INTERNAL_ERROR = 70;
 
 /** Runs the part of the program that the first argument names. Only that part is loaded. */
 async function dispatch(argv: readonly string[]): Promise<number> {
   const [command, ...rest] = argv;
   switch (command) {
     case "node": {
-      const { runNode } = await import("./lib/devnet/shell/main.ts");
+      const { runNode } = await import("./lib/devnet/io/main.ts");
       await leanHeap();
       return runNode({
         args: rest,
@@ -16,7 +16,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
         folder: process.cwd(),
         output: process.stdout,
         errors: process.stderr,
-        terminate: terminationOf(process, EXIT_FAULT),
+        terminate: terminationOf(process, EXIT_INTERNAL_ERROR),
       });
     }
     case "guardian": {
@@ -27,13 +27,13 @@ async function dispatch(argv: readonly string[]): Promise<number> {
         env: process.env,
         input: process.stdin,
         output: process.stdout,
-        terminate: terminationOf(process, EXIT_FAULT),
+        terminate: terminationOf(process, EXIT_INTERNAL_ERROR),
       });
       return 0;
     }
     case "keep-logs": {
       const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
-      await runKeptLogs(rest, terminationOf(process, EXIT_FAULT), (line) => console.log(line));
+      await runKeptLogs(rest, terminationOf(process, EXIT_INTERNAL_ERROR), (line) => console.log(line));
       return 0;
     }
     case "sweep-engine": {
@@ -46,12 +46,12 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return runSupervisor(
         rest,
         { env: process.env, folder: process.cwd(), output: process.stdout },
-        terminationOf(process, EXIT_FAULT),
+        terminationOf(process, EXIT_INTERNAL_ERROR),
       );
     }
     case "keep-cluster": {
       const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
-      await runRelay(rest, process.env, terminationOf(process, EXIT_FAULT), (line) => console.log(line));
+      await runRelay(rest, process.env, terminationOf(process, EXIT_INTERNAL_ERROR), (line) => console.log(line));
       return 0;
     }
     case "sweep-cluster": {

@@ -43,7 +43,7 @@ export class Reader {
   /** Reads a u64 that a number can hold exactly. */
   safeInteger(): number {
     const value = this.u64();
-    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw this.fault(`${value} exceeds 2^53`);
+    if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw this.malformed(`${value} exceeds 2^53`);
     return Number(value);
   }
 
@@ -65,11 +65,11 @@ export class Reader {
   /** Checks that all bytes were read. @throws CodedError NR-CHAIN-DECODE if some are left */
   end(): void {
     const left = this.#bytes.length - this.#at;
-    if (left > 0) throw this.fault(`${left} bytes follow the end`);
+    if (left > 0) throw this.malformed(`${left} bytes follow the end`);
   }
 
   /** Returns an error at the current position, for problems that the caller finds. */
-  fault(what: string): CodedError {
+  malformed(what: string): CodedError {
     return new CodedError("NR-CHAIN-DECODE", `can't decode a ${this.#what}: ${what} at byte ${this.#at}`, {
       hint: "The sender uses another format, or the bytes were truncated or changed on the way.",
     });
@@ -78,7 +78,7 @@ export class Reader {
   #take(length: number): number {
     const at = this.#at;
     if (at + length > this.#bytes.length) {
-      throw this.fault(`${length} bytes needed, ${this.#bytes.length - at} left`);
+      throw this.malformed(`${length} bytes needed, ${this.#bytes.length - at} left`);
     }
     this.#at = at + length;
     return at;
@@ -114,7 +114,7 @@ export function decodeBlock(bytes: Uint8Array): Block {
     const header = readHeader(input);
     const signature = input.bytes(64);
     const count = input.u16();
-    if (count > MAX_BLOCK_TXS) throw input.fault(`${count} transactions, at most ${MAX_BLOCK_TXS} are allowed,`);
+    if (count > MAX_BLOCK_TXS) throw input.malformed(`${count} transactions, at most ${MAX_BLOCK_TXS} are allowed,`);
     return { id: headerId(header), header, signature, txs: input.list(count, () => readSignedTx(input)) };
   });
 }
@@ -183,7 +183,7 @@ function readOp(input: Reader): Op {
       signer: input.id(),
     };
   }
-  throw input.fault(`opcode ${opcode} is unknown`);
+  throw input.malformed(`opcode ${opcode} is unknown`);
 }
 
 function readLedgerTx(input: Reader): LedgerTx {
@@ -194,7 +194,7 @@ function readLedgerTx(input: Reader): LedgerTx {
 
 function readHeader(input: Reader): Header {
   const prefix = input.bytes(HEADER_PREFIX.length);
-  if (!equalBytes(prefix, HEADER_PREFIX)) throw input.fault("this is not a Bedrock header");
+  if (!equalBytes(prefix, HEADER_PREFIX)) throw input.malformed("this is not a Bedrock header");
   const parent = input.id();
   const slot = input.safeInteger();
   const blockRoot = input.id();

@@ -10,7 +10,7 @@ const PROOF = { bytes: 128, keyEnd: 32, signatureEnd: 96 } as const;
 const LARGEST_JSON = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Reason why a transaction can never be valid, in any state. */
-export type TxFault =
+export type TxDefect =
   /** Its counts, values or proofs are not allowed. */
   | "malformed"
   /** An operation's signature is wrong. The real node refuses it while reading the request. */
@@ -18,7 +18,9 @@ export type TxFault =
   /** The ledger proof is wrong. The real node only notices this when it creates a block. */
   | "ledger-proof";
 
-export type TxCheck = { readonly ok: true } | { readonly ok: false; readonly fault: TxFault; readonly reason: string };
+export type TxCheck =
+  | { readonly ok: true }
+  | { readonly ok: false; readonly defect: TxDefect; readonly reason: string };
 
 /**
  * Checks everything about a transaction that doesn't need the state: its form and all signatures. Costs one signature
@@ -34,8 +36,8 @@ export function ledgerKey(signed: SignedTx): Hex32 {
   return bytesToHex(signed.ledgerProof.subarray(0, PROOF.keyEnd));
 }
 
-function fail(fault: TxFault, reason: string): TxCheck {
-  return { ok: false, fault, reason };
+function fail(defect: TxDefect, reason: string): TxCheck {
+  return { ok: false, defect, reason };
 }
 
 function formFault({ tx, opProofs, ledgerProof }: SignedTx): TxCheck | undefined {

@@ -12,8 +12,8 @@ import {
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { noOptions } from "../plan/bounds.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
-import { noOptions } from "../plan/limits.ts";
 import { chance, figure } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";

@@ -5,7 +5,7 @@ import { aggregate } from "../evidence/folds/samples.ts";
 import { names } from "../evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Outcome } from "../model/verdict.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import { nearestOrAll } from "../plan/nearest.ts";
 import { ENDPOINTS, type Endpoint, measureRound, type Phase, ROUNDS } from "./bench-measure.ts";
 import type { BuiltInExpectation } from "./built-in.ts";

@@ -3,7 +3,7 @@ import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { noOptions } from "../plan/limits.ts";
+import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, listed, undecided } from "./findings.ts";
 import { readBalances } from "./read-balances.ts";

@@ -5,7 +5,7 @@ import { type Apart, type Convergence, foldConvergence } from "../evidence/folds
 import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";

@@ -8,7 +8,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { counted, seconds } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
-import { notNegative, percent } from "../plan/limits.ts";
+import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed } from "./findings.ts";
 import { marginsOf } from "./margins.ts";

@@ -7,7 +7,7 @@ import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { percent } from "../plan/limits.ts";
+import { percent } from "../plan/bounds.ts";
 import {
   excusesOf,
   explainBadShares,

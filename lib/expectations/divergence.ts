@@ -1,7 +1,7 @@
 import { largest } from "../core/statistics/extremes.ts";
 import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
 import { names } from "../evidence/text.ts";
-import { noOptions } from "../plan/limits.ts";
+import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, resultWith } from "./findings.ts";
 

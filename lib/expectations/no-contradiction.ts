@@ -3,7 +3,7 @@ import type { SeenEvent } from "../evidence/folds/chain.ts";
 import { foldWipes, type Wipe } from "../evidence/folds/faults.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
-import { noOptions } from "../plan/limits.ts";
+import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, undecided } from "./findings.ts";
 

@@ -1,5 +1,5 @@
 import { atTime, counted, names } from "../evidence/text.ts";
-import { noOptions } from "../plan/limits.ts";
+import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, undecided } from "./findings.ts";
 

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { counted } from "../evidence/text.ts";
 import type { Outcome } from "../model/verdict.ts";
-import { wholeFromOne } from "../plan/limits.ts";
+import { wholeFromOne } from "../plan/bounds.ts";
 import type { ExpectationName } from "./built-in.ts";
 import { keepsTo, type ThresholdLimit } from "./threshold.ts";
 

@@ -6,7 +6,7 @@ import type { EventData, EventOf } from "../model/events.ts";
 import type { Prometheus } from "../model/prometheus.ts";
 import type { Outcome } from "../model/verdict.ts";
 import type { Objection } from "../model/workload.ts";
-import { notNegative } from "../plan/limits.ts";
+import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";

@@ -4,7 +4,7 @@ import { MIB } from "../evidence/folds/samples.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, inWindow, listed, undecided } from "./findings.ts";
 import { marginsOf } from "./margins.ts";

@@ -3,7 +3,7 @@ import type { HeaderId } from "../chain/types.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { atTime } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
-import { wholeFromOne } from "../plan/limits.ts";
+import { wholeFromOne } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed } from "./findings.ts";
 import { recordMempools } from "./poll-nodes.ts";

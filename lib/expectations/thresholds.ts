@@ -6,7 +6,7 @@ import { atTime } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
 import type { Figure, Outcome, Topic } from "../model/verdict.ts";
-import { notNegative } from "../plan/limits.ts";
+import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";

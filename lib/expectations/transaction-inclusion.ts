@@ -7,7 +7,7 @@ import { LATENCY_FIGURES, latencyFigures } from "../evidence/latency.ts";
 import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { percent, positive } from "../plan/limits.ts";
+import { percent, positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";

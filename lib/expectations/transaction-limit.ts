@@ -16,7 +16,7 @@ import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";

@@ -5,7 +5,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
 import { intendedWithin, loadStages } from "../traffic/transactions/load.ts";
 import { RATE_UNIT, transactionsIn } from "../traffic/transactions/options.ts";

@@ -12,7 +12,7 @@ import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
 import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, kindOf } from "./kinds.ts";
 import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
-import { ChaosWorkload } from "./run/driver.ts";
+import { ChaosWorkload } from "./run/workload.ts";
 import type { PlannedFault } from "./schedule.ts";
 
 /** The maximum number of faults that `plan` lists. It covers an hour with one fault every 20 s. */

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
 import { fraction, type Json } from "../model/plan.ts";
-import { positive } from "../plan/limits.ts";
+import { positive } from "../plan/bounds.ts";
 import { isNot, type Read, readDuration, readFlag } from "../plan/read.ts";
 import type { FaultTimes, Field, Fields } from "./kind.ts";
 import { type FaultTargets, nodeName, PICKS, type Targets, targetsSchema } from "./targets.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { MAX_NODES, positive, wholeFromOne } from "../plan/limits.ts";
+import { MAX_NODES, positive, wholeFromOne } from "../plan/bounds.ts";
 import { TIMES } from "./fields.ts";
 import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, type FaultName } from "./kinds.ts";

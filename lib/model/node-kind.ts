@@ -178,7 +178,7 @@ export interface NodeKind {
    * Returns what is wrong with a patch of a node's configuration, or null. Checks only what doesn't depend on
    * addresses.
    */
-  patchFault?(patch: Json): { readonly field: string; readonly message: string; readonly hint: string } | null;
+  checkPatch?(patch: Json): { readonly field: string; readonly message: string; readonly hint: string } | null;
   /**
    * Renders everything that one node needs to start. Called for every node when addresses are bound, and again before a
    * start under different conditions.

@@ -5,7 +5,10 @@ import type { NodeKind } from "./node-kind.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 
-/** A problem found in a plan before it runs. `path` is the option's dotted path within the workload or expectation. */
+/**
+ * A problem found in a plan, before it is traced to a line, flag or variable. `path` is the dotted path of the field:
+ * within a workload or expectation if that reports it, otherwise within the plan.
+ */
 export interface Objection {
   readonly code: ErrorCode;
   readonly path: string;

@@ -2,9 +2,9 @@ import { must } from "../core/errors.ts";
 import type { Consensus, NodeKind } from "../model/node-kind.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import type { Objection } from "../model/workload.ts";
 import { type Environment, NO_ENVIRONMENT } from "./environment.ts";
 import { available } from "./nearest.ts";
-import type { Finding } from "./problem.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenPlan } from "./written.ts";
@@ -62,9 +62,9 @@ export function choose(
   registry: Registry,
   { document, customs }: WrittenPlan,
   sources: Sources,
-): Choice & { readonly findings: readonly Finding[] } {
+): Choice & { readonly objections: readonly Objection[] } {
   const { values, from } = settings.environment ?? NO_ENVIRONMENT;
-  const findings: Finding[] = [];
+  const objections: Objection[] = [];
   const pick = (path: "seed" | "profile" | "deployer"): string | undefined => {
     if (settings[path] !== undefined) sources.override(path, `--${path}`);
     else if (values[path] !== undefined) sources.override(path, from[path] ?? "the environment");
@@ -74,14 +74,14 @@ export function choose(
     if (known.has(name)) return known.get(name);
     const code = path === "profile" ? "NR-PLAN-PROFILE" : "NR-PLAN-UNKNOWN";
     const message = `there is no ${NOUNS[path]} ${shown(name)}`;
-    findings.push({ code, path, message, hint: available(name, [...known.keys()]) });
+    objections.push({ code, path, message, hint: available(name, [...known.keys()]) });
     return undefined;
   };
 
   const seed = pick("seed") ?? document.seed ?? settings.drawnSeed;
   if (seed === "") {
     const hint = "Write --seed TEXT, or leave it out for a random seed.";
-    findings.push({ code: "NR-PLAN-VALUE", path: "seed", message: "the seed is empty", hint });
+    objections.push({ code: "NR-PLAN-VALUE", path: "seed", message: "the seed is empty", hint });
   }
   const profile = lookUp("profile", pick("profile") ?? "default", new Map(PROFILES.map((name) => [name, name])));
   const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
@@ -93,14 +93,14 @@ export function choose(
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
     const hint = `It runs ${deployer.nodeKinds.join(", ")} nodes only; use --deployer ${DEFAULT_DEPLOYER}.`;
-    findings.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
+    objections.push({ code: "NR-SIM-NODE-KIND", path: "deployer", message, hint });
   }
   return {
     deployer: deployer ?? must([...registry.deployers.values()][0], "a backend"),
     nodeKind: nodeKind ?? must([...registry.nodeKinds.values()][0], "a node kind"),
     profile: profile ?? "default",
     seed,
-    findings,
+    objections,
   };
 }
 
@@ -149,7 +149,7 @@ export interface ResolvedConsensus {
   /** Factor for the scenario's durations, which keeps the number of slots the same as without the profile. */
   readonly timeScale: number;
   /** Warnings about explicit settings that the profile replaced. */
-  readonly warnings: readonly Finding[];
+  readonly warnings: readonly Objection[];
 }
 
 /** Takes each consensus parameter from the profile, the environment, the scenario or the default, in that order. */
@@ -172,7 +172,7 @@ export function resolveConsensus(
   if (profile === "default") return { consensus, timeScale: 1, warnings: [] };
   const warnings = (["slotMs", "k"] as const)
     .filter((key) => asked.has(key) && consensus[key] !== FAST_CONSENSUS[key])
-    .map((key): Finding => {
+    .map((key): Objection => {
       const [what, unit] = key === "k" ? ["security parameter", ""] : ["slot length", " ms"];
       return {
         code: "NR-PLAN-PROFILE",

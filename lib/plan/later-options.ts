@@ -73,7 +73,9 @@ export function withOtherLimits(
   const changed = applySets(plan, taken, sources);
   problems.push(...changed.problems);
   if (problems.length === 0) {
-    problems.push(...checkOptions(changed.plan, "expectations", registry).map((finding) => sources.locate(finding)));
+    problems.push(
+      ...checkOptions(changed.plan, "expectations", registry).map((objection) => sources.locate(objection)),
+    );
   }
   if (problems.length > 0) throw new RefusedPlan("the recheck", problems);
   return changed.plan;

@@ -14,14 +14,8 @@ export interface Problem {
   readonly hint: string;
 }
 
-/**
- * A problem with a part of the plan. Its path starts at the plan, with workloads, expectations and nodes by name. The
- * line, flag or variable that caused it is not known yet.
- */
-export type Finding = Objection;
-
 /** Prefixes the paths of objections with the path of the part that they are about. */
-export function within(path: string, objections: readonly Objection[] = []): Finding[] {
+export function within(path: string, objections: readonly Objection[] = []): Objection[] {
   return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
 }
 

@@ -3,7 +3,7 @@ import { DURATION_HINT, parseDuration } from "../core/duration.ts";
 import type { ErrorCode } from "../core/error-codes.ts";
 import type { Json } from "../model/plan.ts";
 import type { Objection } from "../model/workload.ts";
-import { notNegative, positive } from "./limits.ts";
+import { notNegative, positive } from "./bounds.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject } from "./written.ts";
 

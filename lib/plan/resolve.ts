@@ -3,7 +3,8 @@ import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
-import type { Forecast } from "../model/workload.ts";
+import type { Forecast, Objection } from "../model/workload.ts";
+import { DEFAULT_RUN_MS } from "./bounds.ts";
 import {
   type CapabilityRow,
   capabilityMatrix,
@@ -20,9 +21,8 @@ import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { forecast } from "./forecast.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
-import { DEFAULT_RUN_MS } from "./limits.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
-import { type Finding, type Problem, RefusedPlan, WrongParts } from "./problem.ts";
+import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
@@ -86,17 +86,17 @@ function examine(
   const registry = withCustomNodeKind(builtIn, customs);
   const sources = new Sources(written.sites);
   const problems: Problem[] = [];
-  const find = (findings: readonly Finding[]) => {
-    problems.push(...findings.map((finding) => sources.locate(finding)));
-    for (const { path } of findings) wrong.add(path);
+  const find = (objections: readonly Objection[]) => {
+    problems.push(...objections.map((objection) => sources.locate(objection)));
+    for (const { path } of objections) wrong.add(path);
   };
 
   const choice = choose(settings, registry, written, sources);
-  find(choice.findings);
+  find(choice.objections);
   const { deployer, nodeKind } = choice;
   const consensus = resolveConsensus(document.consensus, choice, settings, sources);
   const draft = draftPlan(written, settings, registry, sources, choice, consensus);
-  find(draft.findings);
+  find(draft.objections);
   const set = applySets(draft.plan, settings.sets ?? [], sources);
   problems.push(...set.problems);
   const plan = withDerived(set.plan, nodeKind, registry);
@@ -127,7 +127,7 @@ function examine(
     plan,
     digest: digestOf(plan),
     forecast: expected,
-    warnings: warnings.map((finding) => sources.locate(finding)),
+    warnings: warnings.map((objection) => sources.locate(objection)),
     customs,
     capabilities,
     writtenMs,
@@ -144,7 +144,7 @@ function draftPlan(
   sources: Sources,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
-): { readonly plan: Plan; readonly findings: readonly Finding[]; readonly writtenMs: ReadonlyMap<string, number> } {
+): { readonly plan: Plan; readonly objections: readonly Objection[]; readonly writtenMs: ReadonlyMap<string, number> } {
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
@@ -182,7 +182,7 @@ function draftPlan(
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(document.setup.length > 0 && { setup: [...plannedSetup(document, customs)] }),
   };
-  return { plan, findings: pieces.findings, writtenMs: pieces.writtenMs };
+  return { plan, objections: pieces.objections, writtenMs: pieces.writtenMs };
 }
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */

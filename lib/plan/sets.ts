@@ -70,7 +70,7 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
 interface Place {
   readonly holder: Container;
   readonly key: string;
-  /** The path segments, with list elements named as in findings. */
+  /** The path segments, with list elements named as in objections. */
   readonly names: readonly string[];
 }
 

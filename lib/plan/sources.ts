@@ -1,4 +1,5 @@
-import { type Finding, type Problem } from "./problem.ts";
+import type { Objection } from "../model/workload.ts";
+import { type Problem } from "./problem.ts";
 
 /** Records which line, flag or variable set each part of a plan, so that problems can name their cause. */
 export class Sources {
@@ -29,8 +30,8 @@ export class Sources {
     }
   }
 
-  locate({ path, ...finding }: Finding): Problem {
+  locate({ path, ...objection }: Objection): Problem {
     const at = this.at(path);
-    return at === undefined ? finding : { ...finding, at };
+    return at === undefined ? objection : { ...objection, at };
   }
 }

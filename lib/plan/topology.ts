@@ -1,6 +1,6 @@
 import { LAYOUTS, type Plan, type PlannedNode, type Role } from "../model/plan.ts";
 import type { RosterEntry } from "../model/workload.ts";
-import { DEFAULT_STAKE, MAX_LINKS } from "./limits.ts";
+import { DEFAULT_STAKE, MAX_LINKS } from "./bounds.ts";
 import type { WrittenDocument } from "./written.ts";
 
 export type Layout = Plan["topology"]["layout"];

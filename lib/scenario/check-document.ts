@@ -1,8 +1,9 @@
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import type { Objection } from "../model/workload.ts";
 import { checkNames, checkWithout } from "../plan/checks/expectations.ts";
 import { checkFunds, checkNodeCount, checkNodeIndices } from "../plan/checks/network.ts";
 import { knownWorkloads } from "../plan/pieces.ts";
-import { type Finding, within } from "../plan/problem.ts";
+import { within } from "../plan/problem.ts";
 import { roster } from "../plan/topology.ts";
 import type { Draft } from "./draft.ts";
 import { BUILT_IN_WORKLOADS } from "./workloads.ts";
@@ -10,7 +11,7 @@ import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
 
 /** Finds the problems that a written plan has on every backend. Skips checks that rely on a refused value. */
-export function checkDocument(draft: Draft): Finding[] {
+export function checkDocument(draft: Draft): Objection[] {
   const { document } = draft;
   const { topology, wallets } = document;
   const accepted = (...paths: readonly string[]) => !paths.some((path) => draft.log.isRefused(path));
@@ -29,9 +30,9 @@ export function checkDocument(draft: Draft): Finding[] {
   ];
 }
 
-function checkNodeControl({ document, customWorkloads }: Draft): Finding[] {
+function checkNodeControl({ document, customWorkloads }: Draft): Objection[] {
   if (document.nodeControl) return [];
-  return document.workloads.flatMap(({ kind, name, custom }): Finding[] => {
+  return document.workloads.flatMap(({ kind, name, custom }): Objection[] => {
     const needs = customWorkloads.get(name)?.needs ?? [];
     const own = needs.length > 0 ? `the workload ${name} needs ${needs.join(", ")}` : undefined;
     const who = custom ? own : BUILT_IN_WORKLOADS.get(kind)?.controlsNodes;

@@ -1,7 +1,8 @@
 import type { Json } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
+import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
-import { type Finding, type Problem, RefusedPlan } from "../plan/problem.ts";
+import { type Problem, RefusedPlan } from "../plan/problem.ts";
 import { shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
 import {
@@ -60,10 +61,10 @@ export class Draft {
     return new Part(this.log, path, at);
   }
 
-  /** Returns the plan. @throws RefusedPlan if a call was refused or `findings` isn't empty */
-  finish(findings: readonly Finding[]): WrittenPlan {
+  /** Returns the plan. @throws RefusedPlan if a call was refused or `objections` isn't empty */
+  finish(objections: readonly Objection[]): WrittenPlan {
     const sources = new Sources(this.log.sites);
-    const problems = [...this.log.problems, ...findings.map((finding) => sources.locate(finding))].sort(byPlace);
+    const problems = [...this.log.problems, ...objections.map((objection) => sources.locate(objection))].sort(byPlace);
     const written = writtenPlan({
       document: structuredClone(this.document),
       sites: new Map(this.log.sites),
@@ -76,7 +77,7 @@ export class Draft {
     });
     if (problems.length === 0) return written;
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
-    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...findings.map(({ path }) => path)];
+    const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
     throw new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong });
   }
 }

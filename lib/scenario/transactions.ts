@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
 import type { Json } from "../model/plan.ts";
+import { MAX_WALLETS, percent } from "../plan/bounds.ts";
 import { callSite } from "../plan/call-site.ts";
-import { MAX_WALLETS, percent } from "../plan/limits.ts";
-import { optionFindings } from "../plan/option-findings.ts";
+import { optionObjections } from "../plan/option-objections.ts";
 import { readDuration, readNotNegative, readPositive, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import {
@@ -152,14 +152,14 @@ export class TransactionsBuilder extends WorkloadBuilder {
     part.set(read, "withinMs", readDuration("findLimit(...), within", within));
     if (warmUp !== undefined) part.set(read, "warmUpMs", readDuration("findLimit(...), warmUp", warmUp));
     if (part.isRefused) return this;
-    const findings = [
-      ...optionFindings(LimitOptionsSchema, read, "limit"),
-      ...optionFindings(RATE_UNIT, { per }, "limit"),
+    const objections = [
+      ...optionObjections(LimitOptionsSchema, read, "limit"),
+      ...optionObjections(RATE_UNIT, { per }, "limit"),
     ];
-    for (const { path, message, hint } of findings) {
+    for (const { path, message, hint } of objections) {
       this.optionsPart(at).child(path).refuse(`findLimit(...): ${message}`, hint);
     }
-    if (findings.length > 0) return this;
+    if (objections.length > 0) return this;
     if (atLeast !== undefined && part.child("atLeast").take(readPositive("findLimit(...), atLeast", atLeast))) {
       setExpectation(this.draft, "transaction-limit", { atLeast }, at);
     }

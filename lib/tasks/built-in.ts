@@ -5,7 +5,7 @@ import type { Task } from "../model/task.ts";
 import { task } from "../plan/task.ts";
 import { buildBundle } from "./bundle/build-bundle.ts";
 import { setupCircuits } from "./circuits/setup-circuits.ts";
-import { BACKENDS, doctorName } from "./doctor/finding.ts";
+import { BACKENDS, doctorName } from "./doctor/check.ts";
 import { buildImageTask } from "./image/build-image.ts";
 import { loadImageTask } from "./image/load-image.ts";
 import { k8sRbac } from "./kubernetes/k8s-rbac.ts";

@@ -10,7 +10,7 @@ import { pageScript } from "./report-page.mjs";
  * needs little of the command line.
  */
 const WHOLE = {
-  node: "lib/devnet/shell/main.ts",
+  node: "lib/devnet/io/main.ts",
   guardian: "lib/run/guardian/main.ts",
   supervisor: "lib/host/supervisor/main.ts",
   signer: "lib/host/sign-ahead/worker.ts",
@@ -78,10 +78,10 @@ const LAZY_MODULES = {
   "node-client": "lib/nodes/client/node-client.ts",
   "undici-transport": "lib/nodes/client/undici-transport.ts",
   senders: "lib/traffic/senders.ts",
-  "inscriptions-driver": "lib/traffic/inscriptions/driver.ts",
-  "transactions-driver": "lib/traffic/transactions/driver.ts",
-  "data-availability-driver": "lib/traffic/data-availability/driver.ts",
-  "faults-driver": "lib/faults/run/driver.ts",
+  "inscriptions-workload": "lib/traffic/inscriptions/workload.ts",
+  "transactions-workload": "lib/traffic/transactions/workload.ts",
+  "data-availability-workload": "lib/traffic/data-availability/workload.ts",
+  "faults-workload": "lib/faults/run/workload.ts",
   "local-reserve": "lib/deployers/local/reserve.ts",
   "managed-deliver": "lib/deployers/managed/deliver.ts",
   "local-driver": "lib/deployers/local/process-driver.ts",

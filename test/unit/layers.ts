@@ -65,7 +65,7 @@ export const LAYERS: readonly Layer[] = [
   },
   {
     name: "devnet",
-    content: "the embedded node: a state machine without I/O, and a shell around it",
+    content: "the embedded node: a pure state machine, and the I/O around it",
     packages: ["valibot", "immutable"],
   },
   { name: "nodes", content: "configuration and HTTP client of nodes", packages: ["undici", "valibot", "yaml"] },

@@ -4,7 +4,7 @@ import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attac
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
-import { attachFindings } from "../../plan/checks/expectations.ts";
+import { attachObjections } from "../../plan/checks/expectations.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
@@ -86,7 +86,9 @@ export const attachCommand: CommandDetail = {
     const { withoutTesting } = targets;
     const usable = kept?.keys.length ?? wallets.length;
     const means = { allowWrites, wallets: usable, isOwnRun: up !== null, hasProcesses, withoutTesting };
-    const problems = attachFindings(plan, forecast, means, registry).map((finding) => resolved.sources.locate(finding));
+    const problems = attachObjections(plan, forecast, means, registry).map((objection) =>
+      resolved.sources.locate(objection),
+    );
     if (problems.length > 0) throw new RefusedPlan(`the plan ${JSON.stringify(plan.name)}`, problems);
     deployers.set(ATTACHED, deployerFor(wallets));
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
-import type { Dispatch } from "../../devnet/shell/http/dispatch.ts";
+import type { Dispatch } from "../../devnet/io/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 

@@ -33,7 +33,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
       link: LINK,
       memo,
       watch: (name, output) => this.member(name).onOutput(output),
-      onFault: (name, error) => this.member(name).crash(error),
+      onCrash: (name, error) => this.member(name).crash(error),
     });
     this.network = network;
     const knownKeys = new Set(genesis.tx.tx.ledger.outputs.map((note) => note.pk));

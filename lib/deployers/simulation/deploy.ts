@@ -1,5 +1,5 @@
 import { CodedError, must } from "../../core/errors.ts";
-import { checkConfig, type NodeConfig } from "../../devnet/shell/config.ts";
+import { checkConfig, type NodeConfig } from "../../devnet/io/config.ts";
 import type { Binding, BoundNode } from "../../model/binding.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PlannedNode } from "../../model/plan.ts";
@@ -22,7 +22,7 @@ export interface SimulatedConfig {
  */
 export function configure({ plan, nodeKind, genesis }: DeployContext, binding: Binding): SimulatedConfig[] {
   if (nodeKind.name !== referenceKind.name) {
-    throw new CodedError("NR-SIM-NODE-KIND", `nodes of the kind ${nodeKind.name} can't be simulated`, {
+    throw new CodedError("NR-SIM-NODE-KIND", `${nodeKind.name} nodes can't be simulated`, {
       hint: `Only ${referenceKind.name} nodes are part of this program. Run other kinds with --deployer local.`,
     });
   }

@@ -1,13 +1,13 @@
 import type { Genesis, NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
+import { machineConfig } from "../../devnet/io/config.ts";
+import { DaTraffic } from "../../devnet/io/da-traffic.ts";
+import { FinalBlocks } from "../../devnet/io/final-blocks.ts";
+import { Dispatch } from "../../devnet/io/http/dispatch.ts";
+import { createHandlers } from "../../devnet/io/http/handlers.ts";
+import { createLog, type Log } from "../../devnet/io/log.ts";
 import type { Output } from "../../devnet/machine/types.ts";
-import { machineConfig } from "../../devnet/shell/config.ts";
-import { DaTraffic } from "../../devnet/shell/da-traffic.ts";
-import { FinalBlocks } from "../../devnet/shell/final-blocks.ts";
-import { Dispatch } from "../../devnet/shell/http/dispatch.ts";
-import { createHandlers } from "../../devnet/shell/http/handlers.ts";
-import { createLog, type Log } from "../../devnet/shell/log.ts";
 import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
@@ -181,7 +181,7 @@ export class SimulatedNode extends BackendNode<Life> {
       config,
       knownKeys,
       machine,
-      driver: {
+      loop: {
         handle: (input) => network.deliver(name, input),
         submit: async (tx) => network.submit(name, tx),
         disperse: (request) => network.disperse(name, request),

@@ -28,7 +28,7 @@ export interface VirtualNetworkOptions {
   /**
    * Called when a node has crashed because its machine threw. Without it, the error propagates to the clock's caller.
    */
-  readonly onFault?: (node: string, error: unknown) => void;
+  readonly onCrash?: (node: string, error: unknown) => void;
 }
 
 /** A node's persistent state, plus its machine while it is running. */
@@ -250,9 +250,9 @@ export class VirtualNetwork {
       this.#apply(name, node, step);
       return step.outputs;
     } catch (error) {
-      if (!this.#options.onFault) throw error;
+      if (!this.#options.onCrash) throw error;
       this.kill(name);
-      this.#options.onFault(name, error);
+      this.#options.onCrash(name, error);
       return [];
     }
   }

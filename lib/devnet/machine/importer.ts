@@ -182,7 +182,7 @@ export class Importer {
     return false;
   }
 
-  /** Refuses a block for a fault that its id covers. Neither the block nor its descendants are checked again. */
+  /** Refuses a block for a defect that its id covers. Neither the block nor its descendants are checked again. */
   #refusePermanently(offered: Arrival, reason: string): true {
     this.#ruledOut.set(offered.block.id, true);
     this.#refuse(offered, reason);

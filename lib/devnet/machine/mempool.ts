@@ -5,7 +5,7 @@ import { equalBytes } from "../../core/bytes.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { HeadMove, TreeNode } from "./block-tree.ts";
 import type { ChainState } from "./chain-state.ts";
-import { encodingFault, type Place, txFacts } from "./tx-facts.ts";
+import { encodingDefect, type Place, txFacts } from "./tx-facts.ts";
 import type { MempoolMetrics, Refusal } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
@@ -78,8 +78,8 @@ export class Mempool {
    * @returns the refusal, or null if it was added
    */
   add(signed: SignedTx, tip: ChainState, lib: ChainState, now: number): Refusal | null {
-    const fault = encodingFault(signed);
-    if (fault !== null) return failed(`Invalid transaction: ${fault}`);
+    const defect = encodingDefect(signed);
+    if (defect !== null) return failed(`Invalid transaction: ${defect}`);
     const { hash, bytes, takes, owner } = txFacts(signed);
     const versions = this.#pending.get(hash) ?? [];
     const isKnown = versions.some((version) => txFacts(version).owner === owner);
@@ -91,7 +91,7 @@ export class Mempool {
     if (this.#bytes + bytes > CAPACITY_BYTES) return failed(`Mempool is full: ${this.#bytes} bytes are pending`);
     const check = this.#verifier.tx(signed);
     if (!check.ok) {
-      const row = check.fault === "op-proof" ? REFUSALS.badBody : REFUSALS.failed;
+      const row = check.defect === "op-proof" ? REFUSALS.badBody : REFUSALS.failed;
       return { status: row.status, reason: row.text(check.reason) };
     }
     const gone = this.#verifier.rules.ruledOut(takes, lib);

@@ -34,7 +34,7 @@ export function txFacts(signed: SignedTx): TxFacts {
 }
 
 /** Returns why a transaction can't be encoded, and therefore has no hash, or null if it can be encoded. */
-export function encodingFault(signed: SignedTx): string | null {
+export function encodingDefect(signed: SignedTx): string | null {
   try {
     txFacts(signed);
     return null;

@@ -46,7 +46,7 @@ export const MISBEHAVIOURS: readonly Misbehaviour["kind"][] = MisbehaviourSchema
 );
 
 /** Returns the first problem in a `misbehave` value, with the affected field; null if the value is valid. */
-export function misbehaviourFault(value: unknown): { readonly field: string; readonly message: string } | null {
+export function misbehaviourDefect(value: unknown): { readonly field: string; readonly message: string } | null {
   const result = v.safeParse(MisbehaviourSchema, value, { abortEarly: true });
   if (result.success) return null;
   const [issue] = result.issues;

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { type Duration, formatDuration } from "../../core/duration.ts";
-import { notNegative } from "../../plan/limits.ts";
+import { notNegative } from "../../plan/bounds.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";

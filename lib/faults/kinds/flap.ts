@@ -1,6 +1,6 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import { HEALING_SLOTS } from "../../evidence/judgement/partition.ts";
-import { positive } from "../../plan/limits.ts";
+import { positive } from "../../plan/bounds.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { Act, FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { linkPairs } from "../links.ts";

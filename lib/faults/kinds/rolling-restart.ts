@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import type { Duration } from "../../core/duration.ts";
-import { positive } from "../../plan/limits.ts";
+import { positive } from "../../plan/bounds.ts";
 import { duration, targets } from "../fields.ts";
 import type { FaultKind, FaultTimes, Fields, OptionsOf } from "../kind.ts";
 import type { FaultTargets } from "../targets.ts";

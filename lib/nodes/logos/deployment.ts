@@ -1,6 +1,6 @@
 import type { Consensus } from "../../model/node-kind.ts";
-import { BLEND_FROM } from "../real/limits.ts";
 import { EPOCH_CONFIG } from "../real/network.ts";
+import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
 

@@ -12,9 +12,9 @@ import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { filesOf, START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
-import { logosObjections } from "./limits.ts";
 import { networkOf } from "./network.ts";
 import { findProgram, type LogosProgram } from "./program.ts";
+import { logosObjections } from "./restrictions.ts";
 import { feeNotes, walletKeys } from "./wallets.ts";
 
 /**

@@ -1,8 +1,8 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
-import { UNITS_PER_STAKE } from "../real/limits.ts";
 import { type NetworkPlan, walletNotes } from "../real/network.ts";
+import { UNITS_PER_STAKE } from "../real/restrictions.ts";
 import type { JsonNote } from "../real/transaction.ts";
 import { toYaml } from "../real/yaml.ts";
 import type { KeyedNode } from "./config.ts";

@@ -1,9 +1,9 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import { deriveBytes } from "../../core/random.ts";
 import { type KeyPair, numberOf } from "../real/keys.ts";
-import { MAX_NOTES, UNITS_PER_TOKEN } from "../real/limits.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { FIELD } from "../real/poseidon2.ts";
+import { MAX_NOTES, UNITS_PER_TOKEN } from "../real/restrictions.ts";
 import { zkKey } from "./keys.ts";
 
 /** The value of each note that a node uses for inscription fees. The longest inscriptions cost over a million units. */

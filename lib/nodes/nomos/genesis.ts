@@ -7,8 +7,8 @@ import type { KeyPair } from "../real/keys.ts";
 import type { JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { NodeKeys } from "./keys.ts";
-import { NOTES_PER_NODE } from "./limits.ts";
 import type { ZkSignature } from "./proof.ts";
+import { NOTES_PER_NODE } from "./restrictions.ts";
 import { type DeclareOp, type JsonMantleTx, noteIds, signedBytes, transactionHash } from "./transaction.ts";
 
 export interface GenesisNode {

@@ -13,12 +13,12 @@ import { type Common, createNomosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
-import { nomosObjections, nomosWarnings } from "./limits.ts";
 import { identityOf, networkOf } from "./network.ts";
 import { NoteBook } from "./notes.ts";
 import { IN_IMAGES } from "./places.ts";
 import { findInstallation, type Installation } from "./program.ts";
 import { type ZkSignature, zkSign } from "./proof.ts";
+import { nomosObjections, nomosWarnings } from "./restrictions.ts";
 import { CHUNK } from "./shares.ts";
 
 /**

@@ -3,7 +3,7 @@ import type { Binding } from "../../model/binding.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import type { KeyPair } from "./keys.ts";
-import { UNITS_PER_TOKEN } from "./limits.ts";
+import { UNITS_PER_TOKEN } from "./restrictions.ts";
 import type { JsonNote } from "./transaction.ts";
 
 /** The parts of a plan that the configuration files of real nodes depend on. */

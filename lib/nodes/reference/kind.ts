@@ -13,7 +13,7 @@ import type { Plan } from "../../model/plan.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
-import { CONFIG_FILE, patchFault, renderConfig, STATE_FOLDER } from "./render.ts";
+import { CONFIG_FILE, checkPatch, renderConfig, STATE_FOLDER } from "./render.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
@@ -67,7 +67,7 @@ export const referenceKind: NodeKind = {
   leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
 
   // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
-  patchFault: (patch) => patchFault(patch),
+  checkPatch: (patch) => checkPatch(patch),
 
   render: (request) => ({
     files: [{ path: CONFIG_FILE, content: `${JSON.stringify(renderConfig(request), null, 1)}\n` }],

@@ -1,8 +1,8 @@
 import { genesisToJson } from "../../chain/genesis-json.ts";
 import { leaderSecret } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
-import { MISBEHAVIOURS, misbehaviourFault } from "../../devnet/misbehaviour/misbehaviour.ts";
-import { checkConfig, type NodeConfigFile, NodeConfigSchema } from "../../devnet/shell/config.ts";
+import { checkConfig, type NodeConfigFile, NodeConfigSchema } from "../../devnet/io/config.ts";
+import { MISBEHAVIOURS, misbehaviourDefect } from "../../devnet/misbehaviour/misbehaviour.ts";
 import { type BoundNode, boundNode } from "../../model/binding.ts";
 import type { RenderRequest } from "../../model/node-kind.ts";
 import type { Json } from "../../model/plan.ts";
@@ -67,14 +67,14 @@ const FIELDS = Object.keys(NodeConfigSchema.entries);
  * Returns the first problem in a patch that can be detected before addresses are assigned: an unknown field, or an
  * invalid `misbehave`. Returns null if the patch is fine.
  */
-export function patchFault(patch: Json): { field: string; message: string; hint: string } | null {
+export function checkPatch(patch: Json): { field: string; message: string; hint: string } | null {
   const unknown = Object.keys(isObject(patch) ? patch : {}).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined) {
     const hint = `${nearestOrAll(unknown, FIELDS)} See docs/embedded-node.md for all fields.`;
     return { field: unknown, message: "the embedded node has no such field", hint };
   }
   const misbehave = isObject(patch) ? patch["misbehave"] : undefined;
-  const fault = misbehave === undefined ? null : misbehaviourFault(misbehave);
+  const fault = misbehave === undefined ? null : misbehaviourDefect(misbehave);
   if (!fault) return null;
   const field = fault.field === "" ? "misbehave" : `misbehave.${fault.field}`;
   const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/embedded-node.md for their options.`;

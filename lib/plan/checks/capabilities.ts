@@ -3,8 +3,8 @@ import type { Deployer } from "../../model/deployer.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import type { Objection } from "../../model/workload.ts";
 import { knownWorkloads } from "../pieces.ts";
-import type { Finding } from "../problem.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";
 
@@ -58,7 +58,7 @@ export function checkCapabilities(
   backend: Backend,
   nodeKind: Pick<NodeKind, "name" | "capabilities">,
   registry: Registry,
-): Finding[] {
+): Objection[] {
   return rows.flatMap((row) => {
     if (row.backend && row.nodeKind) return [];
     const users = row.neededBy.map((name) => ({ path: `workloads.${name}`, who: `the workload ${name} needs` }));
@@ -66,7 +66,7 @@ export function checkCapabilities(
       users.push({ path: "nodeControl", who: "node control needs" });
     }
     const { why, hint } = whyUnsupported(row, backend, nodeKind, registry);
-    return users.map(({ path, who }): Finding => {
+    return users.map(({ path, who }): Objection => {
       return { code: "NR-PLAN-CAPABILITY", path, message: `${who} ${row.capability}, ${why}`, hint };
     });
   });
@@ -112,7 +112,7 @@ export function limitsWithoutEffect(
   { topology: { limits } }: Plan,
   { name, holdsLimits }: Pick<Backend, "name" | "holdsLimits">,
   { deployers }: Pick<Registry, "deployers">,
-): Finding[] {
+): Objection[] {
   if (!limits || holdsLimits) return [];
   const others = [...deployers.values()].filter((other) => other.holdsLimits).map((other) => other.name);
   const message = `the backend ${name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`;
@@ -124,7 +124,7 @@ export function limitsWithoutEffect(
 export function ingestWithoutEffect(
   { observability }: Plan,
   { name, pushesMetrics }: Pick<NodeKind, "name" | "pushesMetrics">,
-): Finding[] {
+): Objection[] {
   if (observability?.metricsOtlpIngestUrl === undefined || pushesMetrics) return [];
   const message = `${name} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";

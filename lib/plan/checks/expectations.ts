@@ -1,10 +1,10 @@
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
-import type { AttachMeans, Forecast } from "../../model/workload.ts";
+import type { AttachMeans, Forecast, Objection } from "../../model/workload.ts";
 import { available } from "../nearest.ts";
 import { builtInKind, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
-import { type Finding, type WrongParts, within } from "../problem.ts";
+import { type WrongParts, within } from "../problem.ts";
 import { shown } from "../shown.ts";
 import type { WrittenDocument, WrittenPiece } from "../written.ts";
 
@@ -12,7 +12,7 @@ import type { WrittenDocument, WrittenPiece } from "../written.ts";
 export function checkNames(
   document: Pick<WrittenDocument, "workloads" | "expectations">,
   registry: Pick<Registry, "workloads" | "expectations">,
-): Finding[] {
+): Objection[] {
   const reserved = [...registry.expectations.values()].filter((kind) => !kind.isReplaceable).map(({ kind }) => kind);
   return [
     ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
@@ -20,29 +20,29 @@ export function checkNames(
   ];
 }
 
-function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): Finding[] {
+function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonly string[]): Objection[] {
   const taken = new Set(builtIn);
-  const findings: Finding[] = [];
+  const objections: Objection[] = [];
   for (const { name } of pieces.filter((piece) => piece.custom)) {
     if (taken.has(name)) {
       const other = builtIn.includes(name) ? "a built-in" : "another";
       const message = `the ${noun} ${name} needs a unique name: ${other} ${noun} has the same name`;
       const hint = `Give it another name, such as my-${name}.`;
-      findings.push({ code: "NR-PLAN-DUPLICATE", path: `${noun}s.${name}`, message, hint });
+      objections.push({ code: "NR-PLAN-DUPLICATE", path: `${noun}s.${name}`, message, hint });
     }
     taken.add(name);
   }
-  return findings;
+  return objections;
 }
 
 /** Checks that the expectations to switch off exist and are not also requested. */
 export function checkWithout(
   document: Pick<WrittenDocument, "expectations" | "without">,
   { expectations }: Pick<Registry, "expectations">,
-): Finding[] {
+): Objection[] {
   const asked = document.expectations.map((expectation) => expectation.name);
   const known = [...new Set([...expectations.keys(), ...asked])];
-  return document.without.flatMap((name): Finding[] => {
+  return document.without.flatMap((name): Objection[] => {
     const path = `without.${name}`;
     if (!known.includes(name)) {
       const message = `without(${shown(name)}): there is no such expectation`;
@@ -64,7 +64,7 @@ export function checkExpectations(
   nodeKind: Pick<NodeKind, "metrics">,
   registry: Registry,
   wrong: WrongParts,
-): Finding[] {
+): Objection[] {
   // Expectations may depend on the wallets and the whole list of workloads.
   if (!wrong.sound("wallets", "workloads")) return [];
   return knownExpectations(plan, registry)
@@ -79,7 +79,7 @@ export function planWarnings(
   nodeKind: Pick<NodeKind, "occupancy">,
   writtenMs: ReadonlyMap<string, number>,
   registry: Registry,
-): Finding[] {
+): Objection[] {
   const asWritten = (durationMs: number) => durationMs / (writtenMs.has("durationMs") ? plan.timeScale : 1);
   return [
     ...nothingJudged(plan),
@@ -92,7 +92,7 @@ export function planWarnings(
   ];
 }
 
-function nothingJudged(plan: Plan): Finding[] {
+function nothingJudged(plan: Plan): Objection[] {
   if (plan.expectations.length > 0) return [];
   const message = "nothing is judged: every expectation is switched off, so the run always passes";
   const hint = "Remove a call to without, or add an expectation.";
@@ -100,9 +100,9 @@ function nothingJudged(plan: Plan): Finding[] {
 }
 
 /** Finds the parts of a plan that can't run, or aren't allowed, on an attached network. */
-export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMeans, registry: Registry): Finding[] {
+export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMeans, registry: Registry): Objection[] {
   const nodeKind = nodeKindOf(plan, registry);
-  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): Finding[] => {
+  const workloads = knownWorkloads(plan, registry).flatMap(({ piece, path, kind, options }): Objection[] => {
     if (!kind.attach) return [];
     if (!means.allowWrites) {
       const [load = "writes"] = kind.describe(options, plan, forecast, nodeKind);
@@ -118,7 +118,7 @@ export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMean
       : "Let the scenario start its own nodes, with nomos-run run, or remove the workload.";
     return [{ code: "NR-ATTACH-WALLETS", path, message, hint }];
   });
-  const expectations = plan.expectations.flatMap((piece): Finding[] => {
+  const expectations = plan.expectations.flatMap((piece): Objection[] => {
     const { name } = piece;
     const why = builtInKind(piece, registry.expectations)?.whyNotAttached?.(means);
     if (!why) return [];
@@ -130,19 +130,19 @@ export function attachFindings(plan: Plan, forecast: Forecast, means: AttachMean
 }
 
 /** Finds the parts of a plan that need a blockchain if its nodes have none. */
-export function checkNoChain(plan: Plan, registry: Registry): Finding[] {
+export function checkNoChain(plan: Plan, registry: Registry): Objection[] {
   if (!plan.customNodeKind) return [];
-  const finding = (path: string, what: string): Finding => {
+  const objection = (path: string, what: string): Objection => {
     const message = `${what} a blockchain, but ${plan.nodeKind} nodes have none`;
     return { code: "NR-PLAN-NO-CHAIN", path, message, hint: "Remove it, or use nodes with a blockchain." };
   };
   const workloads = knownWorkloads(plan, registry).flatMap(({ path, kind, options }) => {
-    const uses = kind.usesChain(options).map((use) => finding(use.path, use.message));
+    const uses = kind.usesChain(options).map((use) => objection(use.path, use.message));
     return within(path, uses);
   });
   const expectations = plan.expectations
     .filter((piece) => builtInKind(piece, registry.expectations)?.needsChain)
-    .map(({ name }) => finding(`expectations.${name}`, `the expectation ${name} needs`));
-  const wallets = plan.wallets.count > 0 ? [finding("wallets", "wallets need")] : [];
+    .map(({ name }) => objection(`expectations.${name}`, `the expectation ${name} needs`));
+  const wallets = plan.wallets.count > 0 ? [objection("wallets", "wallets need")] : [];
   return [...workloads, ...expectations, ...wallets];
 }

@@ -1,14 +1,14 @@
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
-import { MAX_LINKS, MAX_NODES } from "../limits.ts";
-import type { Finding } from "../problem.ts";
+import type { Objection } from "../../model/workload.ts";
+import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
 import { linkCount } from "../topology.ts";
 import type { WrittenDocument } from "../written.ts";
 
 type Topology = WrittenDocument["topology"];
 
 /** Checks that there are nodes, and not more than any backend supports. */
-export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" | "executors">): Finding[] {
+export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" | "executors">): Objection[] {
   const { layout, validators, executors } = topology;
   const count = validators + executors;
   if (count === 0) {
@@ -32,7 +32,7 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
 export function checkBackendSize(
   count: number,
   { name, mostNodes }: { readonly name: string; readonly mostNodes?: number },
-): Finding[] {
+): Objection[] {
   if (mostNodes === undefined || count <= mostNodes) return [];
   const message = `the network has ${count} nodes, but the backend ${name} has only ${mostNodes} addresses on this machine`;
   const hint = `Remove ${count - mostNodes} of them, or use --deployer sim.`;
@@ -40,13 +40,13 @@ export function checkBackendSize(
 }
 
 /** Checks that patches and stakes refer to existing nodes. */
-export function checkNodeIndices(topology: Topology): Finding[] {
+export function checkNodeIndices(topology: Topology): Objection[] {
   const count = topology.validators + topology.executors;
   const range = count === 1 ? "only node 0" : `nodes 0 to ${count - 1}`;
   const outOfRange = (field: string, call: string, byIndex: object) =>
     Object.keys(byIndex)
       .filter((index) => Number(index) >= count)
-      .map((index): Finding => {
+      .map((index): Objection => {
         const message = `${call}(${index}, ...): there is no node ${index}; the network has ${range}`;
         return {
           code: "NR-PLAN-NODE-INDEX",
@@ -70,17 +70,17 @@ function countingHint({ validators }: Topology): string {
 /**
  * Finds configuration patches that the node kind refuses. Only errors that show before nodes have addresses are found.
  */
-export function checkPatches({ topology }: Plan, { patchFault }: Pick<NodeKind, "patchFault">): Finding[] {
+export function checkPatches({ topology }: Plan, { checkPatch }: Pick<NodeKind, "checkPatch">): Objection[] {
   return topology.nodes.flatMap(({ name, index, configPatch }) => {
-    const fault = configPatch === undefined ? null : (patchFault?.(configPatch) ?? null);
-    if (!fault) return [];
-    const message = `nodeConfigPatch(${index}, ...), of ${name}: ${fault.field}: ${fault.message}`;
-    return [{ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint: fault.hint }];
+    const defect = configPatch === undefined ? null : (checkPatch?.(configPatch) ?? null);
+    if (!defect) return [];
+    const message = `nodeConfigPatch(${index}, ...), of ${name}: ${defect.field}: ${defect.message}`;
+    return [{ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint: defect.hint }];
   });
 }
 
 /** Checks that each wallet gets at least one token. */
-export function checkFunds(wallets: Plan["wallets"]): Finding[] {
+export function checkFunds(wallets: Plan["wallets"]): Objection[] {
   const { count, totalFunds } = wallets;
   if (totalFunds >= count) return [];
   const message = `${totalFunds} tokens are too few for ${count} wallets: each needs at least 1`;

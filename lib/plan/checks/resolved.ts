@@ -5,12 +5,13 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import type { Objection } from "../../model/workload.ts";
+import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
-import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../limits.ts";
-import { wanted } from "../option-findings.ts";
+import { wanted } from "../option-objections.ts";
 import { checkOptions, knownWorkloads } from "../pieces.ts";
-import { type Finding, type WrongParts, within } from "../problem.ts";
+import { type WrongParts, within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
@@ -19,7 +20,7 @@ import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
  * checked. Skips checks that rely on a wrong value.
  * @param wrong parts of the plan that are already known to be invalid
  */
-export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Finding[] {
+export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Objection[] {
   const hasKind = wrong.sound("profile", "nodeKind");
   const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
   const known = [
@@ -53,7 +54,7 @@ function checkWorkloads(
   hasBlocks: boolean,
   registry: Registry,
   wrong: WrongParts,
-): Finding[] {
+): Objection[] {
   const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
   return valid.flatMap(({ path, kind, options }) => {
@@ -68,32 +69,32 @@ function roles({ topology }: Plan): { validators: number; executors: number } {
   return { validators: topology.nodes.length - executors, executors };
 }
 
-function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Finding[] {
+function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objection[] {
   const { slotMs, k, f } = consensus;
-  const findings: Finding[] = [];
+  const objections: Objection[] = [];
   const step = nodeKind.slotStepMs;
   const usual = defaultConsensus(nodeKind);
   if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
     const slots = `slots of ${shown(slotMs)} ms, but ${nodeKind.name} nodes need a multiple of ${step} ms`;
     if (profile === "fast" && slotMs === FAST_CONSENSUS.slotMs) {
       const hint = "Remove the profile, or use the node kind reference.";
-      findings.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });
+      objections.push({ code: "NR-PLAN-PROFILE", path: "profile", message: `the profile fast has ${slots}`, hint });
     } else {
       const hint = `Use a slot of ${nearestStep(slotMs, usual.slotMs, step)} ms.`;
-      findings.push({ code: "NR-PLAN-SLOT", path: "consensus.slotMs", message: `the plan has ${slots}`, hint });
+      objections.push({ code: "NR-PLAN-SLOT", path: "consensus.slotMs", message: `the plan has ${slots}`, hint });
     }
   }
   if (!v.is(wholeFromOne, k)) {
     const message = `the security parameter must be a whole number of at least 1, not ${shown(k)}`;
     const hint = `Use ${usual.k}, the default, or another whole number.`;
-    findings.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.k", message, hint });
+    objections.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.k", message, hint });
   }
   if (!v.is(fraction, f)) {
     const message = `the active slot coefficient must be above 0 and at most 1, not ${shown(f)}`;
     const hint = `Use ${usual.f}, the default, or another number in that range.`;
-    findings.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint });
+    objections.push({ code: "NR-PLAN-CONSENSUS", path: "consensus.f", message, hint });
   }
-  return findings;
+  return objections;
 }
 
 /** Returns the valid slot length nearest to the given one; the default if that isn't a slot length at all. */
@@ -103,7 +104,7 @@ function nearestStep(slotMs: number, usual: number, step: number): number {
 }
 
 /** Checks the types and ranges of the plan's other fields, which `--set` may have changed. */
-function checkShape(plan: Plan): Finding[] {
+function checkShape(plan: Plan): Objection[] {
   const { issues = [] } = v.safeParse(PlanSchema, plan);
   return issues.map((issue) => {
     const path = namedPath(plan, v.getDotPath(issue) ?? "");
@@ -120,7 +121,7 @@ function namedPath(plan: Plan, path: string): string {
   );
 }
 
-function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Finding[] {
+function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Objection[] {
   const { durationMs, consensus } = plan;
   const slots = Math.floor(durationMs / consensus.slotMs);
   if (slots < MIN_RUN_SLOTS) {
@@ -143,7 +144,7 @@ function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Fin
 }
 
 /** Refuses URLs with a password anywhere in a plan, because plans are printed and recorded. */
-export function checkUrlPasswords(plan: Plan): readonly Finding[] {
+export function checkUrlPasswords(plan: Plan): readonly Objection[] {
   return [...leavesOf(plan)]
     .filter(([, value]) => typeof value === "string" && withoutUrlPasswords(value) !== value)
     .map(([path]) => ({

@@ -1,8 +1,8 @@
 import type { PlannedTask } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Task } from "../../model/task.ts";
+import type { Objection } from "../../model/workload.ts";
 import { theNearest } from "../nearest.ts";
-import type { Finding } from "../problem.ts";
 import { isSecret, meaningOf, objection, withoutSecrets } from "../task.ts";
 import type { Customs, WrittenDocument } from "../written.ts";
 
@@ -16,20 +16,20 @@ export function plannedSetup({ setup }: WrittenDocument, customs: Customs): read
 }
 
 /** Checks the names of tasks that run before deployment, and the options that are given. */
-export function checkSetup(setup: readonly PlannedTask[], customs: Customs, registry: Registry): readonly Finding[] {
+export function checkSetup(setup: readonly PlannedTask[], customs: Customs, registry: Registry): readonly Objection[] {
   const known = new Map([...registry.tasks, ...customs.tasks]);
   return setup.flatMap(({ task: name, options }, i) => {
     const task = known.get(name);
-    if (task) return optionFindings(task, options, `setup.${i}`);
+    if (task) return optionObjections(task, options, `setup.${i}`);
     const hint = `${theNearest(name, [...known.keys()])}This file, or nomos.tasks.ts next to it, can export custom tasks.`;
     return [{ code: "NR-TASK-UNKNOWN" as const, path: `setup.${i}`, message: `there is no task ${name}`, hint }];
   });
 }
 
-function optionFindings(task: Task, options: PlannedTask["options"], path: string): Finding[] {
+function optionObjections(task: Task, options: PlannedTask["options"], path: string): Objection[] {
   const names = Object.keys(task.options);
   return Object.entries(options).flatMap(([name, written]) => {
-    const refuse = (message: string, hint: string, at = path): Finding[] => [
+    const refuse = (message: string, hint: string, at = path): Objection[] => [
       { code: "NR-TASK-OPTION", path: at, message, hint },
     ];
     const option = names.includes(name) ? task.options[name] : undefined;

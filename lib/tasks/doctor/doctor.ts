@@ -11,14 +11,14 @@ import {
   BACKENDS,
   type Backend,
   CHECK_TIMEOUT_MS,
-  type Finding,
+  type CheckResult,
   found,
   install,
   missing,
   optional,
   type Surroundings,
   versionOf,
-} from "./finding.ts";
+} from "./check.ts";
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLocal } from "./local.ts";
 
@@ -28,10 +28,10 @@ export interface Diagnosis {
   readonly of: string;
   /** True if the backend can run; null for real nodes. */
   readonly canRun: boolean | null;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly CheckResult[];
 }
 
-const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly Finding[]>>> = {
+const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly CheckResult[]>>> = {
   local: checkLocal,
   compose: checkDocker,
   kubernetes: checkKubernetes,
@@ -48,11 +48,11 @@ export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[
 }
 
 /** Checks what containers need: the Docker Engine's API. */
-async function checkDocker(place: Surroundings): Promise<readonly Finding[]> {
+async function checkDocker(place: Surroundings): Promise<readonly CheckResult[]> {
   return await Promise.all([engine(place), faultTools(place).then(optional), commandLine(place).then(optional)]);
 }
 
-async function engine({ env, clock }: Surroundings): Promise<Finding> {
+async function engine({ env, clock }: Surroundings): Promise<CheckResult> {
   const what = "Docker Engine";
   try {
     const { version, api, architecture, address, remark } = await connectEngine(engineAddress(env), clock);
@@ -83,7 +83,7 @@ function mendOf(code: CodedError["code"]): string | null {
  * Checks the tools for scenarios with partitions, losses and slow links. They aren't needed if the engine has the
  * tools' image.
  */
-async function faultTools({ clock }: Surroundings): Promise<Finding> {
+async function faultTools({ clock }: Surroundings): Promise<CheckResult> {
   const what = "iptables and tc";
   const use = "for partitions, losses and slow links between containers";
   const mend = "sudo apt-get install iptables iproute2";
@@ -100,7 +100,7 @@ async function faultTools({ clock }: Surroundings): Promise<Finding> {
 }
 
 /** Checks the docker command. It is optional, because runs use the engine's API directly. */
-async function commandLine(place: Surroundings): Promise<Finding> {
+async function commandLine(place: Surroundings): Promise<CheckResult> {
   const what = "docker command";
   const path = findTool("docker", place.env);
   if (path === null) return missing(what, "not on the PATH; runs don't need it", install("docker.io", "docker"));
@@ -114,7 +114,7 @@ const SETUP = "nomos-run task setup-circuits";
 const BUILD = "nomos-run task build-bundle path=CHECKOUT";
 
 /** Checks what real nodes need, and the tasks that install them. The embedded node needs none of it. */
-async function checkRealNodes(place: Surroundings): Promise<readonly Finding[]> {
+async function checkRealNodes(place: Surroundings): Promise<readonly CheckResult[]> {
   const { env, folder } = place;
   const circuits = env["NOMOS_CIRCUITS"] || join(env["HOME"] ?? "", ".nomos-circuits");
   const kzg = env["NOMOS_KZGRS_PARAMS_PATH"] || join(circuits, "kzgrs_test_params");
@@ -131,7 +131,7 @@ async function checkRealNodes(place: Surroundings): Promise<readonly Finding[]> 
 }
 
 /** Finds logos-blockchain-node, asks for its version, and has it validate our configuration. */
-async function logosNode({ env, clock }: Surroundings): Promise<Finding> {
+async function logosNode({ env, clock }: Surroundings): Promise<CheckResult> {
   const settings = {
     path: env["LOGOS_BLOCKCHAIN_NODE_BIN"] || undefined,
     image: undefined,
@@ -149,7 +149,7 @@ async function logosNode({ env, clock }: Surroundings): Promise<Finding> {
   }
 }
 
-function binary(name: string, env: Surroundings["env"], folder: string): Finding {
+function binary(name: string, env: Surroundings["env"], folder: string): CheckResult {
   const given = env[name === "nomos-node" ? "NOMOS_NODE_BIN" : "NOMOS_EXECUTOR_BIN"] ?? "";
   const bundled = join(folder, ".nomos-run/bundle", name);
   const path = given === "" ? (findTool(name, env) ?? (existsSync(bundled) ? bundled : null)) : given;
@@ -157,7 +157,7 @@ function binary(name: string, env: Surroundings["env"], folder: string): Finding
   return existsSync(path) ? found(name, path) : missing(name, `${path} doesn't exist`, BUILD);
 }
 
-async function tool(name: string, place: Surroundings, mend: string, why: string): Promise<Finding> {
+async function tool(name: string, place: Surroundings, mend: string, why: string): Promise<CheckResult> {
   const path = findTool(name, place.env);
   if (path === null) return missing(name, `not on the PATH; ${why}`, mend);
   const version = await versionOf(path, place);

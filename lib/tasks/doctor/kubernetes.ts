@@ -4,10 +4,10 @@ import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { hasKubeconfig, kubeconfigPaths } from "../../host/kubernetes/kubeconfig-files.ts";
 import { checkRights } from "../../host/kubernetes/rights.ts";
-import { CHECK_TIMEOUT_MS, type Finding, found, missing, type Surroundings } from "./finding.ts";
+import { CHECK_TIMEOUT_MS, type CheckResult, found, missing, type Surroundings } from "./check.ts";
 
 /** Checks what a run needs from a cluster: a context, a reachable API server, and permissions. */
-export async function checkKubernetes({ env, clock }: Surroundings): Promise<readonly Finding[]> {
+export async function checkKubernetes({ env, clock }: Surroundings): Promise<readonly CheckResult[]> {
   const paths = kubeconfigPaths(env);
   if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
   const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];

@@ -6,7 +6,7 @@ import { arch, availableParallelism, freemem, platform, release } from "node:os"
 import { dirname } from "node:path";
 import { errorText } from "../../core/errors.ts";
 import { findShell, findTool } from "../../host/programs/find-tool.ts";
-import { type Finding, found, install, missing, optional, type Surroundings } from "./finding.ts";
+import { type CheckResult, found, install, missing, optional, type Surroundings } from "./check.ts";
 
 const MIB = 2 ** 20;
 /** With less free disk space, even the logs of a short run may not fit. */
@@ -17,19 +17,19 @@ const MIN_MEMORY = 400 * MIB;
 const MIN_FILES = 1024;
 
 /** Checks what the local backend needs. */
-export async function checkLocal(place: Surroundings): Promise<readonly Finding[]> {
+export async function checkLocal(place: Surroundings): Promise<readonly CheckResult[]> {
   const needed = [system(), processes(), await loopback(), openFiles(), await disk(place)];
   return [...needed, optional(memory()), optional(shell(place))];
 }
 
-function system(): Finding {
+function system(): CheckResult {
   const detail = `${platform()} ${arch()}, ${release()}`;
   const runs = platform() === "linux" || platform() === "darwin";
   return runs ? found("system", detail) : missing("system", `${detail}: runs need Linux or macOS`, null);
 }
 
 /** Checks that leftovers of runs can be found. */
-function processes(): Finding {
+function processes(): CheckResult {
   if (platform() !== "linux") {
     return findTool("ps", { PATH: "/bin:/usr/bin" })
       ? found("processes", "listed by ps")
@@ -40,7 +40,7 @@ function processes(): Finding {
 }
 
 /** Checks that nodes can use loopback addresses. */
-async function loopback(): Promise<Finding> {
+async function loopback(): Promise<CheckResult> {
   const host = platform() === "linux" ? "127.77.0.1" : "127.0.0.1";
   const server = createServer();
   try {
@@ -53,7 +53,7 @@ async function loopback(): Promise<Finding> {
   }
 }
 
-function openFiles(): Finding {
+function openFiles(): CheckResult {
   if (platform() !== "linux" || !existsSync("/proc/self/limits")) return found("open files", "no known limit");
   const limit =
     /^Max open files\s+(\d+|unlimited)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1] ?? "unlimited";
@@ -61,7 +61,7 @@ function openFiles(): Finding {
   return missing("open files", `only ${limit}, but ${MIN_FILES} are needed`, `ulimit -n ${4 * MIN_FILES}`);
 }
 
-async function disk({ out }: Surroundings): Promise<Finding> {
+async function disk({ out }: Surroundings): Promise<CheckResult> {
   const existing = nearestFolder(out);
   try {
     accessSync(existing, constants.W_OK);
@@ -79,7 +79,7 @@ function nearestFolder(path: string): string {
   return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
 }
 
-function memory(): Finding {
+function memory(): CheckResult {
   const free = availableMemory();
   const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} processors`;
   if (free >= MIN_MEMORY) return found("memory", detail);
@@ -95,7 +95,7 @@ function availableMemory(): number {
   return kib === undefined ? freemem() : Number(kib) * 1024;
 }
 
-function shell({ env }: Surroundings): Finding {
+function shell({ env }: Surroundings): CheckResult {
   const path = findShell(env);
   if (path !== null) return found("shell", `${path}, for tasks and commands in scenarios`);
   return missing(

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { MAX_UNHEALTHY_PERCENT } from "../../evidence/folds/start.ts";
 import { smallestPassing } from "../../evidence/judgement/bisect.ts";
-import { notNegative, positive, wholeFromOne } from "../../plan/limits.ts";
+import { notNegative, positive, wholeFromOne } from "../../plan/bounds.ts";
 
 /** Options of the workload that writes inscriptions and blobs to channels. */
 export const DataAvailabilityOptionsSchema = v.strictObject({

@@ -15,7 +15,7 @@ import {
   SERIAL_MESSAGES_PER_BLOCK,
   sustainableBlobRate,
 } from "./capacity.ts";
-import { DataAvailabilityWorkload } from "./driver.ts";
+import { DataAvailabilityWorkload } from "./workload.ts";
 
 /** Writes inscriptions and blobs to channels. */
 export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {

@@ -4,8 +4,8 @@ import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import { ratePerBlock, ratePerMs } from "../transactions/load.ts";
-import { InscriptionsWorkload } from "./driver.ts";
 import { channelCount, channelsFor, type InscriptionsOptions, InscriptionsOptionsSchema } from "./options.ts";
+import { InscriptionsWorkload } from "./workload.ts";
 
 /** Writes messages to channels. It works with every node kind that has a blockchain. */
 export const inscriptions: WorkloadKind<InscriptionsOptions> = {

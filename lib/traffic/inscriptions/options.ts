@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { positive, wholeFromOne } from "../../plan/limits.ts";
+import { positive, wholeFromOne } from "../../plan/bounds.ts";
 import { ratePerBlock, SENDERS_PER_TX } from "../transactions/load.ts";
 import { RATE_UNIT } from "../transactions/options.ts";
 

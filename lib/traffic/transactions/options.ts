@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import type { Plan } from "../../model/plan.ts";
-import { MAX_WALLETS, notNegative, percent, positive, wholeFromOne } from "../../plan/limits.ts";
+import { MAX_WALLETS, notNegative, percent, positive, wholeFromOne } from "../../plan/bounds.ts";
 
 /** Units of a rate: blocks at the pace of a healthy chain, or seconds of the run's clock. */
 const RATE_UNITS = ["block", "second"] as const;

@@ -6,7 +6,6 @@ import type { WorkloadKind } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { figure } from "../../plan/shown.ts";
 import { checkLoad, checkWallets } from "./checks.ts";
-import { TransactionsWorkload } from "./driver.ts";
 import { checkKeptWallets, keptTxRate } from "./kept-wallets.ts";
 import {
   intendedWithin,
@@ -18,6 +17,7 @@ import {
   sustainableTxRate,
 } from "./load.ts";
 import { type LimitOptions, type TransactionsOptions, TransactionsOptionsSchema } from "./options.ts";
+import { TransactionsWorkload } from "./workload.ts";
 
 /** Sends transactions between wallets. */
 export const transactions: WorkloadKind<TransactionsOptions> = {

@@ -28,7 +28,8 @@ const SIMULATED = ["chaos", "data-availability", "late-join", "partition", "slow
 function digestOf(events: readonly RunEvent[]): string {
   const hash = createHash("sha256");
   // The checksum in `run.ended` covers the prose too.
-  const isProse = (key: string, value: unknown) => key === "sha256" || (typeof value === "string" && value.includes(" "));
+  const isProse = (key: string, value: unknown) =>
+    key === "sha256" || (typeof value === "string" && value.includes(" "));
   const plain = (key: string, value: unknown) => (isProse(key, value) ? "text" : value);
   for (const event of events) hash.update(`${JSON.stringify(event, plain)}\n`);
   return hash.digest("hex");

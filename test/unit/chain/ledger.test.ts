@@ -88,7 +88,7 @@ test("refuses a double spend in one transaction, in two, and in one block", () =
   expectRefusal(applyTx(expectState(applyTx(state, first)), second), /does not exist or is spent/, false);
   expectRefusal(applyBlock(state, [first, second]), /^transaction 1: input .* is spent/, false);
   const twice = transfer(anna, [net.note(0), net.note(0)], [{ value: 2n * WALLET_VALUE, pk: anna.pk }]);
-  assert.deepEqual(verifyTx(twice), { ok: false, fault: "malformed", reason: "an input is spent twice" });
+  assert.deepEqual(verifyTx(twice), { ok: false, defect: "malformed", reason: "an input is spent twice" });
 });
 
 test("refuses transfers whose outputs don't match their inputs", () => {
@@ -158,7 +158,7 @@ test("checks the signatures of the ledger part and of each operation", () => {
   const other = altered(good, { executionGasPrice: 1n });
   assert.deepEqual(verifyTx(other), {
     ok: false,
-    fault: "ledger-proof",
+    defect: "ledger-proof",
     reason: "ledger proof is not a valid signature",
   });
   const foreignKey = { ...good, ledgerProof: concatBytes(hexToBytes(bob.signer.key), good.ledgerProof.subarray(32)) };
@@ -167,7 +167,7 @@ test("checks the signatures of the ledger part and of each operation", () => {
   tail[100] = 1;
   assert.deepEqual(verifyTx({ ...good, ledgerProof: tail }), {
     ok: false,
-    fault: "ledger-proof",
+    defect: "ledger-proof",
     reason: "ledger proof is not padded with zeros",
   });
 
@@ -184,7 +184,7 @@ test("checks the signatures of the ledger part and of each operation", () => {
     { ...inscription, opProofs: [...inscription.opProofs, ...inscription.opProofs] },
   ]) {
     const check = verifyTx(tx);
-    assert.equal(!check.ok && check.fault, "op-proof");
+    assert.equal(!check.ok && check.defect, "op-proof");
   }
   const noLedgerSignature = { ...inscription, ledgerProof: new Uint8Array(128) };
   assert.equal(verifyTx(noLedgerSignature).ok, false);
@@ -232,7 +232,7 @@ test("refuses counts above 255", () => {
     operations: { ops: Array.from({ length: 256 }, () => op) },
   })) {
     const reason = `256 ${what}, at most 255 are allowed`;
-    assert.deepEqual(verifyTx(altered(base, change)), { ok: false, fault: "malformed", reason });
+    assert.deepEqual(verifyTx(altered(base, change)), { ok: false, defect: "malformed", reason });
     assert.throws(() => txHash({ ...base.tx, ...change }), { code: "NR-CHAIN-ENCODE" });
   }
   const most = { inputs: [net.note(0)], outputs: outputs.slice(0, 255) };
@@ -245,7 +245,7 @@ test("refuses outputs without value or beyond u64", () => {
       ledger: { inputs: [], outputs: [{ value, pk: anna.pk }] },
     });
     const check = verifyTx(tx);
-    assert.equal(!check.ok && check.fault, "malformed");
+    assert.equal(!check.ok && check.defect, "malformed");
   }
 });
 

@@ -4,7 +4,7 @@ import { Interruptions } from "../../../lib/core/interruptions.ts";
 import { configure } from "../../../lib/deployers/simulation/deploy.ts";
 import { bindSimulated } from "../../../lib/deployers/simulation/simulation.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
-import { checkConfig, type NodeConfig } from "../../../lib/devnet/shell/config.ts";
+import { checkConfig, type NodeConfig } from "../../../lib/devnet/io/config.ts";
 import type { DeployContext } from "../../../lib/model/deployer.ts";
 import type { Json } from "../../../lib/model/plan.ts";
 import { referenceKind } from "../../../lib/nodes/reference/kind.ts";

@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import fc from "fast-check";
 import { bytesToHex } from "../../../lib/core/bytes.ts";
+import { readMessage, writeMessage } from "../../../lib/devnet/io/message-codec.ts";
+import { type Frame, FrameReader, MAX_FRAME, writeFrame } from "../../../lib/devnet/io/transport/framing.ts";
 import type { Message } from "../../../lib/devnet/machine/types.ts";
-import { readMessage, writeMessage } from "../../../lib/devnet/shell/message-codec.ts";
-import { type Frame, FrameReader, MAX_FRAME, writeFrame } from "../../../lib/devnet/shell/transport/framing.ts";
 import { renderExposition } from "../../../lib/telemetry/exposition.ts";
 import { block as blockWith, bytes, share, signedTx, U64 } from "../chain/arbitrary.ts";
 

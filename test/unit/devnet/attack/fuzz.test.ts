@@ -6,10 +6,10 @@ import { type DaParams, type Share, ZERO_ID } from "../../../../lib/chain/types.
 import { signBlobOp, signInscription, signSelfTransfer, type Wallet } from "../../../../lib/chain/wallet.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
+import { readMessage, writeMessage } from "../../../../lib/devnet/io/message-codec.ts";
+import type { Frame } from "../../../../lib/devnet/io/transport/framing.ts";
 import { createMachine } from "../../../../lib/devnet/machine/machine.ts";
 import type { Message } from "../../../../lib/devnet/machine/types.ts";
-import { readMessage, writeMessage } from "../../../../lib/devnet/shell/message-codec.ts";
-import type { Frame } from "../../../../lib/devnet/shell/transport/framing.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { createWorld, slotTime, WALLET_VALUE } from "../machine/support/network.ts";
 

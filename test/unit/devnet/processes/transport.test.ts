@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { connect, type Socket } from "node:net";
 import test, { type TestContext } from "node:test";
 import { Writer } from "../../../../lib/chain/encoding.ts";
-import { FrameReader, MAX_FRAME, writeFrame } from "../../../../lib/devnet/shell/transport/framing.ts";
-import { FRAME, type Greeting, writeGreeting } from "../../../../lib/devnet/shell/transport/greeting.ts";
+import { FrameReader, MAX_FRAME, writeFrame } from "../../../../lib/devnet/io/transport/framing.ts";
+import { FRAME, type Greeting, writeGreeting } from "../../../../lib/devnet/io/transport/greeting.ts";
 import { takesLessThan } from "../../../support/takes-less-than.ts";
 import { boot, hasPeers, layOut, type TestNetwork, type TestNode, until } from "./network.ts";
 

@@ -163,8 +163,8 @@ function faultOf(bytes: Uint8Array): string {
   }
   assert.deepEqual(encodeBlock(block), bytes, "a decoded block encodes to the same bytes");
   const reason = reasonAgainst(block);
-  const fault = block.txs.map(verifyTx).find((check) => !check.ok);
-  return reason || (fault && !fault.ok ? fault.reason : "");
+  const defect = block.txs.map(verifyTx).find((check) => !check.ok);
+  return reason || (defect && !defect.ok ? defect.reason : "");
 }
 
 test("rejects a block with any bit changed, added or removed", () => {

@@ -6,9 +6,9 @@ import test from "node:test";
 import type { Block, ConsensusParams, HeaderId } from "../../../../../lib/chain/types.ts";
 import { type Random, randomStream } from "../../../../../lib/core/random.ts";
 import { VirtualDisk } from "../../../../../lib/deployers/simulation/virtual-disk.ts";
+import { Store } from "../../../../../lib/devnet/io/store.ts";
 import { createMachine } from "../../../../../lib/devnet/machine/machine.ts";
 import type { Machine, Message, Output } from "../../../../../lib/devnet/machine/types.ts";
-import { Store } from "../../../../../lib/devnet/shell/store.ts";
 import { Forge } from "../../machine/support/blocks.ts";
 import { createWorld, slotTime, type World } from "../../machine/support/network.ts";
 

@@ -6,11 +6,11 @@ import { MAX_BLOCK_BYTES } from "../../../../../lib/chain/ledger.ts";
 import { txHash } from "../../../../../lib/chain/suite.ts";
 import { type SignedTx, ZERO_ID } from "../../../../../lib/chain/types.ts";
 import { signBlobOp, signInscription, signTransfer, walletOf } from "../../../../../lib/chain/wallet.ts";
+import { readMessage, writeMessage } from "../../../../../lib/devnet/io/message-codec.ts";
+import { FrameReader, writeFrame } from "../../../../../lib/devnet/io/transport/framing.ts";
+import { MAX_QUEUED } from "../../../../../lib/devnet/io/transport/peer-connection.ts";
 import { createMachine } from "../../../../../lib/devnet/machine/machine.ts";
 import type { Machine, Message } from "../../../../../lib/devnet/machine/types.ts";
-import { readMessage, writeMessage } from "../../../../../lib/devnet/shell/message-codec.ts";
-import { FrameReader, writeFrame } from "../../../../../lib/devnet/shell/transport/framing.ts";
-import { MAX_QUEUED } from "../../../../../lib/devnet/shell/transport/peer-connection.ts";
 import { Forge } from "../../machine/support/blocks.ts";
 import { createWorld, slotTime } from "../../machine/support/network.ts";
 

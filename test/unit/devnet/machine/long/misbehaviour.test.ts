@@ -12,7 +12,7 @@ import type { Output } from "../../../../../lib/devnet/machine/types.ts";
 import {
   type Misbehaviour,
   MisbehaviourSchema,
-  misbehaviourFault,
+  misbehaviourDefect,
   misbehaviourText,
 } from "../../../../../lib/devnet/misbehaviour/misbehaviour.ts";
 import { createNetwork, createWorld, slotTime, WALLET_VALUE, type World } from "../support/network.ts";
@@ -199,8 +199,8 @@ test("a stalled node answers but doesn't follow the chain", () => {
 
 test("names the offending field of an invalid misbehaviour setting", () => {
   const text = (value: unknown) => {
-    const fault = misbehaviourFault(value);
-    return fault && `${fault.field}: ${fault.message}`;
+    const defect = misbehaviourDefect(value);
+    return defect && `${defect.field}: ${defect.message}`;
   };
   assert.match(text({ kind: "sulk" }) ?? "", /^kind: /);
   assert.match(text({}) ?? "", /^kind: /);

@@ -109,7 +109,7 @@ function readFields(type: number, input: Reader): Message {
       return { type: "sample-reply", blob, index, share: share.length === 0 ? null : decodeShare(share) };
     }
     default:
-      throw input.fault(`unknown frame type ${type}`);
+      throw input.malformed(`unknown frame type ${type}`);
   }
 }
 
@@ -123,6 +123,6 @@ function readPart(input: Reader): Uint8Array {
 
 function readFlag(input: Reader): boolean {
   const flag = input.u8();
-  if (flag > 1) throw input.fault(`a flag must be 0 or 1, not ${flag},`);
+  if (flag > 1) throw input.malformed(`a flag must be 0 or 1, not ${flag},`);
   return flag === 1;
 }

@@ -5,8 +5,8 @@ import { renderExposition } from "../../../telemetry/exposition.ts";
 import type { Machine } from "../../machine/types.ts";
 import type { NodeConfig } from "../config.ts";
 import type { DaTraffic } from "../da-traffic.ts";
-import type { Driver } from "../driver.ts";
 import type { FinalBlocks } from "../final-blocks.ts";
+import type { MachineLoop } from "../machine-loop.ts";
 import type { ConnectionCounts } from "../transport/transport.ts";
 import type { Handlers } from "./dispatch.ts";
 import { metricFamilies } from "./metric-families.ts";
@@ -17,7 +17,7 @@ export interface NodeParts {
   /** The owners of the genesis notes. The node only reports balances for these keys. */
   readonly knownKeys: ReadonlySet<NotePublicKey>;
   readonly machine: Machine;
-  readonly driver: Pick<Driver, "handle" | "submit" | "disperse">;
+  readonly loop: Pick<MachineLoop, "handle" | "submit" | "disperse">;
   readonly finalBlocks: FinalBlocks;
   readonly da: DaTraffic;
   connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
@@ -31,7 +31,7 @@ export interface NodeParts {
 }
 
 export function createHandlers(node: NodeParts): Handlers {
-  const { machine, driver, da, config } = node;
+  const { machine, loop, da, config } = node;
   const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
   return {
     chainInfo: () => machine.info(),
@@ -52,12 +52,12 @@ export function createHandlers(node: NodeParts): Handlers {
     },
 
     submit: async (tx) => {
-      const refusal = await driver.submit(tx);
+      const refusal = await loop.submit(tx);
       if (refusal) throw new HttpRefusal(refusal.status, refusal.reason);
       return null;
     },
     disperse: async ({ channel, parent, data }) => {
-      const result = await driver.disperse({ channel, parent, data });
+      const result = await loop.disperse({ channel, parent, data });
       if ("refusal" in result) throw new HttpRefusal(result.refusal.status, result.refusal.reason);
       return result.blob;
     },
@@ -70,7 +70,7 @@ export function createHandlers(node: NodeParts): Handlers {
     },
 
     addShare: (share) => {
-      driver.handle({ type: "message", from: config.name, message: { type: "share", share } });
+      loop.handle({ type: "message", from: config.name, message: { type: "share", share } });
       if (machine.share(share.blob, share.index)) return null;
       throw refuse("failed", `share ${share.index} of blob ${share.blob} is invalid or doesn't belong on this node`);
     },

@@ -25,7 +25,7 @@ const NODE_EXIT = {
   /** The configuration is invalid. */
   refused: 64,
   /** Any other error: EX_SOFTWARE in sysexits.h. */
-  fault: 70,
+  internal: 70,
 } as const;
 
 /**
@@ -42,11 +42,11 @@ export async function runNode({ args, env, folder, output, errors, terminate }: 
   } catch (error) {
     if (!(error instanceof CodedError)) {
       errors.write(`${error instanceof Error ? error.stack : String(error)}\n`);
-      return NODE_EXIT.fault;
+      return NODE_EXIT.internal;
     }
     errors.write(`${error.code} ${error.message}\n`);
     if (error.code === "NR-NODE-PORT") return NODE_EXIT.portTaken;
-    return error.class === "refused" ? NODE_EXIT.refused : NODE_EXIT.fault;
+    return error.class === "refused" ? NODE_EXIT.refused : NODE_EXIT.internal;
   }
 }
 

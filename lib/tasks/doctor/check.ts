@@ -6,7 +6,7 @@ export const BACKENDS = ["local", "compose", "kubernetes"] as const;
 export type Backend = (typeof BACKENDS)[number];
 
 /** The result of one check. */
-export interface Finding {
+export interface CheckResult {
   readonly what: string;
   readonly found: boolean;
   /** True if the backend can't run without it. */
@@ -40,16 +40,16 @@ export function install(debian: string, brew: string): string {
   return process.platform === "darwin" ? `brew install ${brew}` : `sudo apt-get install ${debian}`;
 }
 
-export function found(what: string, detail: string): Finding {
+export function found(what: string, detail: string): CheckResult {
   return { what, found: true, needed: true, detail, mend: null };
 }
 
-export function missing(what: string, detail: string, mend: string | null): Finding {
+export function missing(what: string, detail: string, mend: string | null): CheckResult {
   return { what, found: false, needed: true, detail, mend };
 }
 
 /** Marks a finding as one that the backend can run without. */
-export function optional(finding: Finding): Finding {
+export function optional(finding: CheckResult): CheckResult {
   return { ...finding, needed: false };
 }
 

@@ -1,9 +1,9 @@
 import * as v from "valibot";
-import type { Finding } from "./problem.ts";
+import type { Objection } from "../model/workload.ts";
 import { shown } from "./shown.ts";
 
-/** Checks options against a schema and returns one finding per issue. `path` is the options' path in the plan. */
-export function optionFindings(schema: v.GenericSchema, options: unknown, path: string): Finding[] {
+/** Checks options against a schema and returns one objection per issue. `path` is the options' path in the plan. */
+export function optionObjections(schema: v.GenericSchema, options: unknown, path: string): Objection[] {
   const { issues = [] } = v.safeParse(schema, options);
   return issues.map((issue) => {
     const field = v.getDotPath(issue) ?? "";

@@ -9,12 +9,12 @@ import type { Machine, Message } from "../machine/types.ts";
 import { createNodeMachine } from "../misbehaviour/create.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "./config.ts";
 import { DaTraffic } from "./da-traffic.ts";
-import { Driver } from "./driver.ts";
 import { FinalBlocks } from "./final-blocks.ts";
 import { Dispatch } from "./http/dispatch.ts";
 import { createHandlers } from "./http/handlers.ts";
 import { serveHttp } from "./http/server.ts";
 import { createLog } from "./log.ts";
+import { MachineLoop } from "./machine-loop.ts";
 import { writeMessage } from "./message-codec.ts";
 import { Store } from "./store.ts";
 import { writeFrame } from "./transport/framing.ts";
@@ -48,7 +48,7 @@ export async function serveNode(
   const ended = Promise.withResolvers<void>();
   const da = new DaTraffic();
   const finalBlocks = new FinalBlocks();
-  const driver = new Driver({
+  const loop = new MachineLoop({
     machine,
     store,
     clock,
@@ -58,9 +58,9 @@ export async function serveNode(
       if (da.sent(to, message)) transport.send(to, encode(message));
     },
     onFinal: (blocks) => finalBlocks.publish(blocks),
-    onFault: ended.reject,
+    onCrash: ended.reject,
   });
-  teardown.defer(() => driver.stop());
+  teardown.defer(() => loop.stop());
 
   const encode = rememberLast((message: Message) => writeFrame(writeMessage(message)));
   const transport = await PeerTransport.start({
@@ -69,22 +69,22 @@ export async function serveNode(
     greeting: { name: config.name, genesis: genesis.id, instance: bytesToHex(randomBytes(32)) },
     peers: config.peers,
     links: config.imposed?.links ?? store.links() ?? config.peers.links,
-    onConnected: (peer) => driver.handle({ type: "connected", peer }),
-    onDisconnected: (peer) => driver.handle({ type: "disconnected", peer }),
+    onConnected: (peer) => loop.handle({ type: "connected", peer }),
+    onDisconnected: (peer) => loop.handle({ type: "disconnected", peer }),
     onMessage: (from, message) => {
-      if (da.received(from, message)) driver.handle({ type: "message", from, message });
+      if (da.received(from, message)) loop.handle({ type: "message", from, message });
     },
     onLog: (level, text) => log(level, "nomos_node::transport", text),
   });
   teardown.defer(() => transport.close());
-  driver.start();
+  loop.start();
 
   const answered = new Map<number, number>();
   const handlers = createHandlers({
     config,
     knownKeys: new Set(genesis.tx.tx.ledger.outputs.map((note) => note.pk)),
     machine,
-    driver,
+    loop,
     finalBlocks,
     da,
     answered,
@@ -101,7 +101,7 @@ export async function serveNode(
       imposedOffsetMs = ms;
       log("INFO", "nomos_node::time", `the clock is now offset by ${ms} ms`);
       // The next wake-up was scheduled with the old offset, so recompute it.
-      driver.handle({ type: "tick" });
+      loop.handle({ type: "tick" });
     },
   });
   const { role, http } = config;

@@ -18,7 +18,7 @@ import type { Lanes } from "./lanes.ts";
 import { countedMs, drainMs, ratePerMs, warmUpOf } from "./load.ts";
 import type { LimitOptions, RateUnit } from "./options.ts";
 
-export interface LimitDriverOptions {
+export interface LimitTrialsOptions {
   readonly workload: string;
   readonly ctx: RunContext;
   readonly limit: LimitOptions;
@@ -33,13 +33,13 @@ export interface LimitDriverOptions {
  * fall behind, counts the transactions included in time, waits until the chain has caught up, and derives the next rate
  * from the result.
  */
-export class LimitDriver {
-  readonly #options: LimitDriverOptions;
+export class LimitTrials {
+  readonly #options: LimitTrialsOptions;
   readonly #samples: number;
   /** The rate that is being tried. */
   #current: { readonly watch: ProbeWatch; readonly loop: OpenLoop; readonly stop: AbortController } | undefined;
 
-  constructor(options: LimitDriverOptions) {
+  constructor(options: LimitTrialsOptions) {
     this.#options = options;
     this.#samples = samplesNeeded(options.limit);
   }

@@ -7,7 +7,7 @@ import { Senders } from "../senders.ts";
 import { Content } from "./content.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
-import { LimitDriver, type ProbeWatch } from "./limit-driver.ts";
+import { LimitTrials, type ProbeWatch } from "./limit-trials.ts";
 import { loadStages, staged } from "./load.ts";
 import type { TransactionsOptions } from "./options.ts";
 import { Sender } from "./sender.ts";
@@ -60,7 +60,7 @@ export class TransactionsWorkload implements Workload {
         },
       });
     if (limit !== null) {
-      const search = new LimitDriver({ workload: this.name, ctx, limit, per, lanes, loopOver });
+      const search = new LimitTrials({ workload: this.name, ctx, limit, per, lanes, loopOver });
       await sender.during(
         () => whileSigning(ahead, () => search.run()),
         (change) => search.moved(change),

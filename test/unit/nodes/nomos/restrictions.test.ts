@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../../lib/cli/registry.ts";
-import { nomosObjections } from "../../../../lib/nodes/nomos/limits.ts";
+import { nomosObjections } from "../../../../lib/nodes/nomos/restrictions.ts";
 import { readEnvironment } from "../../../../lib/plan/environment.ts";
 import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";

@@ -16,7 +16,7 @@ import type { FinalBlock } from "./final-blocks.ts";
 import type { Log } from "./log.ts";
 import type { Store } from "./store.ts";
 
-export interface DriverOptions {
+export interface MachineLoopOptions {
   readonly machine: Machine;
   readonly store: Store;
   readonly clock: Clock;
@@ -27,15 +27,15 @@ export interface DriverOptions {
   /** Called with the blocks that became final in a step, oldest first. */
   onFinal(blocks: readonly FinalBlock[]): void;
   /** Called if a step throws, for example on a full disk. The state machine takes no further steps. */
-  onFault(error: unknown): void;
+  onCrash(error: unknown): void;
 }
 
 /**
  * Runs the state machine, one input at a time. Each step's records are committed in one transaction before any of its
  * messages are sent.
  */
-export class Driver {
-  readonly #options: DriverOptions;
+export class MachineLoop {
+  readonly #options: MachineLoopOptions;
   readonly #alarm: Alarm;
   readonly #submissions = new Map<number, (refusal: Refusal | null) => void>();
   readonly #dispersals = new Map<number, (result: Dispersed) => void>();
@@ -43,7 +43,7 @@ export class Driver {
   #stopped = false;
   #final: FinalBlock;
 
-  constructor(options: DriverOptions) {
+  constructor(options: MachineLoopOptions) {
     this.#options = options;
     this.#alarm = new Alarm(options.clock, () => this.handle({ type: "tick" }));
     const { lib } = options.machine.info();
@@ -89,7 +89,7 @@ export class Driver {
       this.#alarm.set(Math.max(0, wake - now));
     } catch (error) {
       this.stop();
-      this.#options.onFault(error);
+      this.#options.onCrash(error);
     }
   }
 

@@ -32,7 +32,7 @@ export function readGreeting(frame: Frame): Greeting {
   if (frame.type !== FRAME.greeting) throw new TypeError(`expected a greeting, not frame type ${frame.type}`);
   const reader = new Reader(frame.body, "greeting");
   const protocol = reader.u8();
-  if (protocol !== PROTOCOL) throw reader.fault(`protocol ${protocol} instead of ${PROTOCOL}`);
+  if (protocol !== PROTOCOL) throw reader.malformed(`protocol ${protocol} instead of ${PROTOCOL}`);
   const genesis = reader.id();
   const instance = reader.id();
   const name = new TextDecoder("utf-8", { fatal: true }).decode(reader.bytes(reader.u8()));

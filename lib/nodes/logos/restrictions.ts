@@ -8,7 +8,7 @@ import {
   UNITS_PER_STAKE,
   UNITS_PER_TOKEN,
   unsupported,
-} from "../real/limits.ts";
+} from "../real/restrictions.ts";
 
 /** Selects embedded nodes even if the environment names a real node's program. */
 const EMBEDDED = "--node-kind reference";

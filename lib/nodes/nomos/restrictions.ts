@@ -1,6 +1,12 @@
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { BLEND_FROM, consensusObjections, expectationObjections, MAX_NOTES, unsupported } from "../real/limits.ts";
+import {
+  BLEND_FROM,
+  consensusObjections,
+  expectationObjections,
+  MAX_NOTES,
+  unsupported,
+} from "../real/restrictions.ts";
 
 /** Each node has one genesis note for its stake, and one for each of the two services. */
 export const NOTES_PER_NODE = 3;
