@@ -165,6 +165,8 @@ const LONG = /\/(simulated|long)\//;
 const ALONE = /^test\/runs\/alone\//;
 /** Tests of whole runs that must keep up with real time. Only low-priority tests run beside them. */
 const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
+/** A paced test whose slots are long and mostly idle, so that another one can run beside it. */
+const LONG_SLOTS = /\/nomos-nodes\.test\.ts$/;
 
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
 const SHARES_CLUSTER = /\/(chaos|helm|load-scenarios|node-kinds|rights|scenarios)\.test\.ts$/;
@@ -192,12 +194,14 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   const [paced, unpaced] = split(live, PACED);
   const [alone, processes] = split(unpaced, ALONE);
   const [long, short] = split(computed, LONG);
+  const [slowPaced, fastPaced] = split(paced, LONG_SLOTS);
   // A long test that starts last would leave processors idle.
   const computing = tests([...each(long), ...together(short)], processors, true);
+  // These come first because they leave the most CPU time to the computing tests.
+  await tests(each(alone), 1);
+  await Promise.all([tests(each(fastPaced), 1), tests(each(slowPaced), 1)]);
   // Most tests of processes spend much of their time waiting.
   await tests(each(processes), 2 * processors + 1);
-  await tests(each(alone), 1);
-  await tests(each(paced), 1);
   await computing;
   await tests(each(components), processors + 1);
   await tests(each(pacedComponents), 1);
