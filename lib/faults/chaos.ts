@@ -9,7 +9,6 @@ import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
 import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
-import type { FaultKind } from "./kind.ts";
 import { FAULT_KINDS, kindOf } from "./kinds.ts";
 import { type ChaosOptions, ChaosOptionsSchema } from "./options.ts";
 import { ChaosWorkload } from "./run/workload.ts";
@@ -47,10 +46,9 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   warn(options, plan, nodeKind) {
     const planned = chaosIn(plan, options);
-    const specific = options.faults.flatMap((fault, i) => {
-      const { warn }: FaultKind = FAULT_KINDS[fault.kind];
-      return within(`options.faults.${i}`, warn?.(fault, plan, nodeKind));
-    });
+    const specific = options.faults.flatMap((fault, i) =>
+      within(`options.faults.${i}`, kindOf(fault).warn?.(fault, plan, nodeKind)),
+    );
     const restarts = unheardRestarts(planned.schedule, plan, nodeKind);
     return [...specific, ...restarts, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
   },
@@ -79,12 +77,9 @@ function leaderTargets({ faults }: ChaosOptions): readonly string[] {
 }
 
 function checkLeaders(options: ChaosOptions, { name }: Pick<NodeKind, "name">): readonly Objection[] {
-  return leaderTargets(options).map((path) => ({
-    code: "NR-PLAN-NODE-KIND",
-    path,
-    message: `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`,
-    hint: "Use one(), or name the nodes.",
-  }));
+  const message = `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`;
+  const hint = "Use one(), or name the nodes.";
+  return leaderTargets(options).map((path) => ({ code: "NR-PLAN-NODE-KIND", path, message, hint }));
 }
 
 function describeRestarts({ minDelayMs, maxDelayMs, targetCooldownMs }: NonNullable<ChaosOptions["restart"]>): string {

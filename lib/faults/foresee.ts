@@ -144,11 +144,7 @@ const cache = new WeakMap<Plan, PlannedChaos>();
 /** Returns the fault schedule of a plan. The result is cached, because many checks need it. */
 export function chaosIn(plan: Plan, options: ChaosOptions): PlannedChaos {
   return getOrMake(cache, plan, () => {
-    const drawn = {
-      options,
-      joins: joinTimes(plan, "chaos", options),
-      schedule: faultSchedule(plan, "chaos", options),
-    };
+    const drawn = { options, joins: joinTimes(plan, options), schedule: faultSchedule(plan, options) };
     return { ...drawn, foreseen: foreseeFaults(plan, drawn) };
   });
 }

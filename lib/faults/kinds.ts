@@ -30,7 +30,7 @@ export const FAULT_KINDS = {
 } as const satisfies Readonly<Record<string, FaultKind>>;
 export type FaultName = keyof typeof FAULT_KINDS;
 
-/** Returns the kind of a planned fault. Random restarts have no options of their own. */
+/** Returns the kind that the author configured. Each step of a rolling restart thus counts as `rolling-restart`. */
 export function kindOf(fault: {
   readonly kind: FaultName;
   readonly options?: { readonly kind: FaultName };

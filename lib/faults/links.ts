@@ -22,11 +22,15 @@ export function linkConditions<Options>(
   nodes: readonly Named[],
 ): readonly LinkCondition[] {
   const effect = { delayMs: 0, jitterMs: 0, loss: 0, ...links.effect(options) };
-  const conditions = new Map<string, LinkCondition>();
-  for (const [from, to] of links.pairs(options, targets, nodes)) {
-    if (from !== to) conditions.set(`${from}>${to}`, { from, to, ...effect });
-  }
-  return [...conditions.values()];
+  const pairs = links.pairs(options, targets, nodes).filter(([from, to]) => from !== to);
+  return [...byPair(pairs.map(([from, to]) => ({ from, to, ...effect }))).values()];
+}
+
+/** Link conditions, keyed by `from>to`. */
+export type Pairs = ReadonlyMap<string, LinkCondition>;
+
+export function byPair(conditions: readonly LinkCondition[]): Pairs {
+  return new Map(conditions.map((condition) => [`${condition.from}>${condition.to}`, condition]));
 }
 
 /**
@@ -62,7 +66,7 @@ export function connectedGroups<N extends Pick<PlannedNode, "name" | "neighbours
   nodes: readonly N[],
   conditions: readonly LinkCondition[] = [],
 ): readonly (readonly N[])[] {
-  const cut = new Set(conditions.filter(({ loss }) => loss === 1).map(({ from, to }) => `${from}>${to}`));
+  const cut = byPair(conditions.filter(({ loss }) => loss === 1));
   const left = new Map(nodes.map((node) => [node.name, node]));
   const groups: N[][] = [];
   for (const first of nodes) {

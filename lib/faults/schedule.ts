@@ -2,8 +2,7 @@ import { type Random, randomStream } from "../core/random.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
-import type { FaultKind } from "./kind.ts";
-import { FAULT_KINDS, type FaultName } from "./kinds.ts";
+import { type FaultName, kindOf } from "./kinds.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
 import { chooseTargets, keepsQuorum } from "./targets.ts";
 
@@ -25,6 +24,9 @@ export interface PlannedFault {
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }
 
+/** Prefixes the ids of faults and the names of their random streams. */
+const WORKLOAD = "chaos";
+
 /** A repeating fault is scheduled at most this many times, however long the run is. */
 const MAX_OCCURRENCES = 10_000;
 
@@ -35,38 +37,29 @@ type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
 /**
  * Returns a run's faults in chronological order. The result depends only on the plan. Each configured fault has its own
  * random stream, so adding one doesn't change the others.
- * @param workload the workload's name; each workload has a different schedule
  */
-export function faultSchedule(
-  plan: Pick<Plan, "seed" | "durationMs"> & { readonly topology: Pick<Plan["topology"], "nodes"> },
-  workload: string,
-  options: ChaosOptions,
-): readonly PlannedFault[] {
+export function faultSchedule(plan: Plan, options: ChaosOptions): readonly PlannedFault[] {
   const { seed, durationMs } = plan;
   const { nodes } = plan.topology;
-  const joins = joinTimes(plan, workload, options);
+  const joins = joinTimes(plan, options);
   const drawn: Drawn[] = [];
   if (options.restart) {
-    const restarts = restartSchedule(seed, workload, nodes, options.restart, durationMs, joins);
+    const restarts = restartSchedule(seed, WORKLOAD, nodes, options.restart, durationMs, joins);
     drawn.push(...restarts.map(({ target, at }) => ({ kind: "restart" as const, targets: [target], at })));
   }
   for (const [i, fault] of options.faults.entries()) {
-    const random = entryStream(seed, workload, i);
+    const random = entryStream(seed, i);
     for (const at of times(fault, durationMs, random))
       drawn.push(...occurrence(fault, `${i} at ${at}`, at, { nodes, absent: absentAt(joins, at) }, random));
   }
-  return numbered(workload, drawn);
+  return numbered(drawn);
 }
 
 /** Returns when each late node joins, in ms from the start of the drive. */
-export function joinTimes(
-  { seed, durationMs }: Pick<Plan, "seed" | "durationMs">,
-  workload: string,
-  options: ChaosOptions,
-): ReadonlyMap<string, number> {
+export function joinTimes({ seed, durationMs }: Plan, options: ChaosOptions): ReadonlyMap<string, number> {
   const joins = options.faults.flatMap((fault, i) => {
-    if (!FAULT_KINDS[fault.kind].joins || !Array.isArray(fault.targets)) return [];
-    const [first] = times(fault, durationMs, entryStream(seed, workload, i));
+    if (!kindOf(fault).joins || !Array.isArray(fault.targets)) return [];
+    const [first] = times(fault, durationMs, entryStream(seed, i));
     return first === undefined ? [] : fault.targets.map((name) => [name, first] as const);
   });
   return new Map(joins);
@@ -77,32 +70,27 @@ export function absentAt(joins: ReadonlyMap<string, number>, at: number): Readon
   return new Set([...joins].filter(([, joinsAt]) => joinsAt >= at).map(([name]) => name));
 }
 
-function entryStream(seed: string, workload: string, entry: number): Random {
-  return randomStream(seed, workload, "faults", entry);
+function entryStream(seed: string, entry: number): Random {
+  return randomStream(seed, WORKLOAD, "faults", entry);
 }
 
 function occurrence(
   options: FaultOptions,
-  sequence: string,
+  id: string,
   at: number,
   { nodes, absent }: { readonly nodes: readonly PlannedNode[]; readonly absent: ReadonlySet<string> },
   random: Random,
 ): Drawn[] {
   const total = stakeOf(nodes);
   const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
-  const { takesDown, inTurn } = FAULT_KINDS[options.kind] as FaultKind;
+  const { takesDown, inTurn } = kindOf(options);
   const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
   const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable);
   // A sequence without targets stays in the schedule, so that the plan's checks can report it.
   if (!inTurn || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
-  return targets.map((target) => ({
-    kind: inTurn,
-    targets: [target],
-    at,
-    options,
-    sequence: { id: sequence, pauseMs },
-  }));
+  const sequence = { id, pauseMs };
+  return targets.map((target) => ({ kind: inTurn, targets: [target], at, options, sequence }));
 }
 
 /** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. */
@@ -115,30 +103,26 @@ function namedIn(options: FaultOptions): readonly string[] | null {
 function times(options: FaultOptions, driveMs: number, random: Random): number[] {
   const { atMs, everyMs, minDelayMs, maxDelayMs } = options;
   // A node that has joined can't join again.
-  const most = FAULT_KINDS[options.kind].joins ? 1 : MAX_OCCURRENCES;
+  const most = kindOf(options).joins ? 1 : MAX_OCCURRENCES;
+  const isRandom = minDelayMs !== null && maxDelayMs !== null;
+  const gap = () => (isRandom ? minDelayMs + (maxDelayMs - minDelayMs) * random.float() : (everyMs ?? 0));
+  if (!isRandom && everyMs === null) return atMs === null ? [] : [Math.round(atMs)];
   const found: number[] = [];
-  if (minDelayMs !== null && maxDelayMs !== null) {
-    const next = () => minDelayMs + (maxDelayMs - minDelayMs) * random.float();
-    for (let at = atMs ?? next(); at < driveMs && found.length < most; at += next()) found.push(Math.round(at));
-  } else if (everyMs !== null) {
-    for (let at = atMs ?? everyMs; at < driveMs && found.length < most; at += everyMs) found.push(Math.round(at));
-  } else if (atMs !== null) {
-    found.push(Math.round(atMs));
-  }
+  for (let at = atMs ?? gap(); at < driveMs && found.length < most; at += gap()) found.push(Math.round(at));
   return found;
 }
 
-function numbered(workload: string, drawn: readonly Drawn[]): PlannedFault[] {
+function numbered(drawn: readonly Drawn[]): PlannedFault[] {
   const inOrder = drawn.toSorted((a, b) => a.at - b.at);
   const lastIn = new Map<string, string>();
   return inOrder.map(({ sequence, ...fault }, i) => {
-    const name = `${workload} ${i + 1}`;
+    const name = `${WORKLOAD} ${i + 1}`;
     const before = sequence && lastIn.get(sequence.id);
     if (sequence) lastIn.set(sequence.id, name);
     return {
       fault: name,
       ...fault,
-      ...(sequence && before ? { follows: { fault: before, pauseMs: sequence.pauseMs } } : {}),
+      ...(sequence && before && { follows: { fault: before, pauseMs: sequence.pauseMs } }),
     };
   });
 }

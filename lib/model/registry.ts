@@ -4,16 +4,16 @@ import type { NodeKind } from "./node-kind.ts";
 import type { Task } from "./task.ts";
 import type { WorkloadKind } from "./workload.ts";
 
+/** The parts of a backend that planning needs. */
+export type Backend = Omit<Deployer, "simulate" | "checkSettings" | "open">;
+
 /**
  * Backends, node kinds, workloads, expectations and tasks by name. The caller of `resolve` and `run` puts it together,
  * so that lower layers don't depend on higher ones.
  */
 export interface Registry {
   readonly nodeKinds: ReadonlyMap<string, NodeKind>;
-  readonly deployers: ReadonlyMap<
-    string,
-    Pick<Deployer, "name" | "capabilities" | "needsNodes" | "nodeKinds" | "mostNodes" | "holdsLimits" | "hasPods">
-  >;
+  readonly deployers: ReadonlyMap<string, Backend>;
   readonly workloads: ReadonlyMap<string, WorkloadKind>;
   readonly expectations: ReadonlyMap<string, ExpectationKind>;
   readonly tasks: ReadonlyMap<string, Task>;

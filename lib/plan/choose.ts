@@ -1,9 +1,9 @@
 import { must } from "../core/errors.ts";
 import type { Consensus, NodeKind } from "../model/node-kind.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
-import type { Registry } from "../model/registry.ts";
+import type { Backend, Registry } from "../model/registry.ts";
 import type { Objection } from "../model/workload.ts";
-import { type Environment, NO_ENVIRONMENT } from "./environment.ts";
+import type { Environment } from "./environment.ts";
 import { available } from "./nearest.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
@@ -39,8 +39,14 @@ export interface Settings {
   readonly environment?: Environment;
 }
 
-/** The parts of a backend that planning needs. */
-export type Backend = Registry["deployers"] extends ReadonlyMap<string, infer B> ? B : never;
+/** Everything that a plan is resolved from. */
+export interface Inputs extends Pick<WrittenPlan, "document" | "customs"> {
+  readonly settings: Settings;
+  readonly environment: Environment;
+  readonly registry: Registry;
+  /** Records which flags and variables override the scenario. */
+  readonly sources: Sources;
+}
 
 /** The backend, node kind, profile and seed of a plan. */
 export interface Choice {
@@ -57,13 +63,9 @@ export const DEFAULT_NODE_KIND = "reference";
  * Takes each choice from a flag, the environment, the scenario or the default, in that order. Reports unknown names and
  * substitutes known ones, so that the remaining checks can still run.
  */
-export function choose(
-  settings: Settings,
-  registry: Registry,
-  { document, customs }: WrittenPlan,
-  sources: Sources,
-): Choice & { readonly objections: readonly Objection[] } {
-  const { values, from } = settings.environment ?? NO_ENVIRONMENT;
+export function choose(inputs: Inputs): Choice & { readonly objections: readonly Objection[] } {
+  const { document, customs, settings, registry, sources } = inputs;
+  const { values, from } = inputs.environment;
   const objections: Objection[] = [];
   const pick = (path: "seed" | "profile" | "deployer"): string | undefined => {
     if (settings[path] !== undefined) sources.override(path, `--${path}`);
@@ -87,8 +89,7 @@ export function choose(
   const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
   const deployer = lookUp("deployer", deployerName, registry.deployers);
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
-  const kindName =
-    settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(settings, deployerName, deployer, sources);
+  const kindName = settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(inputs, deployerName);
   const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
@@ -110,20 +111,14 @@ const NOUNS = { profile: "profile", deployer: "backend", nodeKind: "node kind" }
  * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. Variables
  * are ignored if the backend only runs its built-in nodes.
  */
-function kindOfProgram(
-  settings: Settings,
-  backendName: string,
-  backend: Backend | undefined,
-  sources: Sources,
-): string {
+function kindOfProgram({ settings, environment: { from }, registry, sources }: Inputs, backendName: string): string {
   if (settings.nodeBinary !== undefined) {
     sources.override("nodeKind", "--node-bin");
     return /(^|\/)nomos-node[^/]*$/.test(settings.nodeBinary) ? "nomos" : "logos";
   }
-  const { from } = settings.environment ?? NO_ENVIRONMENT;
   const logos = backendName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
   const variable = logos ?? from.validatorBinary;
-  if (variable === undefined || backend?.nodeKinds) return DEFAULT_NODE_KIND;
+  if (variable === undefined || registry.deployers.get(backendName)?.nodeKinds) return DEFAULT_NODE_KIND;
   sources.override("nodeKind", variable);
   return logos === undefined ? "nomos" : "logos";
 }
@@ -153,15 +148,11 @@ export interface ResolvedConsensus {
 }
 
 /** Takes each consensus parameter from the profile, the environment, the scenario or the default, in that order. */
-export function resolveConsensus(
-  written: Readonly<Partial<Consensus>>,
-  { nodeKind, profile }: Pick<Choice, "nodeKind" | "profile">,
-  settings: Settings,
-  sources: Sources,
-): ResolvedConsensus {
-  const { values, from }: Environment = settings.environment ?? NO_ENVIRONMENT;
-  const consensus = { ...defaultConsensus(nodeKind), ...written };
-  const asked = new Set<string>(Object.keys(written));
+export function resolveConsensus(inputs: Inputs, { nodeKind, profile }: Choice): ResolvedConsensus {
+  const { document, sources } = inputs;
+  const { values, from } = inputs.environment;
+  const consensus = { ...defaultConsensus(nodeKind), ...document.consensus };
+  const asked = new Set<string>(Object.keys(document.consensus));
   for (const key of ["slotMs", "k", "f"] as const) {
     const value = values[key];
     if (value === undefined) continue;
@@ -174,12 +165,9 @@ export function resolveConsensus(
     .filter((key) => asked.has(key) && consensus[key] !== FAST_CONSENSUS[key])
     .map((key): Objection => {
       const [what, unit] = key === "k" ? ["security parameter", ""] : ["slot length", " ms"];
-      return {
-        code: "NR-PLAN-PROFILE",
-        path: `consensus.${key}`,
-        message: `the profile fast replaces the ${what} of ${consensus[key]}${unit} with ${FAST_CONSENSUS[key]}${unit}`,
-        hint: `To change it, use --set consensus.${key}=..., or leave out the profile.`,
-      };
+      const message = `the profile fast replaces the ${what} of ${consensus[key]}${unit} with ${FAST_CONSENSUS[key]}${unit}`;
+      const hint = `To change it, use --set consensus.${key}=..., or leave out the profile.`;
+      return { code: "NR-PLAN-PROFILE", path: `consensus.${key}`, message, hint };
     });
   const timeScale = FAST_CONSENSUS.slotMs / consensus.slotMs;
   return { consensus: { ...consensus, ...FAST_CONSENSUS }, timeScale, warnings };

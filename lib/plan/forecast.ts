@@ -16,6 +16,8 @@ const SETTLE_DEVIATIONS = 3;
 /** The window opens in the middle of a slot, so it has one whole slot fewer. */
 const SPLIT_SLOTS = 1;
 
+/** The part of a node kind that determines how often blocks are made. */
+export type Occupancy = Pick<NodeKind, "occupancy">;
 type Expectations = Pick<Registry, "expectations">;
 
 /**
@@ -95,18 +97,18 @@ export function runMs(slots: number, plan: Plan, { driveSlots, windowSlots }: Fo
 }
 
 /** Returns the mean time between blocks with all nodes up, in ms. */
-export function blockIntervalMs(plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): number {
+export function blockIntervalMs(plan: Plan, nodeKind: Occupancy): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
 /** Returns the parameters of the network that determine how often it forks naturally, except for the run's length. */
-export function healthyNetwork(plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): Omit<HealthyNetwork, "slots"> {
+export function healthyNetwork(plan: Plan, nodeKind: Occupancy): Omit<HealthyNetwork, "slots"> {
   const { nodes } = plan.topology;
   return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak: plan.consensus.tieBreak };
 }
 
 /** Returns the probability that a slot extends a chain that only these nodes build on. */
-export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): number {
+export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: Occupancy): number {
   const stakes = nodes.map(({ stake }) => stake);
   return nodeKind.occupancy(plan.consensus, stakes, stakeOf(plan.topology.nodes));
 }

@@ -1,8 +1,7 @@
 import * as v from "valibot";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
-import type { Registry } from "../model/registry.ts";
 import type { SetField } from "./choose.ts";
-import { builtInKind, checkOptions, scaleDurations } from "./pieces.ts";
+import { builtInKind, checkOptions, type Kinds, scaleDurations } from "./pieces.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
@@ -10,7 +9,7 @@ import { Sources } from "./sources.ts";
 import type { JsonObject } from "./written.ts";
 
 /** Fills in options that didn't exist yet when a plan was recorded. Plans from this version are unchanged. */
-export function withLaterOptions(plan: Plan, registry: Pick<Registry, "workloads" | "expectations">): Plan {
+export function withLaterOptions(plan: Plan, registry: Kinds): Plan {
   return {
     ...plan,
     workloads: plan.workloads.map((piece) =>
@@ -45,11 +44,7 @@ function completed(
  * @param sets `expectations.<name>.<option>`, or the full path from `plan --json`
  * @throws RefusedPlan with everything that can't be set
  */
-export function withOtherLimits(
-  plan: Plan,
-  sets: readonly SetField[],
-  registry: Pick<Registry, "workloads" | "expectations">,
-): Plan {
+export function withOtherLimits(plan: Plan, sets: readonly SetField[], registry: Kinds): Plan {
   const problems: Problem[] = [];
   const taken: SetField[] = [];
   for (const set of sets) {
@@ -72,11 +67,8 @@ export function withOtherLimits(
   const sources = new Sources(new Map());
   const changed = applySets(plan, taken, sources);
   problems.push(...changed.problems);
-  if (problems.length === 0) {
-    problems.push(
-      ...checkOptions(changed.plan, "expectations", registry).map((objection) => sources.locate(objection)),
-    );
-  }
+  const invalid = problems.length === 0 ? checkOptions(changed.plan, "expectations", registry) : [];
+  problems.push(...invalid.map((objection) => sources.locate(objection)));
   if (problems.length > 0) throw new RefusedPlan("the recheck", problems);
   return changed.plan;
 }

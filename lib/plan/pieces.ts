@@ -8,7 +8,8 @@ import { optionObjections } from "./option-objections.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject, WrittenDocument, WrittenPiece } from "./written.ts";
 
-type Kinds = Pick<Registry, "workloads" | "expectations">;
+/** The built-in workloads and expectations. */
+export type Kinds = Pick<Registry, "workloads" | "expectations">;
 type List = keyof Kinds;
 type Piece = Pick<WrittenPiece, "kind" | "name" | "options" | "custom">;
 

@@ -16,7 +16,7 @@ import { checkExpectations, checkNoChain, planWarnings } from "./checks/expectat
 import { checkBackendSize } from "./checks/network.ts";
 import { checkPlan, checkUrlPasswords } from "./checks/resolved.ts";
 import { checkSetup, plannedSetup } from "./checks/setup.ts";
-import { type Choice, choose, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
+import { type Choice, choose, type Inputs, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { forecast } from "./forecast.ts";
@@ -91,64 +91,59 @@ function examine(
     for (const { path } of objections) wrong.add(path);
   };
 
-  const choice = choose(settings, registry, written, sources);
+  const inputs = {
+    document,
+    customs,
+    settings,
+    environment: settings.environment ?? NO_ENVIRONMENT,
+    registry,
+    sources,
+  };
+  const choice = choose(inputs);
   find(choice.objections);
   const { deployer, nodeKind } = choice;
-  const consensus = resolveConsensus(document.consensus, choice, settings, sources);
-  const draft = draftPlan(written, settings, registry, sources, choice, consensus);
+  const consensus = resolveConsensus(inputs, choice);
+  const draft = draftPlan(inputs, choice, consensus);
   find(draft.objections);
   const set = applySets(draft.plan, settings.sets ?? [], sources);
   problems.push(...set.problems);
   const plan = withDerived(set.plan, nodeKind, registry);
 
-  find(checkPlan(plan, nodeKind, registry, wrong));
-  find(checkNoChain(plan, registry));
-  if (wrong.sound("deployer", "topology")) find(checkBackendSize(plan.topology.nodes.length, deployer));
-  find(checkSetup(plan.setup ?? [], customs, registry));
+  const context = { plan, deployer, nodeKind, registry, customs, wrong };
+  find(checkPlan(context));
+  find(checkNoChain(context));
+  if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  find(checkSetup(context));
   find(checkUrlPasswords(plan));
-  const capabilities = capabilityMatrix(plan, deployer, nodeKind, registry, customs);
-  if (wrong.sound("deployer", "nodeKind")) {
-    find(checkCapabilities(capabilities, document.nodeControl, deployer, nodeKind, registry));
-  }
+  const capabilities = capabilityMatrix(context);
+  if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, document.nodeControl));
   if (!wrong.sound(...FORECAST_READS)) return { problems };
   const expected = forecast(plan, nodeKind, registry);
-  find(checkExpectations(plan, expected, nodeKind, registry, wrong));
+  find(checkExpectations(context, expected));
   if (problems.length > 0) return { problems };
 
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
   const warnings = [
     ...consensus.warnings,
-    ...planWarnings(plan, expected, nodeKind, writtenMs, registry),
+    ...planWarnings(context, expected, writtenMs),
     ...(nodeKind.warnings?.(plan) ?? []),
-    ...ingestWithoutEffect(plan, nodeKind),
-    ...limitsWithoutEffect(plan, deployer, registry),
-  ];
-  const resolved = {
-    plan,
-    digest: digestOf(plan),
-    forecast: expected,
-    warnings: warnings.map((objection) => sources.locate(objection)),
-    customs,
-    capabilities,
-    writtenMs,
-    sources,
-  };
+    ...ingestWithoutEffect(context),
+    ...limitsWithoutEffect(context),
+  ].map((objection) => sources.locate(objection));
+  const digest = digestOf(plan);
+  const resolved = { plan, digest, forecast: expected, warnings, customs, capabilities, writtenMs, sources };
   return { problems, resolved };
 }
 
 /** Returns the plan before `--set` changes it. */
 function draftPlan(
-  { document, customs }: WrittenPlan,
-  settings: Settings,
-  registry: Registry,
-  sources: Sources,
+  { document, customs, settings, environment, registry, sources }: Inputs,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
 ): { readonly plan: Plan; readonly objections: readonly Objection[]; readonly writtenMs: ReadonlyMap<string, number> } {
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
-  const environment = settings.environment ?? NO_ENVIRONMENT;
   const observability = { ...document.observability };
   for (const key of OBSERVABILITY_URLS) {
     if (environment.values[key] !== undefined) observability[key] = environment.values[key];
@@ -180,7 +175,7 @@ function draftPlan(
     expectations,
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
-    ...(document.setup.length > 0 && { setup: [...plannedSetup(document, customs)] }),
+    ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
   };
   return { plan, objections: pieces.objections, writtenMs: pieces.writtenMs };
 }

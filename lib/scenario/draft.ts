@@ -8,6 +8,7 @@ import { Sources } from "../plan/sources.ts";
 import {
   type CustomExpectation,
   type CustomWorkload,
+  refusedPlan,
   type WrittenDocument,
   type WrittenPiece,
   type WrittenPlan,
@@ -61,7 +62,7 @@ export class Draft {
     return new Part(this.log, path, at);
   }
 
-  /** Returns the plan. @throws RefusedPlan if a call was refused or `objections` isn't empty */
+  /** Returns the plan. It is marked as refused if a call was refused or `objections` isn't empty. */
   finish(objections: readonly Objection[]): WrittenPlan {
     const sources = new Sources(this.log.sites);
     const problems = [...this.log.problems, ...objections.map((objection) => sources.locate(objection))].sort(byPlace);
@@ -78,7 +79,7 @@ export class Draft {
     if (problems.length === 0) return written;
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
     const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
-    throw new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong });
+    return refusedPlan(written, new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong }));
   }
 }
 

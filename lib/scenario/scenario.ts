@@ -6,10 +6,9 @@ import type { WorkloadKind } from "../model/workload.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../plan/bounds.ts";
 import { callSite } from "../plan/call-site.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
-import { RefusedPlan } from "../plan/problem.ts";
 import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
-import { type CustomWorkload, refusedPlan, type WrittenPlan } from "../plan/written.ts";
+import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
@@ -262,14 +261,10 @@ export class ScenarioBuilder extends ExpectationCalls {
    *   loads a scenario file, it reports them only if a user chooses the plan, so the file's other plans stay usable
    */
   build(): WrittenPlan {
-    try {
-      return this.draft.finish(checkDocument(this.draft));
-    } catch (thrown) {
-      if (this.#refusals === "kept" && thrown instanceof RefusedPlan && thrown.draft) {
-        return refusedPlan(thrown.draft.written, thrown);
-      }
-      throw thrown;
-    }
+    const written = this.draft.finish(checkDocument(this.draft));
+    const refusal = refusalOf(written);
+    if (refusal && this.#refusals === "thrown") throw refusal;
+    return written;
   }
 
   /** Adds a built-in workload and passes its builder to the closure that `method` was called with. */

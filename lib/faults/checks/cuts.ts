@@ -3,7 +3,7 @@ import { longestSafePartition, partitionConflict } from "../../evidence/judgemen
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { occupancyOf } from "../../plan/forecast.ts";
+import { type Occupancy, occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
@@ -60,7 +60,6 @@ function apartBy(fault: PlannedFault, plan: Plan): Apart {
 
 /** Refuses a pause or cut that is long enough to drop connections, if the nodes never reconnect on their own. */
 export function checkSilence(
-  path: string,
   [fault]: readonly PlannedFault[],
   plan: Plan,
   { longestSilenceMs }: Pick<NodeKind, "longestSilenceMs">,
@@ -73,18 +72,12 @@ export function checkSilence(
   const most = formatDuration(longestSilenceMs);
   const message = `the ${fault.kind} lasts ${formatDuration(ms)}${why}, but ${plan.nodeKind} nodes can lose their peers for good after ${most}`;
   const hint = `Use at most ${most}, or stop the nodes instead: they dial their peers when they start.`;
-  return [{ code: "NR-PLAN-NODE-KIND", path: `${path}.${option}`, message, hint }];
+  return [{ code: "NR-PLAN-NODE-KIND", path: option, message, hint }];
 }
 
 /** Reports the first occurrence of a fault that outlasts finality or doesn't split the network at all. */
-export function checkCuts(
-  path: string,
-  occurrences: readonly PlannedFault[],
-  plan: Plan,
-  nodeKind: Pick<NodeKind, "occupancy">,
-): Objection[] {
+export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, nodeKind: Occupancy): Objection[] {
   const { nodes } = plan.topology;
-  const { slotMs, k } = plan.consensus;
   const seen = new Set<string>();
   for (const fault of occurrences.flatMap((one) => possibleFaults(one, nodes))) {
     const key = fault.targets.join();
@@ -94,13 +87,10 @@ export function checkCuts(
     if (!sides) continue;
     if (sides.length < 2) {
       const message = `${fault.kind} has no effect: the sides stay connected, or the layout has no link between them`;
-      return [{ code: "NR-PLAN-IMPOSSIBLE", path, message, hint: "Choose other sides, or another layout." }];
+      return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint: "Choose other sides, or another layout." }];
     }
-    const slots = Math.ceil(apartBy(fault, plan).ms / slotMs);
-    const split = { sides: sides.map((side) => occupancyOf(side, plan, nodeKind)), k };
-    const safe = longestSafePartition(split);
-    if (slots > safe)
-      return [outlastsFinality(path, fault, plan, sides, { slots, safe, chance: partitionConflict(split, slots) })];
+    const objections = checkFinality(fault, sides, plan, nodeKind);
+    if (objections.length > 0) return objections;
   }
   return [];
 }
@@ -120,34 +110,28 @@ function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): rea
   });
 }
 
-function outlastsFinality(
-  path: string,
-  fault: PlannedFault,
-  plan: Plan,
-  sides: Sides,
-  figures: { readonly slots: number; readonly safe: number; readonly chance: number },
-): Objection {
-  const { consensus, topology } = plan;
-  const { slotMs, k } = consensus;
-  const { slots, safe } = figures;
+/** Refuses a split that lasts so long that its sides may finalise different blocks. */
+function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: Occupancy): Objection[] {
+  const { slotMs, k } = plan.consensus;
+  const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
+  const slots = Math.ceil(ms / slotMs);
+  const split = { sides: sides.map((side) => occupancyOf(side, plan, nodeKind)), k };
+  const safe = longestSafePartition(split);
+  if (slots <= safe) return [];
   const { takesDown } = kindOf(fault);
   const counts =
     sides.length > COUNTED_SIDES ? `${sides.length} sides` : `${sides.map((side) => side.length).join("/")} nodes`;
   const what = takesDown
-    ? `stopping ${fault.targets.join(" and ")} splits the ${topology.layout}`
+    ? `stopping ${fault.targets.join(" and ")} splits the ${plan.topology.layout}`
     : `the ${fault.kind.replace("-", " ")} splits the network`;
-  const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
+  const message =
+    `${what} into ${counts} for ${slots} slots (${formatDuration(ms)}${why}), which outlasts finality: in ${chance(partitionConflict(split, slots))} of such runs, the sides ` +
+    `finalise different blocks (k ${k}) and never agree again`;
   const held = safe * slotMs - (takesDown === "stopped" ? RETURN_MS : 0);
-  const others = takesDown ? "networkFull(), other targets, " : "";
-  return {
-    code: "NR-PLAN-PARTITION",
-    path: option in (fault.options ?? {}) ? `${path}.${option}` : path,
-    message:
-      `${what} into ${counts} for ${slots} slots (${formatDuration(ms)}${why}), which outlasts finality: in ${chance(figures.chance)} of such runs, the sides ` +
-      `finalise different blocks (k ${k}) and never agree again`,
-    hint:
-      held <= 0 || !Number.isFinite(held)
-        ? `No duration is safe: use ${others}a larger securityParam, or expectDivergence().`
-        : `Use at most ${safe} slots (${formatDuration(held)}), ${others}a larger securityParam, or expectDivergence().`,
-  };
+  const remedies = `${takesDown ? "networkFull(), other targets, " : ""}a larger securityParam, or expectDivergence()`;
+  const hint =
+    held <= 0 || !Number.isFinite(held)
+      ? `No duration is safe: use ${remedies}.`
+      : `Use at most ${safe} slots (${formatDuration(held)}), ${remedies}.`;
+  return [{ code: "NR-PLAN-PARTITION", path: option in (fault.options ?? {}) ? option : "", message, hint }];
 }

@@ -1,30 +1,23 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
 import { available } from "../../plan/nearest.ts";
-import { within } from "../../plan/problem.ts";
 import { shown } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";
-import type { FaultKind } from "../kind.ts";
-import { FAULT_KINDS } from "../kinds.ts";
+import { kindOf } from "../kinds.ts";
 import type { FaultOptions } from "../options.ts";
 import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
 /** Checks one fault in isolation: its timing, the node names it uses, and the stake that stays up. */
-export function checkFault(
-  path: string,
-  fault: FaultOptions,
-  nodes: readonly RosterEntry[],
-  maxUnavailable: number,
-): Objection[] {
-  const names = checkNames(path, fault, nodes);
+export function checkFault(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
+  const names = checkNames(fault, nodes);
   const known = names.length === 0 && nodes.length > 0;
-  const kind: FaultKind = FAULT_KINDS[fault.kind];
-  const specific = known ? within(path, kind.checkWritten?.(fault, nodes)) : [];
+  const kind = kindOf(fault);
+  const specific = known ? (kind.checkWritten?.(fault, nodes) ?? []) : [];
   return [
-    ...checkTimes(path, fault),
+    ...checkTimes(fault),
     ...names,
     ...specific,
-    ...(known && specific.length === 0 && kind.takesDown ? checkQuorum(path, fault, nodes, maxUnavailable) : []),
+    ...(known && specific.length === 0 && kind.takesDown ? checkQuorum(fault, nodes, maxUnavailable) : []),
   ];
 }
 
@@ -33,36 +26,36 @@ export function heldMs(fault: FaultOptions | undefined): number {
   return fault && "forMs" in fault ? fault.forMs : 0;
 }
 
-function checkTimes(path: string, fault: FaultOptions): Objection[] {
+function checkTimes(fault: FaultOptions): Objection[] {
   const { kind, atMs, everyMs, minDelayMs, maxDelayMs } = fault;
   const code = "NR-PLAN-DELAYS";
   if (atMs === null && everyMs === null && minDelayMs === null && maxDelayMs === null) {
     const hint = 'Add at: "20s", every: "30s", or minDelay and maxDelay.';
-    return [{ code, path, message: `${kind} has no start time`, hint }];
+    return [{ code, path: "", message: `${kind} has no start time`, hint }];
   }
   if ((minDelayMs === null) !== (maxDelayMs === null) || (everyMs !== null && minDelayMs !== null)) {
     const hint = "Set either every, or both minDelay and maxDelay.";
-    return [{ code, path, message: `${kind} has an invalid combination of every, minDelay and maxDelay`, hint }];
+    return [{ code, path: "", message: `${kind} has an invalid combination of every, minDelay and maxDelay`, hint }];
   }
-  const order = minDelayMs !== null && maxDelayMs !== null ? checkDelayOrder(path, minDelayMs, maxDelayMs) : [];
+  const order = minDelayMs !== null && maxDelayMs !== null ? checkDelayOrder(minDelayMs, maxDelayMs) : [];
   if (order.length > 0) return order;
   const again = everyMs ?? minDelayMs;
   const held = heldMs(fault);
   if (again === null || again > held) return [];
   const message = `${kind} lasts ${formatDuration(held)}, but starts again after ${formatDuration(again)}`;
   const hint = `Use a longer interval, or a duration (for) below ${formatDuration(again)}.`;
-  return [{ code, path, message, hint }];
+  return [{ code, path: "", message, hint }];
 }
 
-export function checkDelayOrder(path: string, minDelayMs: number, maxDelayMs: number): Objection[] {
+export function checkDelayOrder(minDelayMs: number, maxDelayMs: number): Objection[] {
   if (minDelayMs <= maxDelayMs) return [];
   const [min, max] = [formatDuration(minDelayMs), formatDuration(maxDelayMs)];
   const message = `minDelay ${min} is longer than maxDelay ${max}`;
   const hint = `Use a minDelay of at most ${max}, or a maxDelay of at least ${min}.`;
-  return [{ code: "NR-PLAN-DELAYS", path: `${path}.minDelayMs`, message, hint }];
+  return [{ code: "NR-PLAN-DELAYS", path: "minDelayMs", message, hint }];
 }
 
-function checkNames(path: string, fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
+function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
   const known = nodes.map(({ name }) => name);
   const { targets } = fault;
   const written = [
@@ -73,26 +66,19 @@ function checkNames(path: string, fault: FaultOptions, nodes: readonly RosterEnt
   const missing = [...new Set(written)].filter((name) => !known.includes(name));
   if (nodes.length === 0) return [];
   if (missing.length > 0) {
-    return missing.map((name) => ({
-      code: "NR-PLAN-NO-TARGET",
-      path,
-      message: `${fault.kind} names ${shown(name)}, but the network has no such node`,
-      hint: available(name, known),
-    }));
+    return missing.map((name) => {
+      const message = `${fault.kind} names ${shown(name)}, but the network has no such node`;
+      return { code: "NR-PLAN-NO-TARGET", path: "", message, hint: available(name, known) };
+    });
   }
   if (candidates(targets, nodes).length > 0) return [];
   const message = `${fault.kind} targets a role that no node has`;
-  return [{ code: "NR-PLAN-NO-TARGET", path, message, hint: "Choose from all nodes, or add nodes of that role." }];
+  return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Choose from all nodes, or add nodes of that role." }];
 }
 
-function checkQuorum(
-  path: string,
-  fault: FaultOptions,
-  nodes: readonly RosterEntry[],
-  maxUnavailable: number,
-): Objection[] {
+function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
   const total = stakeOf(nodes);
-  const { inTurn }: FaultKind = FAULT_KINDS[fault.kind];
+  const { inTurn } = kindOf(fault);
   const gone = mostTargets(fault.targets, nodes);
   const groups = inTurn ? gone.map((node) => [node]) : [gone];
   const worst = groups.find((group) => !keepsQuorum(total - stakeOf(group), total));
@@ -102,10 +88,10 @@ function checkQuorum(
       `${fault.kind} of ${worst.length === 1 ? worst[0]?.name : `${worst.length} nodes`} leaves ${stakePercent(up, nodes)} of the stake up, ` +
       `but more than half must stay up`;
     const hint = nodes.length < 3 ? "Use at least 3 nodes." : "Choose fewer nodes, such as one(), or spread the stake.";
-    return [{ code: "NR-PLAN-QUORUM", path, message, hint }];
+    return [{ code: "NR-PLAN-QUORUM", path: "", message, hint }];
   }
   if (inTurn || gone.length <= maxUnavailable) return [];
   const message = `${fault.kind} takes down up to ${gone.length} nodes at the same time, but at most ${maxUnavailable} may be down`;
   const hint = `Call maxUnavailable(${gone.length}), or choose fewer nodes.`;
-  return [{ code: "NR-PLAN-QUORUM", path, message, hint }];
+  return [{ code: "NR-PLAN-QUORUM", path: "", message, hint }];
 }

@@ -1,12 +1,11 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
-import type { Plan, PlannedNode } from "../../model/plan.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { within } from "../../plan/problem.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
-import type { FaultKind } from "../kind.ts";
-import { FAULT_KINDS, kindOf } from "../kinds.ts";
+import { kindOf } from "../kinds.ts";
 import { combined, linkConditions } from "../links.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
@@ -41,42 +40,40 @@ export function checkFaultFigures(
   nodeKind: Pick<NodeKind, "occupancy" | "longestSilenceMs">,
 ): Objection[] {
   const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
-  const cuts = (at: string, faults: readonly PlannedFault[]) =>
-    diverges ? [] : [...checkSilence(at, faults, plan, nodeKind), ...checkCuts(at, faults, plan, nodeKind)];
+  const cuts = (faults: readonly PlannedFault[]) =>
+    diverges ? [] : [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
   const random = schedule.filter((fault) => fault.options === undefined);
-  const findings = options.faults.flatMap((entry, i) => {
-    const at = `options.faults.${i}`;
+  const objections = options.faults.flatMap((entry, i) => {
     const occurrences = schedule.filter((fault) => fault.options === entry);
-    const kind: FaultKind = FAULT_KINDS[entry.kind];
-    return [
-      ...checkFits(at, entry.kind, occurrences, plan),
-      ...within(at, kind.check?.(entry, plan)),
-      ...cuts(at, occurrences),
-      ...checkLinks(at, entry, plan),
-      ...checkEarly(at, occurrences, joins, plan.topology.nodes),
-    ];
+    return within(`options.faults.${i}`, [
+      ...checkFits(entry.kind, occurrences, plan),
+      ...(kindOf(entry).check?.(entry, plan) ?? []),
+      ...cuts(occurrences),
+      ...checkLinks(entry, plan),
+      ...checkEarly(occurrences, joins, plan),
+    ]);
   });
-  const slow = findings.length > 0 ? [] : checkOverlappingDelays(options, schedule, plan);
-  return [...cuts("options.restart", random), ...findings, ...slow, ...checkHolders(plan)];
+  const slow = objections.length > 0 ? [] : checkOverlappingDelays(options, schedule, plan);
+  return [...within("options.restart", cuts(random)), ...objections, ...slow, ...checkHolders(plan)];
 }
 
-function checkFits(path: string, kind: string, occurrences: readonly PlannedFault[], plan: Plan): Objection[] {
+function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Plan): Objection[] {
   const code = "NR-PLAN-IMPOSSIBLE";
   const drive = formatDuration(plan.durationMs);
   const [first] = occurrences;
   if (!first) {
     const message = `${kind} starts after the end of the drive, which lasts ${drive}`;
-    return [{ code, path, message, hint: "Start it earlier." }];
+    return [{ code, path: "", message, hint: "Start it earlier." }];
   }
   const span = spanMs(first, plan.consensus.slotMs);
   if (first.at + span <= plan.durationMs) return [];
   const message = `${kind} at ${formatDuration(first.at)} doesn't fit into ${drive}: it needs ${formatDuration(span)}, including recovery`;
   const hint = `Use a withRunDuration of at least ${formatDuration(first.at + span)} with this profile.`;
-  return [{ code, path, message, hint }];
+  return [{ code, path: "", message, hint }];
 }
 
 /** Checks that the links that a fault names exist. */
-function checkLinks(path: string, entry: ChaosOptions["faults"][number], plan: Plan): Objection[] {
+function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objection[] {
   const pairs = "links" in entry ? (entry.links ?? []) : [];
   const { layout, nodes } = plan.topology;
   const neighbours = new Map(nodes.map((node) => [node.name, node.neighbours]));
@@ -86,7 +83,7 @@ function checkLinks(path: string, entry: ChaosOptions["faults"][number], plan: P
   const peers = neighbours.get(from) ?? [];
   const message = `there is no link between ${from} and ${to} in a ${layout} network`;
   const hint = `${from} has links to ${peers.slice(0, LISTED_PEERS).join(", ")}${peers.length > LISTED_PEERS ? ", ..." : ""}.`;
-  return [{ code: "NR-PLAN-IMPOSSIBLE", path: `${path}.links`, message, hint }];
+  return [{ code: "NR-PLAN-IMPOSSIBLE", path: "links", message, hint }];
 }
 
 /** Checks delays that overlap, because they add up. */
@@ -128,12 +125,8 @@ function targetsOrAll({ targets }: PlannedFault, { topology }: Plan): readonly s
 }
 
 /** Finds faults that need nodes before they join: as targets, or to keep a quorum without the targets. */
-function checkEarly(
-  path: string,
-  occurrences: readonly PlannedFault[],
-  joins: ReadonlyMap<string, number>,
-  nodes: readonly PlannedNode[],
-): Objection[] {
+function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["joins"], plan: Plan): Objection[] {
+  const { nodes } = plan.topology;
   for (const fault of occurrences) {
     const absent = absentAt(joins, fault.at);
     const { joins: isJoin, takesDown } = kindOf(fault);
@@ -146,18 +139,18 @@ function checkEarly(
     if (named !== undefined) {
       const joinsAt = formatDuration(joins.get(named) ?? 0);
       const message = `${fault.kind} names ${named} at ${formatDuration(fault.at)}, but ${named} joins at ${joinsAt}`;
-      return [{ code, path, message, hint: `Start it after ${joinsAt}, or choose another node.` }];
+      return [{ code, path: "", message, hint: `Start it after ${joinsAt}, or choose another node.` }];
     }
     if (hasNoTarget(fault)) {
       const message = `${begins} has no possible target: ${toJoin} must join first`;
-      return [{ code, path, message, hint: `Start it after ${latest}, or choose from other nodes.` }];
+      return [{ code, path: "", message, hint: `Start it after ${latest}, or choose from other nodes.` }];
     }
     const up = nodes.filter(({ name }) => !absent.has(name) && !fault.targets.includes(name));
     if (!takesDown || keepsQuorum(stakeOf(up), stakeOf(nodes))) continue;
     const message =
       `${begins} leaves ${stakePercent(up, nodes)} of the stake up with ${toJoin} yet to join, ` +
       "but more than half must stay up";
-    return [{ code: "NR-PLAN-QUORUM", path, message, hint: `Start it after ${latest}, or add nodes.` }];
+    return [{ code: "NR-PLAN-QUORUM", path: "", message, hint: `Start it after ${latest}, or add nodes.` }];
   }
   return [];
 }
@@ -178,12 +171,11 @@ function checkHolders(plan: Plan): Objection[] {
   const late = new Set(topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
   if (!da || late.size === 0 || !workloads.some(({ kind }) => kind === "data-availability")) return [];
   const code = "NR-PLAN-IMPOSSIBLE";
-  const path = "";
   const executors = topology.nodes.filter(({ role }) => role === "executor");
   if (executors.length > 0 && executors.every(({ name }) => late.has(name))) {
     const names = executors.map(({ name }) => name).join(" and ");
     const message = `blobs are dispersed from the start of the drive, but every executor joins late: ${names}`;
-    return [{ code, path, message, hint: "Start one executor with the other nodes." }];
+    return [{ code, path: "", message, hint: "Start one executor with the other nodes." }];
   }
   const empty = da.members.flatMap((members, i) => (members.every((name) => late.has(name)) ? [i] : []));
   if (empty.length === 0) return [];
@@ -192,5 +184,5 @@ function checkHolders(plan: Plan): Objection[] {
     `blobs are dispersed from the start of the drive, but ${empty.length} of ${da.members.length} subnetworks have no member ` +
     `until ${missing} join, so no blob could be written`;
   const hint = "Choose late joiners from different subnetworks, remove daWith, or add nodes.";
-  return [{ code, path, message, hint }];
+  return [{ code, path: "", message, hint }];
 }

@@ -1,5 +1,6 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
+import { within } from "../../plan/problem.ts";
 import { figure } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import type { ChaosOptions, RandomRestarts } from "../options.ts";
@@ -27,25 +28,25 @@ export function checkChaos(options: ChaosOptions, nodes: readonly RosterEntry[])
     return [{ code: "NR-PLAN-NO-FAULT", path: "", message: "chaos has no faults", hint }];
   }
   return [
-    ...(restart ? [...checkDelays(restart), ...checkTargets(restart, nodes)] : []),
-    ...faults.flatMap((fault, i) => checkFault(`options.faults.${i}`, fault, nodes, maxUnavailable)),
+    ...(restart ? within("options.restart", [...checkDelays(restart), ...checkTargets(restart, nodes)]) : []),
+    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, checkFault(fault, nodes, maxUnavailable))),
   ];
 }
 
 function checkDelays({ minDelayMs, maxDelayMs, targetCooldownMs }: RandomRestarts): Objection[] {
-  const order = checkDelayOrder("options.restart", minDelayMs, maxDelayMs);
+  const order = checkDelayOrder(minDelayMs, maxDelayMs);
   if (targetCooldownMs >= minDelayMs) return order;
   const min = formatDuration(minDelayMs);
   const message = `targetCooldown ${formatDuration(targetCooldownMs)} is shorter than minDelay ${min}, so it would have no effect`;
   const hint = `Use a targetCooldown of at least ${min}.`;
-  return [...order, { code: "NR-PLAN-DELAYS", path: "options.restart.targetCooldownMs", message, hint }];
+  return [...order, { code: "NR-PLAN-DELAYS", path: "targetCooldownMs", message, hint }];
 }
 
 function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): Objection[] {
   if (nodes.length === 0 || chaosTargets(restart, nodes).length > 0) return [];
   const { includeValidators, includeExecutors } = restart;
   const refuse = (message: string, hint: string): Objection[] => [
-    { code: "NR-PLAN-NO-TARGET", path: "options.restart", message, hint },
+    { code: "NR-PLAN-NO-TARGET", path: "", message, hint },
   ];
   if (!includeValidators && !includeExecutors) {
     const hint = "Remove includeValidators(false) or includeExecutors(false).";

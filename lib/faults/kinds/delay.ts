@@ -3,9 +3,9 @@ import { type Duration, formatDuration } from "../../core/duration.ts";
 import { notNegative } from "../../plan/bounds.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
-import { linkPairs } from "../links.ts";
+import { byPair, linkPairs, type Pairs } from "../links.ts";
 import { type LinkBook, type LinkObserver, linksAct } from "../run/links.ts";
-import { bothWays, byPair, type Pairs, probeAll, type Trip } from "../run/probes.ts";
+import { bothWays, probeAll, type Trip } from "../run/probes.ts";
 
 export interface Delay extends LinkFault {
   /** Additional latency of every message. */

@@ -1,15 +1,14 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { partitionConflict } from "../../evidence/judgement/partition.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, type PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { occupancyOf } from "../../plan/forecast.ts";
+import { type Occupancy, occupancyOf } from "../../plan/forecast.ts";
 import { isNot, type Read } from "../../plan/read.ts";
 import { chance, figure } from "../../plan/shown.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
-import { linkConditions, linkPairs } from "../links.ts";
+import { byPair, linkConditions, linkPairs, type Pairs } from "../links.ts";
 import { linksAct } from "../run/links.ts";
 import { createLossObserver } from "../run/loss-observer.ts";
 
@@ -45,8 +44,6 @@ function readLoss(call: string, value: unknown): Read<number> {
   return isNot(call, value, "a number above 0 and at most 1", "Write a probability such as 0.05 for 5 %.");
 }
 
-type Occupancy = Pick<NodeKind, "occupancy">;
-
 /** Warn if the loss breaks agreement with more than this probability. The estimate can be up to ten times too high. */
 const WARNED_FROM = 1e-3;
 /** Messages that a node needs to catch up over one link: a block, the request for missing ones, and the answer. */
@@ -69,9 +66,7 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
   const { nodes } = plan.topology;
   // If the seed or the run chooses the targets, check as if all nodes were targets.
   const targets = Array.isArray(fault.targets) ? fault.targets : nodes.map(({ name }) => name);
-  const losses = new Map(
-    linkConditions(links, fault, targets, nodes).map(({ from, to, loss }) => [`${from}>${to}`, loss]),
-  );
+  const losses = byPair(linkConditions(links, fault, targets, nodes));
   const slots = Math.ceil(fault.forMs / plan.consensus.slotMs);
   const groups = Map.groupBy(nodes, (node) => `${node.stake} ${catchesUp(node, losses)}`);
   let worst = { node: "", catchesUp: 1, chance: 0 };
@@ -87,10 +82,10 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
 }
 
 /** Returns the probability that a node catches up with any of its neighbours in a slot. */
-function catchesUp({ name, neighbours }: PlannedNode, losses: ReadonlyMap<string, number>): number {
+function catchesUp({ name, neighbours }: PlannedNode, losses: Pairs): number {
   const fails = neighbours.map((peer) => {
-    const received = 1 - (losses.get(`${peer}>${name}`) ?? 0);
-    const sent = 1 - (losses.get(`${name}>${peer}`) ?? 0);
+    const received = 1 - (losses.get(`${peer}>${name}`)?.loss ?? 0);
+    const sent = 1 - (losses.get(`${name}>${peer}`)?.loss ?? 0);
     return 1 - received ** TO_CATCH_UP.received * sent ** TO_CATCH_UP.sent;
   });
   return 1 - fails.reduce((product, fail) => product * fail, 1);

@@ -1,5 +1,5 @@
 import type { Look } from "../../core/wait.ts";
-import type { Cluster, LinkCondition, NodeControl } from "../../model/cluster.ts";
+import type { Cluster, LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Act, LinkEffect } from "../kind.ts";
 import { combined, linkConditions } from "../links.ts";
@@ -25,9 +25,9 @@ export function linksAct<Options>(
     async begin(ctx) {
       const imposed = conditions(ctx);
       await observer.before?.(ctx, imposed);
-      await book.impose(ctx.cluster.control, key, imposed, ctx.signal);
+      await book.impose(ctx, key, imposed);
     },
-    end: (ctx) => book.lift(ctx.cluster.control, key, ctx.signal),
+    end: (ctx) => book.lift(ctx, key),
     look: (ctx) => observer.look(ctx, conditions(ctx)),
     affected: (ctx) => [...new Set(conditions(ctx).flatMap(({ from, to }) => [from, to]))],
   };
@@ -45,19 +45,14 @@ export class LinkBook {
   #inForce: readonly LinkCondition[] = [];
   #last: Promise<unknown> = Promise.resolve();
 
-  impose(
-    control: NodeControl,
-    fault: object,
-    conditions: readonly LinkCondition[],
-    signal: AbortSignal,
-  ): Promise<void> {
+  impose(ctx: RunContext, fault: object, conditions: readonly LinkCondition[]): Promise<void> {
     this.#faults.set(fault, conditions);
-    return this.#apply(control, signal);
+    return this.#apply(ctx);
   }
 
-  lift(control: NodeControl, fault: object, signal: AbortSignal): Promise<void> {
+  lift(ctx: RunContext, fault: object): Promise<void> {
     this.#faults.delete(fault);
-    return this.#apply(control, signal);
+    return this.#apply(ctx);
   }
 
   /** Returns the combined conditions that were last applied. The array's identity changes only when they do. */
@@ -65,7 +60,7 @@ export class LinkBook {
     return this.#inForce;
   }
 
-  #apply(control: NodeControl, signal: AbortSignal): Promise<void> {
+  #apply({ cluster: { control }, signal }: RunContext): Promise<void> {
     const applied = this.#last.then(() => {
       this.#inForce = combined(this.#faults.values());
       return control.setLinks(this.#inForce, signal);

@@ -1,8 +1,9 @@
 import type { Look } from "../../core/wait.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { byPair, type Pairs } from "../links.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
-import { bothWays, byPair, type Pairs, peersOf, probeAll, type Trip } from "./probes.ts";
+import { bothWays, peersOf, probeAll, type Trip } from "./probes.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
@@ -78,21 +79,18 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
 async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const cut = peersOf(conditions);
   const running = new Map(ctx.cluster.running().map((node) => [node.planned.name, node]));
-  const cutOff = [...running.values()]
-    .map((node) => ({ node, present: node.planned.neighbours.filter((peer) => running.has(peer)) }))
-    .map(({ node, present }) => ({
-      node,
-      present,
-      lost: present.filter((peer) => cut.get(node.planned.name)?.has(peer)),
-    }))
-    .filter(({ lost }) => lost.length > 0);
+  const cutOff = [...running.values()].flatMap((node) => {
+    const present = node.planned.neighbours.filter((peer) => running.has(peer));
+    const reachable = present.filter((peer) => !cut.get(node.planned.name)?.has(peer)).length;
+    return reachable < present.length ? [{ node, reachable }] : [];
+  });
   if (cutOff.length === 0) return { done: false, seen: "no cut link has two running ends" };
-  return everyLook(cutOff, ({ node, present, lost }) =>
+  return everyLook(cutOff, ({ node, reachable }) =>
     orNotYet(ctx.signal, async () => {
       const { peers } = await node.client.networkInfo({ timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal });
       const { name, neighbours } = node.planned;
       const seen = `${name} has ${peers} of ${neighbours.length} peers`;
-      return doneIf(peers <= present.length - lost.length, seen);
+      return doneIf(peers <= reachable, seen);
     }),
   );
 }

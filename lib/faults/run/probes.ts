@@ -1,6 +1,7 @@
 import { errorText } from "../../core/errors.ts";
 import type { LinkCondition, RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import type { Pairs } from "../links.ts";
 import type { LinkBook } from "./links.ts";
 
 /** A probe counts as lost if it takes this much longer than the longest delay in force. */
@@ -50,13 +51,6 @@ export function peersOf(conditions: readonly LinkCondition[]): ReadonlyMap<strin
   const peers = new Map<string, Set<string>>();
   for (const { from, to } of conditions) peers.set(from, (peers.get(from) ?? new Set()).add(to));
   return peers;
-}
-
-/** Link conditions, keyed by `from>to`. */
-export type Pairs = ReadonlyMap<string, LinkCondition>;
-
-export function byPair(conditions: readonly LinkCondition[]): Pairs {
-  return new Map(conditions.map((condition) => [`${condition.from}>${condition.to}`, condition]));
 }
 
 /** Returns the conditions that affect a round trip, in both directions. */

@@ -1,14 +1,11 @@
 import { CAPABILITIES, type Capability } from "../../model/capability.ts";
-import type { Deployer } from "../../model/deployer.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Objection } from "../../model/workload.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
 import type { Customs } from "../written.ts";
-
-type Backend = Pick<Deployer, "name" | "capabilities" | "needsNodes" | "attaches" | "holdsLimits">;
+import type { CheckContext } from "./context.ts";
 
 /** One capability, and whether the backend and the node kind have it. Rows are in the order of all capabilities. */
 export interface CapabilityRow {
@@ -32,32 +29,24 @@ export function needsOf(
   }));
 }
 
-export function capabilityMatrix(
-  plan: Pick<Plan, "workloads">,
-  backend: Backend,
-  nodeKind: Pick<NodeKind, "capabilities" | "applies">,
-  registry: Registry,
-  customs: Customs,
-): CapabilityRow[] {
-  const able = backend.capabilities();
+export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {
+  const able = deployer.capabilities();
   const needs = needsOf(plan, registry, customs);
   return CAPABILITIES.map((capability) => ({
     capability,
     backend: able.includes(capability),
     nodeKind:
       nodeKind.capabilities.includes(capability) &&
-      (!backend.needsNodes.includes(capability) || (nodeKind.applies?.includes(capability) ?? false)),
+      (!deployer.needsNodes.includes(capability) || (nodeKind.applies?.includes(capability) ?? false)),
     neededBy: needs.filter((need) => need.capabilities.includes(capability)).map((need) => need.name),
   }));
 }
 
 /** Finds the capabilities that workloads or `enableNodeControl` need, but the backend or the node kind lacks. */
 export function checkCapabilities(
+  context: CheckContext,
   rows: readonly CapabilityRow[],
   nodeControl: boolean,
-  backend: Backend,
-  nodeKind: Pick<NodeKind, "name" | "capabilities">,
-  registry: Registry,
 ): Objection[] {
   return rows.flatMap((row) => {
     if (row.backend && row.nodeKind) return [];
@@ -65,7 +54,7 @@ export function checkCapabilities(
     if (users.length === 0 && nodeControl && row.capability === "node.restart") {
       users.push({ path: "nodeControl", who: "node control needs" });
     }
-    const { why, hint } = whyUnsupported(row, backend, nodeKind, registry);
+    const { why, hint } = whyUnsupported(row, context);
     return users.map(({ path, who }): Objection => {
       return { code: "NR-PLAN-CAPABILITY", path, message: `${who} ${row.capability}, ${why}`, hint };
     });
@@ -73,24 +62,19 @@ export function checkCapabilities(
 }
 
 /** Explains why a capability is missing, and suggests the backends or node kinds that have it. */
-function whyUnsupported(
-  { capability, ...has }: CapabilityRow,
-  backend: Backend,
-  nodeKind: Pick<NodeKind, "name" | "capabilities">,
-  registry: Registry,
-): { readonly why: string; readonly hint: string } {
+function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeKind, registry }: CheckContext) {
   const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
   if (has.backend && nodeKind.capabilities.includes(capability)) {
-    const why = `which the backend ${backend.name} leaves to the nodes, but ${nodeKind.name} nodes can't do that`;
+    const why = `which the backend ${deployer.name} leaves to the nodes, but ${nodeKind.name} nodes can't do that`;
     const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
     return { why, hint: useInstead("backend", others, "does it for them") };
   }
-  if (backend.attaches) {
+  if (deployer.attaches) {
     const why = "but a run can't control the nodes of an attached network";
     return { why, hint: "Remove it, or deploy a new network for the plan: nomos-run run." };
   }
   if (!has.backend)
-    return { why: `but the backend ${backend.name} can't do that`, hint: useInstead("backend", backends) };
+    return { why: `but the backend ${deployer.name} can't do that`, hint: useInstead("backend", backends) };
   const kinds = [...registry.nodeKinds.values()].filter((kind) => kind.capabilities.includes(capability));
   return { why: `but the node kind ${nodeKind.name} can't do that`, hint: useInstead("node kind", kinds) };
 }
@@ -108,25 +92,19 @@ export function limitsText({ memoryMiB, cpus }: NodeLimits): string {
 }
 
 /** Warns of limits that the backend can't enforce. */
-export function limitsWithoutEffect(
-  { topology: { limits } }: Plan,
-  { name, holdsLimits }: Pick<Backend, "name" | "holdsLimits">,
-  { deployers }: Pick<Registry, "deployers">,
-): Objection[] {
-  if (!limits || holdsLimits) return [];
-  const others = [...deployers.values()].filter((other) => other.holdsLimits).map((other) => other.name);
-  const message = `the backend ${name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`;
-  const hint = others.length === 0 ? "Remove them." : `Use a backend that can: ${others.join(", ")}.`;
+export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext): Objection[] {
+  const { limits } = plan.topology;
+  if (!limits || deployer.holdsLimits) return [];
+  const others = [...registry.deployers.values()].filter((other) => other.holdsLimits);
+  const message = `the backend ${deployer.name} can't limit nodes to ${limitsText(limits)}, so the limits have no effect`;
+  const hint = others.length === 0 ? "Remove them." : useInstead("backend", others);
   return [{ code: "NR-PLAN-LIMITS", path: "topology.limits", message, hint }];
 }
 
 /** Warns of a URL for metrics that the plan's nodes never push to. */
-export function ingestWithoutEffect(
-  { observability }: Plan,
-  { name, pushesMetrics }: Pick<NodeKind, "name" | "pushesMetrics">,
-): Objection[] {
-  if (observability?.metricsOtlpIngestUrl === undefined || pushesMetrics) return [];
-  const message = `${name} nodes push no metrics, so the OTLP ingest URL has no effect`;
+export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): Objection[] {
+  if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.pushesMetrics) return [];
+  const message = `${nodeKind.name} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "observability.metricsOtlpIngestUrl", message, hint }];
 }

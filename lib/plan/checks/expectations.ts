@@ -1,18 +1,15 @@
-import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { AttachMeans, Forecast, Objection } from "../../model/workload.ts";
 import { available } from "../nearest.ts";
-import { builtInKind, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
-import { type WrongParts, within } from "../problem.ts";
+import { builtInKind, type Kinds, knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
+import { within } from "../problem.ts";
 import { shown } from "../shown.ts";
 import type { WrittenDocument, WrittenPiece } from "../written.ts";
+import type { CheckContext } from "./context.ts";
 
 /** Checks that custom workloads and expectations have unique names, different from built-in ones. */
-export function checkNames(
-  document: Pick<WrittenDocument, "workloads" | "expectations">,
-  registry: Pick<Registry, "workloads" | "expectations">,
-): Objection[] {
+export function checkNames(document: WrittenDocument, registry: Kinds): Objection[] {
   const reserved = [...registry.expectations.values()].filter((kind) => !kind.isReplaceable).map(({ kind }) => kind);
   return [
     ...clashes("workload", document.workloads, [...registry.workloads.keys()]),
@@ -36,10 +33,7 @@ function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonl
 }
 
 /** Checks that the expectations to switch off exist and are not also requested. */
-export function checkWithout(
-  document: Pick<WrittenDocument, "expectations" | "without">,
-  { expectations }: Pick<Registry, "expectations">,
-): Objection[] {
+export function checkWithout(document: WrittenDocument, { expectations }: Kinds): Objection[] {
   const asked = document.expectations.map((expectation) => expectation.name);
   const known = [...new Set([...expectations.keys(), ...asked])];
   return document.without.flatMap((name): Objection[] => {
@@ -54,17 +48,8 @@ export function checkWithout(
   });
 }
 
-/**
- * Finds problems of expectations in this plan.
- * @param wrong parts of the plan that are already known to be invalid; they are skipped
- */
-export function checkExpectations(
-  plan: Plan,
-  forecast: Forecast,
-  nodeKind: Pick<NodeKind, "metrics">,
-  registry: Registry,
-  wrong: WrongParts,
-): Objection[] {
+/** Runs the checks that each built-in expectation defines for its options. */
+export function checkExpectations({ plan, nodeKind, registry, wrong }: CheckContext, forecast: Forecast): Objection[] {
   // Expectations may depend on the wallets and the whole list of workloads.
   if (!wrong.sound("wallets", "workloads")) return [];
   return knownExpectations(plan, registry)
@@ -73,13 +58,8 @@ export function checkExpectations(
 }
 
 /** Returns warnings about settings that are valid but may give misleading results. */
-export function planWarnings(
-  plan: Plan,
-  forecast: Forecast,
-  nodeKind: Pick<NodeKind, "occupancy">,
-  writtenMs: ReadonlyMap<string, number>,
-  registry: Registry,
-): Objection[] {
+export function planWarnings(context: CheckContext, forecast: Forecast, writtenMs: ReadonlyMap<string, number>) {
+  const { plan, nodeKind, registry } = context;
   const asWritten = (durationMs: number) => durationMs / (writtenMs.has("durationMs") ? plan.timeScale : 1);
   return [
     ...nothingJudged(plan),
@@ -130,7 +110,7 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
 }
 
 /** Finds the parts of a plan that need a blockchain if its nodes have none. */
-export function checkNoChain(plan: Plan, registry: Registry): Objection[] {
+export function checkNoChain({ plan, registry }: CheckContext): Objection[] {
   if (!plan.customNodeKind) return [];
   const objection = (path: string, what: string): Objection => {
     const message = `${what} a blockchain, but ${plan.nodeKind} nodes have none`;

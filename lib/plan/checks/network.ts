@@ -1,9 +1,9 @@
-import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { MAX_LINKS, MAX_NODES } from "../bounds.ts";
 import { linkCount } from "../topology.ts";
 import type { WrittenDocument } from "../written.ts";
+import type { CheckContext } from "./context.ts";
 
 type Topology = WrittenDocument["topology"];
 
@@ -29,10 +29,8 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
 }
 
 /** Checks that the backend has addresses for all nodes. */
-export function checkBackendSize(
-  count: number,
-  { name, mostNodes }: { readonly name: string; readonly mostNodes?: number },
-): Objection[] {
+export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckContext): Objection[] {
+  const count = plan.topology.nodes.length;
   if (mostNodes === undefined || count <= mostNodes) return [];
   const message = `the network has ${count} nodes, but the backend ${name} has only ${mostNodes} addresses on this machine`;
   const hint = `Remove ${count - mostNodes} of them, or use --deployer sim.`;
@@ -43,17 +41,13 @@ export function checkBackendSize(
 export function checkNodeIndices(topology: Topology): Objection[] {
   const count = topology.validators + topology.executors;
   const range = count === 1 ? "only node 0" : `nodes 0 to ${count - 1}`;
+  const hint = countingHint(topology);
   const outOfRange = (field: string, call: string, byIndex: object) =>
     Object.keys(byIndex)
       .filter((index) => Number(index) >= count)
       .map((index): Objection => {
         const message = `${call}(${index}, ...): there is no node ${index}; the network has ${range}`;
-        return {
-          code: "NR-PLAN-NODE-INDEX",
-          path: `topology.${field}.${index}`,
-          message,
-          hint: countingHint(topology),
-        };
+        return { code: "NR-PLAN-NODE-INDEX", path: `topology.${field}.${index}`, message, hint };
       });
   return [
     ...outOfRange("configPatch", "nodeConfigPatch", topology.configPatches),
@@ -67,11 +61,9 @@ function countingHint({ validators }: Topology): string {
   return `Count validators first (${range}), then executors.`;
 }
 
-/**
- * Finds configuration patches that the node kind refuses. Only errors that show before nodes have addresses are found.
- */
-export function checkPatches({ topology }: Plan, { checkPatch }: Pick<NodeKind, "checkPatch">): Objection[] {
-  return topology.nodes.flatMap(({ name, index, configPatch }) => {
+/** Finds configuration patches that the node kind refuses, except for errors that depend on node addresses. */
+export function checkPatches({ plan, nodeKind: { checkPatch } }: CheckContext): Objection[] {
+  return plan.topology.nodes.flatMap(({ name, index, configPatch }) => {
     const defect = configPatch === undefined ? null : (checkPatch?.(configPatch) ?? null);
     if (!defect) return [];
     const message = `nodeConfigPatch(${index}, ...), of ${name}: ${defect.field}: ${defect.message}`;

@@ -4,23 +4,20 @@ import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
-import type { Registry } from "../../model/registry.ts";
 import type { Objection } from "../../model/workload.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { wanted } from "../option-objections.ts";
 import { checkOptions, knownWorkloads } from "../pieces.ts";
-import { type WrongParts, within } from "../problem.ts";
+import { within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
+import type { CheckContext } from "./context.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
-/**
- * Finds the problems of a resolved plan on its node kind. Flags and the environment may have changed what `build`
- * checked. Skips checks that rely on a wrong value.
- * @param wrong parts of the plan that are already known to be invalid
- */
-export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Objection[] {
+/** Checks a resolved plan. Repeats some checks of `build()`, because flags and variables may have changed values. */
+export function checkPlan(context: CheckContext): Objection[] {
+  const { plan, nodeKind, registry, wrong } = context;
   const hasKind = wrong.sound("profile", "nodeKind");
   const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
   const known = [
@@ -33,28 +30,21 @@ export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wr
       !known.some((one) => one.path === path) && wrong.sound(/^(da|topology)\./.test(path) ? "topology" : path),
   );
   const network = hasKind && shape.length === 0 && wrong.sound("consensus", "topology");
-  const length =
-    network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(plan, nodeKind, registry) : [];
+  const length = network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(context) : [];
   const hasBlocks = consensus.length === 0 && !length.some(({ path }) => path === "consensus.f");
   return [
     ...known,
     ...shape,
     ...(wrong.sound("topology") ? checkNodeCount({ layout: plan.topology.layout, ...roles(plan) }) : []),
-    ...(wrong.sound("topology", "nodeKind") ? checkPatches(plan, nodeKind) : []),
+    ...(wrong.sound("topology", "nodeKind") ? checkPatches(context) : []),
     ...length,
     ...(wrong.sound("wallets") ? checkFunds(plan.wallets) : []),
-    ...(network && wrong.sound("wallets") ? checkWorkloads(plan, nodeKind, hasBlocks, registry, wrong) : []),
+    ...(network && wrong.sound("wallets") ? checkWorkloads(context, hasBlocks) : []),
   ];
 }
 
 /** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
-function checkWorkloads(
-  plan: Plan,
-  nodeKind: NodeKind,
-  hasBlocks: boolean,
-  registry: Registry,
-  wrong: WrongParts,
-): Objection[] {
+function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): Objection[] {
   const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
   return valid.flatMap(({ path, kind, options }) => {
@@ -121,7 +111,7 @@ function namedPath(plan: Plan, path: string): string {
   );
 }
 
-function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Objection[] {
+function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[] {
   const { durationMs, consensus } = plan;
   const slots = Math.floor(durationMs / consensus.slotMs);
   if (slots < MIN_RUN_SLOTS) {

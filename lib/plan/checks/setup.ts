@@ -1,13 +1,13 @@
 import type { PlannedTask } from "../../model/plan.ts";
-import type { Registry } from "../../model/registry.ts";
 import type { Task } from "../../model/task.ts";
 import type { Objection } from "../../model/workload.ts";
 import { theNearest } from "../nearest.ts";
 import { isSecret, meaningOf, objection, withoutSecrets } from "../task.ts";
 import type { Customs, WrittenDocument } from "../written.ts";
+import type { CheckContext } from "./context.ts";
 
 /** Returns the tasks of a scenario in the plan's format. */
-export function plannedSetup({ setup }: WrittenDocument, customs: Customs): readonly PlannedTask[] {
+export function plannedSetup({ setup }: WrittenDocument, customs: Customs): PlannedTask[] {
   return setup.map(({ task: name, options }) => {
     const task = customs.tasks.get(name);
     // The builder can't look up tasks that are given by name, so their secrets are replaced here.
@@ -16,7 +16,7 @@ export function plannedSetup({ setup }: WrittenDocument, customs: Customs): read
 }
 
 /** Checks the names of tasks that run before deployment, and the options that are given. */
-export function checkSetup(setup: readonly PlannedTask[], customs: Customs, registry: Registry): readonly Objection[] {
+export function checkSetup({ plan: { setup = [] }, customs, registry }: CheckContext): readonly Objection[] {
   const known = new Map([...registry.tasks, ...customs.tasks]);
   return setup.flatMap(({ task: name, options }, i) => {
     const task = known.get(name);

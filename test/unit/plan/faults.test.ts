@@ -146,7 +146,7 @@ test("a fault affects only the groups or links that it names", () => {
     { kind: "partition", atMs: 10_000, groups: [["validator-3"], ["validator-0", "validator-1"]] },
     { kind: "loss", atMs: 20_000, loss: 0.1, links: [["validator-2", "validator-4"]] },
   ];
-  const schedule = faultSchedule(plan, "chaos", v.parse(ChaosOptionsSchema, { faults }));
+  const schedule = faultSchedule(plan, v.parse(ChaosOptionsSchema, { faults }));
   assert.deepEqual(
     schedule.map(({ targets }) => targets),
     [
@@ -278,7 +278,7 @@ test("refuses impossible faults, and quotes the value and the limit", () => {
 test("derives schedules from the seed, with independent draws for each fault", () => {
   const schedule = (faults: object[], seed = "a") => {
     const { plan } = planned((c) => c.restart({ at }));
-    return faultSchedule({ ...plan, seed }, "chaos", v.parse(ChaosOptionsSchema, { faults }));
+    return faultSchedule({ ...plan, seed }, v.parse(ChaosOptionsSchema, { faults }));
   };
   const kill = { kind: "kill", minDelayMs: 20_000, maxDelayMs: 40_000 };
   const cut = { kind: "partition", everyMs: 50_000, forMs: 5_000 };
@@ -313,7 +313,7 @@ test("derives schedules from the seed, with independent draws for each fault", (
 test("skips nodes that haven't joined yet as targets, and leaves later random choices unchanged", () => {
   const schedule = (faults: object[], restart: object | null = null) => {
     const { plan } = planned((c) => c.restart({ at }));
-    return faultSchedule(plan, "chaos", v.parse(ChaosOptionsSchema, { restart, faults }));
+    return faultSchedule(plan, v.parse(ChaosOptionsSchema, { restart, faults }));
   };
   const whom = ({ targets }: { readonly targets: readonly string[] }) => targets;
   const join = { kind: "join", atMs: 150_000, targets: ["validator-4"] };
@@ -348,7 +348,7 @@ test("the same seed gives the same schedule, and all its targets are valid", () 
   const on = (deployer: string) => {
     const { plan } = planned(faults, { deployer });
     const chaos = plan.workloads.find(({ kind }) => kind === "chaos");
-    return faultSchedule(plan, "chaos", v.parse(ChaosOptionsSchema, chaos?.options));
+    return faultSchedule(plan, v.parse(ChaosOptionsSchema, chaos?.options));
   };
   const schedule = on("local");
   assert.deepEqual(on("sim"), schedule);
@@ -405,7 +405,7 @@ test("records in the plan which nodes join late", () => {
 test("lets a node join only once, even if the fault repeats", () => {
   const { plan } = planned((c) => c.join({ minDelay: "20s", maxDelay: "60s", targets: "validator-3" }));
   const chaos = plan.workloads.find(({ kind }) => kind === "chaos");
-  assert.equal(faultSchedule(plan, "chaos", v.parse(ChaosOptionsSchema, chaos?.options)).length, 1);
+  assert.equal(faultSchedule(plan, v.parse(ChaosOptionsSchema, chaos?.options)).length, 1);
 });
 
 test("warns only of wipes that destroy all copies of too many shares", () => {
