@@ -1,7 +1,4 @@
-/**
- * The only source of time and of waiting. Code that waits gets a clock: the system clock in `lib/host` or the virtual
- * clock of a simulation.
- */
+/** The only way to read the time or to sleep. It is either the system clock or a simulation's virtual clock. */
 export interface Clock {
   /** Milliseconds since an arbitrary origin. Never goes back. */
   now(): number;

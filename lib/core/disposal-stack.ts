@@ -1,7 +1,4 @@
-/**
- * Runs cleanup steps when an `await using` scope ends, the last one first. Replaces `AsyncDisposableStack`, which Node
- * 22 doesn't have.
- */
+/** Runs cleanup steps in reverse order when an `await using` scope ends. Node 22 lacks `AsyncDisposableStack`. */
 export class DisposalStack implements AsyncDisposable {
   readonly #steps: (() => void | Promise<void>)[] = [];
 

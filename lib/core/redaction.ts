@@ -47,8 +47,7 @@ export function redactor(secrets: readonly Uint8Array[]): <T>(value: T) => T {
 const SHORT = 4;
 
 /**
- * Returns a function that redacts secrets in all strings of a value, even if they are URL-encoded, base64-encoded or
- * split into lines.
+ * Returns a function that redacts secrets in any string, even if they are URL-encoded, in base64 or split into lines.
  */
 export function textRedactor(secrets: readonly string[]): <T>(value: T) => T {
   const parts = secrets.flatMap((secret) => [secret, ...secret.split(/\r?\n/).filter((line) => line.length >= 8)]);
@@ -59,7 +58,7 @@ export function textRedactor(secrets: readonly string[]): <T>(value: T) => T {
   });
   const patterns = [...new Set(forms)]
     .filter((form) => form.trim() !== "")
-    // Longest first: one may be part of another.
+    // Match the longest secret first, because one secret may contain another.
     .sort((a, b) => b.length - a.length)
     .map((form) => {
       const exact = form.replace(/[\\^$.*+?()[\]{}|/-]/g, "\\$&");

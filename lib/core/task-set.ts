@@ -1,7 +1,4 @@
-/**
- * Background tasks of a workload. Errors after the signal has aborted are ignored; any other error ends the whole
- * workload.
- */
+/** Tracks a workload's background tasks. Any error fails the workload, unless the signal has already aborted. */
 export class TaskSet {
   readonly #signal: AbortSignal;
   readonly #tasks = new Set<Promise<void>>();

@@ -66,10 +66,7 @@ export async function orAbort<T>(work: Promise<T>, signal: AbortSignal): Promise
   }
 }
 
-/**
- * The abort reason for the deadline's timer. It is a constant because an abort without a reason creates an error with a
- * stack trace each time.
- */
+/** A constant abort reason for the timer. Without one, each abort would create an error with a stack trace. */
 const OVER = "the work ended before its deadline";
 
 /**

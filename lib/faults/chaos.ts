@@ -69,7 +69,7 @@ export const chaos: WorkloadKind<ChaosOptions> = {
   create: ({ name, options }) => new ChaosWorkload(name, v.parse(ChaosOptionsSchema, options)),
 };
 
-/** Returns the paths of targets that depend on who made a block. */
+/** Returns the option paths of all `leaders()` targets. */
 function leaderTargets({ faults }: ChaosOptions): readonly string[] {
   return faults.flatMap(({ targets }, i) =>
     !Array.isArray(targets) && targets.pick === "leaders" ? [`options.faults.${i}.targets`] : [],
@@ -117,7 +117,7 @@ function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
   return [{ code: "NR-PLAN-DELAYS", path: "", message, hint }];
 }
 
-/** Finds wipes that together destroy all copies of so many shares that early blobs can't be recovered. */
+/** Warns if disk wipes destroy so many shares that blobs from early in the run can't be recovered. */
 function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
   const { da, expectations, workloads } = plan;
   const judged = expectations.find(({ kind }) => kind === "data-availability");

@@ -26,7 +26,7 @@ export function missingFor(
 ): readonly string[] | null {
   const { options, targets } = fault;
   const { joins, links } = kindOf(fault);
-  // Nodes that join late are supposed to be missing.
+  // The targets of a join fault are expected to be down until it runs.
   if (joins) return null;
   const runs = (name: string) => !stopped.has(name) && !toJoin.has(name);
   const missing = targets.filter((name) => !runs(name));
@@ -38,10 +38,7 @@ export function missingFor(
   return inUse ? null : missing;
 }
 
-/**
- * Returns why a fault is impossible in the network's current state: too few nodes would stay up, or two cuts would add
- * up.
- */
+/** Returns why a fault can't run now: too few nodes would stay up, or the network is already split. */
 export function whyUnfit(
   planned: PlannedFault,
   { open, stopped, toJoin }: NetworkThen,
@@ -60,7 +57,7 @@ export function whyUnfit(
     for (const node of nodes) if (!toJoin.has(node.name) && !largest.has(node)) down.add(node.name);
   }
   if (down.size > 0 && new Set([...down, ...planned.targets]).size > maxUnavailable) {
-    return `${[...down].join(" and ")} ${down.size === 1 ? "is" : "are"} down or still recovering, but at most ${maxUnavailable} may be`;
+    return `${[...down].join(" and ")} ${down.size === 1 ? "is" : "are"} down or still recovering, but at most ${maxUnavailable} may be unavailable`;
   }
   const total = stakeOf(nodes);
   const missing = new Set([...down, ...toJoin, ...planned.targets]);

@@ -12,9 +12,7 @@ import { absentAt, faultSchedule, joinTimes, type PlannedFault } from "./schedul
 export interface ForeseenFault extends PlannedFault {
   /** Why the run is certain to skip this fault. Absent if the fault may happen. */
   readonly skipped?: string;
-  /**
-   * Earlier faults that must have healed first, or the run skips this one. Their recovery time isn't known in advance.
-   */
+  /** Earlier faults that must heal first, or this one is skipped. Their recovery time isn't known in advance. */
   readonly ifHealed?: readonly string[];
 }
 
@@ -46,7 +44,7 @@ function foreseeFaults(
   for (const fault of schedule) {
     const timed = timesOf(fault, consensus.slotMs, timings);
     timings.set(fault.fault, timed);
-    // A fault that follows another one starts after that one has healed. So it may be one slot late, as in the run.
+    // A fault in a sequence waits for the previous one to heal, so allow one slot of delay, as the run does.
     const grace = fault.follows ? consensus.slotMs : 0;
     const span = spanMs(fault, consensus.slotMs);
     if (timed.from + span > durationMs + grace) {
@@ -104,10 +102,7 @@ function hasNoProcess(fault: PlannedFault): boolean {
   return kindOf(fault).takesDown === "stopped" && heldMs(fault.options) > 0;
 }
 
-/**
- * Assumes the worst case for targets that are chosen at run time: the node with the most stake that no other fault
- * affects.
- */
+/** Replaces each run-time target with the worst case: the node with the most stake that no other fault affects. */
 function atWorst(faults: readonly PlannedFault[], nodes: readonly PlannedNode[]): readonly PlannedFault[] {
   if (faults.every(({ targets }) => targets.length > 0)) return faults;
   const taken = new Set(faults.flatMap(({ targets }) => targets));
@@ -121,7 +116,7 @@ function atWorst(faults: readonly PlannedFault[], nodes: readonly PlannedNode[])
 /** Explains why a fault is skipped when too little of the drive is left. */
 export function tooLate(leftMs: number, spanMs: number): string {
   const left = formatDuration(Math.max(0, Math.round(leftMs)));
-  return `${left} of the drive are left, but recovery can take ${formatDuration(spanMs)}`;
+  return `only ${left} of the drive is left, but recovery can take ${formatDuration(spanMs)}`;
 }
 
 /** Returns true if the seed chose the time, not the scenario. */

@@ -20,10 +20,10 @@ export interface Field<Key extends string = string, Value = unknown> {
   read(call: string, value: unknown): Read<Json>;
 }
 
-/** The definitions of all options that authors can write, except for the times. */
+/** A field definition for each of a fault's options, except the shared timing options. */
 export type Fields<Written> = { readonly [Name in Exclude<keyof Written, keyof FaultTimes>]-?: Field };
 
-/** The type of these options as the plan stores them. */
+/** Derives the type of a fault's options in the plan from its field definitions. */
 export type OptionsOf<F> = PlannedTimes & {
   readonly [Name in keyof F as F[Name] extends Field<infer Key> ? Key : never]: F[Name] extends Field<
     string,

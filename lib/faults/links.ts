@@ -33,10 +33,7 @@ export function byPair(conditions: readonly LinkCondition[]): Pairs {
   return new Map(conditions.map((condition) => [`${condition.from}>${condition.to}`, condition]));
 }
 
-/**
- * Combines the conditions of simultaneous faults: delays add up, losses are independent, and the lowest bandwidth
- * applies.
- */
+/** Combines simultaneous faults: delays add up, losses are independent, and the lowest bandwidth applies. */
 export function combined(faults: Iterable<readonly LinkCondition[]>): readonly LinkCondition[] {
   const table = new Map<string, LinkCondition>();
   for (const condition of [...faults].flat()) {

@@ -18,8 +18,7 @@ export interface PlannedFault {
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
-   * Set for later faults in a sequence. This one starts `pauseMs` after the previous one is over, but never before
-   * `at`.
+   * Set if this fault is part of a sequence. It starts `pauseMs` after the previous one is over, but not before `at`.
    */
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }

@@ -3,13 +3,13 @@
  * checks this, so a run never finds out half-way.
  */
 export const CAPABILITIES = [
-  /** SIGTERM, then SIGKILL after 5 s, then a start with the same files and addresses. */
+  /** Stop a node (SIGTERM, then SIGKILL after 5 s), and start it again with the same files and addresses. */
   "node.restart",
-  /** Stop now, start later. */
+  /** Stop a node, and start it again later. */
   "node.stop",
-  /** SIGKILL. */
+  /** Kill a node with SIGKILL. */
   "node.kill",
-  /** Freeze and thaw all threads. */
+  /** Freeze a node's process, and resume it later. */
   "node.pause",
   /** Delete the state on disk while the node is stopped. */
   "disk.wipe",

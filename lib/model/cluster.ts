@@ -67,7 +67,7 @@ export interface NodeControl {
   /** Resumes a paused node. Does nothing to any other. `stop`, `kill` and `restart` resume the node themselves. */
   resume(name: string, signal?: AbortSignal): Promise<void>;
   /**
-   * Deletes the state on disk of a stopped node, but keeps its files and addresses. Rejects while the node is running.
+   * Deletes a stopped node's on-disk state, but keeps its configuration and addresses. Rejects if the node is running.
    */
   wipe(name: string, signal?: AbortSignal): Promise<void>;
   /**
@@ -75,10 +75,7 @@ export interface NodeControl {
    * has applied them. Nodes that start, restart, join or resume later apply them immediately.
    */
   setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void>;
-  /**
-   * Sets a node's clock ahead, or behind when negative; 0 corrects it. The offset survives restarts, as link conditions
-   * do.
-   */
+  /** Offsets a node's clock: positive is ahead, negative is behind, and 0 resets it. The offset survives restarts. */
   setClockOffset(name: string, offsetMs: number, signal?: AbortSignal): Promise<void>;
   /** Resumes paused nodes, clears all link conditions and resets all clocks. Stopped nodes stay stopped. */
   release(signal?: AbortSignal): Promise<void>;
@@ -120,9 +117,7 @@ export interface FilteredPeer {
   /** Packets that reached the filter. */
   readonly seen: number;
   readonly dropped: number;
-  /**
-   * Set only if the link has a bandwidth limit: its rate in kbit/s, the bytes sent, and how often packets were queued.
-   */
+  /** Set if the link has a bandwidth limit: its rate in kbit/s, the bytes sent, and how often packets were queued. */
   readonly line?: { readonly kbit: number; readonly bytes: number; readonly waited: number };
 }
 

@@ -12,7 +12,7 @@ import type { Plan } from "./plan.ts";
 import type { Wallet } from "./sign-ahead.ts";
 import type { Spawner } from "./spawner.ts";
 
-/** Everything that a deployer gets. It must reach the outside world only through these. */
+/** A deployer's dependencies. It must access the outside world only through them. */
 export interface DeployContext {
   readonly runId: string;
   readonly plan: Plan;
@@ -48,29 +48,19 @@ export interface FoundChain {
 export interface Deployment {
   /** Reserves addresses and everything else that must be known before files are rendered. */
   reserve(signal: AbortSignal): Promise<Binding>;
-  /**
-   * Returns the address at which nodes reach their host; call it after `reserve`. Absent if that is the loopback
-   * address.
-   */
+  /** Returns the address at which nodes reach their host. Valid after `reserve`; absent if it is loopback. */
   gateway?(): string;
   /** Overrides the services that the runner provides, for nodes that can't reach the runner's machine. */
   readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
-  /**
-   * Renders and delivers the files of all nodes, and starts the nodes concurrently. Doesn't wait for them to respond.
-   */
+  /** Writes all nodes' files and starts the nodes concurrently. Doesn't wait for them to respond. */
   deploy(binding: Binding, signal: AbortSignal): Promise<Cluster>;
-  /**
-   * Resolves if something external removes the nodes, for example when the Docker Engine stops. Such a run can't be
-   * judged.
-   */
+  /** Resolves if something external removes the nodes, such as a Docker shutdown. Such a run can't be judged. */
   readonly lost?: Promise<CodedError>;
   /** Describes the existing chain, once addresses are reserved. Only for networks that existed before the run. */
   found?(): FoundChain;
   /** Hands off the work that this process does for the nodes, so that they can keep running after it exits. */
   handOver?(): Promise<void>;
-  /**
-   * Removes everything that the run created, until two passes in a row find nothing. Returns what it couldn't remove.
-   */
+  /** Removes the run's resources, repeating until two passes in a row find none. Returns those it couldn't remove. */
   sweep(signal: AbortSignal): Promise<readonly Leftover[]>;
 }
 
@@ -100,10 +90,7 @@ export interface Deployer {
   readonly mostNodes?: number;
   /** Set when it enforces the plan's limits on memory and processor time. */
   readonly holdsLimits?: true;
-  /**
-   * Set if nodes run in pods. Plans then include Kubernetes settings, and the backend calls the node kind's `prepare`
-   * itself.
-   */
+  /** Set if nodes run in pods. Plans then have Kubernetes settings, and the backend calls `NodeKind.prepare` itself. */
   readonly hasPods?: true;
   /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
   readonly attaches?: true;

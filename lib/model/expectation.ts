@@ -6,7 +6,7 @@ import type { RunContext } from "./run-context.ts";
 import type { Judgement, Margin } from "./verdict.ts";
 import type { AttachMeans, Forecast, Objection } from "./workload.ts";
 
-/** Everything that a judgement may use: the recorded events and the plan, but nothing live. */
+/** The only input that a judgement may use: the plan and the recorded events, never the live network. */
 export interface Evidence {
   readonly plan: Plan;
   readonly events: readonly RunEvent[];
@@ -19,20 +19,16 @@ export interface Evidence {
   judgementOf(expectation: string): Judgement | undefined;
 }
 
-/**
- * A check of the run. Observing happens live and only adds events. Judging is pure, so a recorded run can be judged
- * again.
- */
+/** A check of the run. It may record events while the run is live. Judging is pure, so it can be repeated offline. */
 export interface Expectation {
   readonly name: string;
   /**
-   * Set to `false` if an overloaded or stalled machine can't cause this expectation to fail. Its failures then always
-   * count.
+   * Set to `false` if an overloaded or stalled machine can't make this expectation fail. Failures then always count.
    */
   readonly dependsOnPace?: boolean;
   /** Runs from the baseline to the end of the settle stage, until `ctx.signal` aborts. */
   observe?(ctx: RunContext): Promise<void>;
-  /** Runs at the end of the settle stage, while nodes still answer, to record what only they can show. */
+  /** Runs at the end of the settle stage, while the nodes are still up, to record data that requires querying them. */
   collect?(ctx: RunContext): Promise<void>;
   judge(evidence: Evidence): Judgement;
 }
@@ -65,10 +61,7 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
   readonly formerly?: Readonly<Record<string, Json>>;
-  /**
-   * Returns true if an option is a wall-clock duration, which profiles don't scale. @param path dotted path in the
-   * options
-   */
+  /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */
   isMachineTime?(options: PlannedPiece["options"], path: string): boolean;
   /** Returns the names of its numeric figures, which thresholds can limit. */
   figures(options: Options): readonly string[];
@@ -80,10 +73,7 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
    * @param nodeKind the metrics that the plan's nodes are known to have
    */
   object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: Pick<NodeKind, "metrics">): readonly Objection[];
-  /**
-   * Returns warnings about settings that are valid but may give misleading results. Their paths start at the plan's
-   * root.
-   */
+  /** Warns about valid settings that may give misleading results. Paths are relative to the plan's root. */
   warn?(
     options: Options,
     plan: Plan,

@@ -4,14 +4,14 @@ import type { RunningNode } from "./cluster.ts";
 /** A condition to poll for. Its result briefly describes what was observed. */
 export type Wait = Pick<WaitOptions<string>, "what" | "timeoutMs" | "intervalMs" | "look">;
 
-/** Returns the condition that these nodes have recovered. `backlogMs` extends the usual timeout. */
+/** Returns a condition that holds once these nodes have recovered. `backlogMs` extends the usual timeout. */
 export type Recovery = (nodes: readonly string[], backlogMs: number, signal: AbortSignal) => Wait;
 
 /** Checks whether nodes are healthy, based on their chain or, if they have none, on their kind's health checks. */
 export interface Health {
   /** The interval for polling a starting node, in ms. */
   readonly lookMs: number;
-  /** Follows every node until the signal aborts, and records when it answers and when it doesn't. */
+  /** Polls every node until the signal aborts, and records when each becomes reachable or unreachable. */
   follow(signal: AbortSignal): Promise<void>;
   /** Polls every running node one last time, so that the recorded events are up to date. */
   catchUp(signal: AbortSignal): Promise<void>;

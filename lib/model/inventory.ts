@@ -12,9 +12,7 @@ export interface InventoryItem {
 
 /** Records everything that a run creates outside its own process, with one item for each start of a process. */
 export interface Inventory {
-  /**
-   * Adds an item as soon as it has an id. `gone` must check the actual process, container or file, not a cached record.
-   */
+  /** Adds an item as soon as it has an id. `gone` must check the real resource, not a cached record. */
   add(item: InventoryItem, gone: () => Promise<boolean>): void;
   /** Notes that something outside the run removed this item. */
   removedByOthers(id: string): void;

@@ -19,7 +19,7 @@ export interface NodeRequest {
   /** The server to ask: the node's API, or its testing API on a port of its own. */
   readonly server: "api" | "testing";
   readonly method: "GET" | "POST";
-  /** Path and query. */
+  /** The URL's path and query string. */
   readonly path: string;
   /** JSON, as a string or encoded in UTF-8. */
   readonly body?: string | Uint8Array | undefined;
@@ -96,10 +96,7 @@ export interface NodeWallet {
  */
 export interface NodeClient {
   info(options?: CallOptions): Promise<ChainInfo>;
-  /**
-   * Returns header ids, newest first, including both ends, at most 512. The default range is from the tip down to the
-   * LIB.
-   */
+  /** Returns up to 512 header ids, newest first, including both ends. The range defaults to tip through LIB. */
   headers(range?: { from?: HeaderId; to?: HeaderId }, options?: CallOptions): Promise<readonly HeaderId[]>;
   /**
    * Returns a block of any branch, or null when the node doesn't have it. Genesis is not stored. Only embedded nodes
@@ -139,6 +136,6 @@ export interface NodeClient {
   impose?(conditions: NodeConditions, options?: CallOptions): Promise<void>;
   /** The client of a custom node kind. `kind` is that kind's name. */
   readonly own?: { readonly kind: string; readonly client: unknown };
-  /** Closes the connections. */
+  /** Closes all connections to the node. */
   close(): Promise<void>;
 }

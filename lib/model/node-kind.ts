@@ -9,7 +9,7 @@ import type { Objection } from "./workload.ts";
 
 /** A file that is delivered into a node's folder before the node starts. */
 export interface RenderedFile {
-  /** Relative to the node's folder. */
+  /** The file's path, relative to the node's folder. */
   readonly path: string;
   readonly content: string | Uint8Array;
 }
@@ -50,7 +50,7 @@ export interface BindContext {
 /** Files and command of a node's process. */
 export interface RenderedNode {
   readonly files: readonly RenderedFile[];
-  /** `self` is this program. */
+  /** The program to run. `self` means nomos-run itself. */
   readonly program: "self" | NodeProgram;
   /** Arguments. Paths are relative to the node's folder, which is the working directory. */
   readonly args: readonly string[];
@@ -96,7 +96,7 @@ export interface RenderRequest {
 
 /** Health checks for nodes without a blockchain. */
 export interface Service {
-  /** Returns what a node still lacks to be ready, or null when it is ready. Rejects when the node doesn't answer. */
+  /** Returns why a node isn't ready yet, or null if it is. Rejects if the node doesn't respond. */
   lacks(node: RunningNode, signal: AbortSignal): Promise<string | null>;
 }
 
@@ -115,7 +115,7 @@ export interface KeptWallets {
 /** A kind of node: how to configure it, start it and talk to it, and which chain it makes. */
 export interface NodeKind {
   readonly name: string;
-  /** Faults that its nodes should survive. */
+  /** The faults that nodes of this kind are expected to survive. */
   readonly capabilities: readonly Capability[];
   /** The faults that the nodes can apply to themselves if the backend can't inject them. */
   readonly applies?: readonly Capability[];
@@ -123,7 +123,7 @@ export interface NodeKind {
   readonly hasTestingApi?: false;
   /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
   readonly predictableMessageIds: boolean;
-  /** Names of its nodes' metrics; absent when only a running node can tell. */
+  /** The names of the metrics that its nodes export. Absent if they are only known at run time. */
   readonly metrics?: readonly string[];
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
@@ -172,12 +172,9 @@ export interface NodeKind {
   genesisId?(plan: Plan, binding: Binding): HeaderId;
   /** Returns the wallets that the nodes keep. Absent when clients have the wallets and sign themselves. */
   keptWallets?(plan: Plan): KeptWallets;
-  /** Returns the nodes' names by the leader key in their headers. Absent when headers don't show the leader. */
+  /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;
-  /**
-   * Returns what is wrong with a patch of a node's configuration, or null. Checks only what doesn't depend on
-   * addresses.
-   */
+  /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */
   checkPatch?(patch: Json): { readonly field: string; readonly message: string; readonly hint: string } | null;
   /**
    * Renders everything that one node needs to start. Called for every node when addresses are bound, and again before a

@@ -19,14 +19,14 @@ const role = v.picklist(["validator", "executor"]);
 export type Role = v.InferOutput<typeof role>;
 
 const plannedNode = v.object({
-  /** `validator-0 ...`, then `executor-0 ...`, on every backend. */
+  /** The node's name, such as `validator-0` or `executor-0`. It is the same on every backend. */
   name: v.string(),
   role,
   /** Position among all nodes, validators first. */
   index: count,
-  /** Value of its leader note. */
+  /** The node's stake, which is the value of its leader note. */
   stake: wholeFromOne,
-  /** Nodes that it dials or that dial it, according to the layout. */
+  /** The node's peers in the layout, whichever side opens the connection. */
   neighbours: v.array(v.string()),
   /** Set when a fault of the plan starts the node during the run, later than the others. */
   joinsLate: v.optional(v.literal(true)),
@@ -37,7 +37,7 @@ export type PlannedNode = v.InferOutput<typeof plannedNode>;
 
 /** Minimum memory of a container, in MiB. Docker refuses less. */
 export const LEAST_MEMORY_MIB = 6;
-/** Maximum memory, in MiB: a pebibyte, which no machine has. */
+/** The highest memory limit, in MiB. At one pebibyte, it is more than any machine has. */
 export const MOST_MEMORY_MIB = 2 ** 30;
 /** Minimum number of processors for a container. */
 export const LEAST_CPUS = 0.01;
@@ -48,10 +48,10 @@ const nodeLimits = v.object({
   /** Maximum number of processors that each node may use at a time. */
   cpus: v.optional(v.pipe(v.number(), v.minValue(LEAST_CPUS))),
 });
-/** Resource limits of each node. The backend decides about those that are absent. */
+/** The resource limits of each node. Omitted limits are left to the backend. */
 export type NodeLimits = v.InferOutput<typeof nodeLimits>;
 
-/** A probability or share above 0. */
+/** A number above 0 and at most 1, such as a probability. */
 export const fraction = v.pipe(v.number(), v.gtValue(0), v.maxValue(1));
 
 export const TIE_BREAKS = ["smaller-id", "first-seen"] as const;
@@ -76,7 +76,7 @@ const da = v.object({
 
 /** A workload or expectation with its resolved options. */
 const piece = v.object({
-  /** Name of its factory: `transactions`, `data-availability`, `chaos`, `liveness` or a custom one. */
+  /** The name of its kind, such as `transactions`, `chaos` or `liveness`. */
   kind: v.string(),
   /** Name in reports and in `--set`. Unique within the plan. */
   name: v.string(),
@@ -103,7 +103,7 @@ const observability = v.object({
   metricsQueryUrl: v.optional(v.string()),
   /** Full URL that nodes push OTLP metrics to over HTTP. */
   metricsOtlpIngestUrl: v.optional(v.string()),
-  /** Only displayed, never queried. */
+  /** The URL of Grafana. It is only displayed, never queried. */
   grafanaUrl: v.optional(v.string()),
 });
 export const OBSERVABILITY_URLS = v.keyof(observability).options;
@@ -142,7 +142,7 @@ export const PlanSchema = v.object({
   /** Tasks that run before deployment, in order. */
   setup: v.optional(v.array(plannedTask)),
   observability: v.optional(observability),
-  /** Only for a backend with pods. */
+  /** The pod settings. Present only if the backend runs nodes in pods. */
   kubernetes: v.optional(KubernetesSchema),
 });
 

@@ -1,7 +1,7 @@
-/** One value of a series. */
+/** One sample of a Prometheus time series. */
 export interface PrometheusSample {
   readonly labels: Readonly<Record<string, string>>;
-  /** In ms since 1970. */
+  /** The sample's Unix timestamp, in ms. */
   readonly time: number;
   readonly value: number;
 }

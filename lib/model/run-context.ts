@@ -10,7 +10,7 @@ import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
 import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 
-/** A workload's or expectation's access to the run. */
+/** The interface through which workloads and expectations access the run. */
 export interface RunContext {
   readonly plan: Plan;
   readonly nodeKind: NodeKind;

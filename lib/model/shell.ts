@@ -5,20 +5,20 @@ import type { Readable, Writable } from "node:stream";
  * of this package don't have.
  */
 
-/** Result of a command. Also an error, because a command that fails rejects with it. */
+/** The result of a command. It extends Error, because a failed command rejects with it. */
 export interface CommandResult extends Error {
   readonly stdout: string;
   readonly stderr: string;
-  /** Both outputs, in the order in which they arrived. */
+  /** The command's stdout and stderr, interleaved in order of arrival. */
   readonly stdall: string;
-  /** Null when a signal ended it. */
+  /** Null if the command was killed by a signal. */
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
   /** Duration in ms. */
   readonly duration: number;
   /** True if its exit code was 0. */
   readonly ok: boolean;
-  /** Returns its stdout. */
+  /** Returns the command's stdout. */
   text(encoding?: BufferEncoding): string;
   /** Parses its stdout as JSON. */
   json(): unknown;
@@ -37,11 +37,11 @@ export interface Command extends Promise<CommandResult> {
   readonly stdout: Readable;
   readonly stderr: Readable;
   readonly exitCode: Promise<number | null>;
-  /** Keeps it from rejecting when the command fails. */
+  /** Makes the promise resolve even if the command fails. */
   nothrow(on?: boolean): this;
   /** Hides the command and its output. */
   quiet(on?: boolean): this;
-  /** Ends the command after this time, in ms or as text such as "30s". */
+  /** Kills the command after this timeout, given in ms or as text such as "30s". */
   timeout(after: number | `${number}ms` | `${number}s` | `${number}m`, signal?: NodeJS.Signals): this;
   /**
    * Ends the command and everything that it started.
@@ -63,18 +63,18 @@ export interface Command extends Promise<CommandResult> {
 
 /** Options for running commands. */
 export interface CommandOptions {
-  /** Working folder. */
+  /** The command's working directory. */
   readonly cwd?: string;
   /** The whole environment; nothing else is inherited. */
   readonly env?: Readonly<Record<string, string | undefined>>;
-  /** Input for stdin. */
+  /** The data to write to the command's stdin. */
   readonly input?: string | Buffer | Readable | Command | CommandResult;
-  /** Keeps commands from rejecting when they fail. */
+  /** If true, failed commands resolve instead of rejecting. */
   readonly nothrow?: boolean;
   readonly quiet?: boolean;
-  /** Ends commands after this time, in ms or as text such as "30s". */
+  /** Kills commands after this timeout, given in ms or as text such as "30s". */
   readonly timeout?: number | `${number}ms` | `${number}s` | `${number}m`;
-  /** Replaces the newline between lines. */
+  /** The line separator; a newline by default. */
   readonly delimiter?: string | RegExp;
 }
 

@@ -2,13 +2,10 @@ import type { EncodedTx } from "../chain/encoded-tx.ts";
 import type { NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
 import type { WalletKeys } from "../chain/wallet.ts";
 
-/**
- * A wallet of the genesis. Its key derives from the run's public seed, so it isn't secret, except for keys passed to
- * `attach`.
- */
+/** A genesis wallet. Its key is derived from the public seed, so it is only secret if it was passed to `attach`. */
 export interface Wallet extends WalletKeys {
   readonly index: number;
-  /** `wallet-user-0 ...` */
+  /** A display name, such as `wallet-user-0`. */
   readonly label: string;
   readonly pk: NotePublicKey;
   /** The wallet's note in the genesis block. */
@@ -43,6 +40,6 @@ export interface SignAhead {
   readonly waiting: number;
   /** Aborts with a CodedError when signing ends unexpectedly. */
   readonly failed: AbortSignal;
-  /** Ends the thread. */
+  /** Terminates the signing thread. */
   close(): Promise<void>;
 }

@@ -7,9 +7,7 @@ export interface SpawnSpec {
   readonly command: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  /**
-   * The whole environment, since nothing is inherited. The spawner adds the variables that mark the run's processes.
-   */
+  /** The complete environment; nothing is inherited. The spawner adds variables that tag the run's processes. */
   readonly env: Readonly<Record<string, string>>;
   /** Standard output and error are appended here. */
   readonly logFile: string;

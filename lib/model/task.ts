@@ -5,7 +5,7 @@ import type { Shell } from "./shell.ts";
 export interface TaskOption {
   /** A one-line description, shown in listings. */
   readonly summary: string;
-  /** Value when nobody sets the option. An option without a default may be omitted; its value is then undefined. */
+  /** The value to use if the option isn't set. Without a default, an omitted option is undefined. */
   readonly default?: string;
   /** Environment variable that sets it when the caller doesn't. */
   readonly variable?: string;
@@ -74,19 +74,13 @@ export interface TaskContext<Option extends string = string, Output extends stri
   pack(tar: string, folder: string, names: readonly string[]): Promise<void>;
 }
 
-/**
- * A piece of work that creates outputs. It is skipped when the outputs exist and nothing that they depend on has
- * changed.
- */
+/** A build step that creates outputs. It is skipped if they exist and none of its inputs has changed. */
 export interface Task {
   readonly name: string;
   /** A one-line description, shown in listings. */
   readonly description: string;
   readonly options: Readonly<Record<string, TaskOption>>;
-  /**
-   * The secret values that a scenario passed, keyed by option name and by the placeholder that stands for them in the
-   * plan.
-   */
+  /** The secret values that a scenario passed, keyed by option name and their placeholder in the plan. */
   readonly handed: Map<string, string>;
   /** Names of tasks that must run first. */
   readonly needs: readonly string[];

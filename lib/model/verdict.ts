@@ -25,7 +25,7 @@ export interface Judgement {
   readonly findings: readonly string[];
 }
 
-/** The part of a run's history that explains a figure. */
+/** The section of a run's history in which to look for the cause of a figure. */
 export type Topic =
   | "slow-transactions"
   | "lost-transactions"

@@ -18,10 +18,7 @@ export interface Objection {
   readonly hint: string;
 }
 
-/**
- * Expected behaviour of a run, computed once for all checks of the plan. Everything about blocks is 0 when nodes have
- * no blockchain.
- */
+/** The predicted behaviour of a run, shared by all plan checks. Block figures are 0 if there is no blockchain. */
 export interface Forecast {
   /** Probability that a slot extends the chain when all nodes are up. */
   readonly p: number;
@@ -42,7 +39,7 @@ export interface Forecast {
   readonly naturalConflict: number;
 }
 
-/** A workload, as the run uses it. */
+/** The interface through which a run starts and settles a workload. */
 export interface Workload {
   readonly name: string;
   /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
@@ -54,10 +51,10 @@ export interface Workload {
   settle?(ctx: RunContext): Promise<void>;
 }
 
-/** A node before its peers are known. */
+/** A planned node before the layout has assigned its peers. */
 export type RosterEntry = Omit<PlannedNode, "neighbours" | "joinsLate">;
 
-/** A plan's network as `build()` knows it. */
+/** The parts of the network that are known when `build()` runs. */
 export interface WrittenNetwork {
   readonly nodes: readonly RosterEntry[];
   /** Number of wallets. */
@@ -85,10 +82,7 @@ export interface WorkloadKind<Options = unknown> {
   readonly kind: string;
   /** Schema of its options, with their defaults. All functions get options that it has checked. */
   readonly options: v.GenericSchema<unknown, Options>;
-  /**
-   * Describes how the workload controls nodes, such as `chaos adds faults`. If set, the plan needs
-   * `enableNodeControl()`.
-   */
+  /** If set, the plan needs `enableNodeControl()`. The text gives the reason, such as `chaos adds faults`. */
   readonly controlsNodes?: string;
   /** Paths in the plan that `checkWritten` relies on. It is skipped if a value there was refused. */
   readonly reads: readonly string[];

@@ -13,9 +13,7 @@ export const MIN_RUN_SLOTS = 2;
 
 /** The maximum number of peer links, which is enough for a full mesh of 1,000 nodes. */
 export const MAX_LINKS = 500_000;
-/**
- * The maximum number of judged slots (55 hours of 2 s slots). It is capped because limits are computed slot by slot.
- */
+/** The maximum number of judged slots (55 hours of 2 s slots), because limits are computed slot by slot. */
 export const MAX_WINDOW_SLOTS = 100_000;
 /** The minimum fraction of slots that must be expected to have a block. */
 export const MIN_OCCUPANCY = 0.001;

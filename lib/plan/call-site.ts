@@ -14,15 +14,12 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   return place && `${place.path}:${place.line}`;
 }
 
-/**
- * Yields the locations in a stack trace, innermost first. Node's modules and the bundled program appear under their own
- * names.
- */
+/** Yields the file and line of each frame in a stack trace, innermost first. */
 export function* placesIn(stack: string): Generator<{ readonly path: string; readonly line: string }> {
   for (const [, place = "", line = ""] of stack.matchAll(FRAME)) yield { path: pathOf(place), line };
 }
 
-/** Returns a module's path. Loaders name modules by URL, and may add a query to distinguish versions. */
+/** Converts a module URL to a path. Drops the query string, which loaders add to tell versions apart. */
 function pathOf(place: string): string {
   if (!place.startsWith("file:")) return place;
   const url = new URL(place);

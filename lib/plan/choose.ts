@@ -9,7 +9,7 @@ import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenPlan } from "./written.ts";
 
-/** One `--set path=value`. */
+/** A parsed `--set path=value` flag. */
 export interface SetField {
   /** Dotted path of a field, as `plan --json` shows it. */
   readonly path: string;
@@ -123,20 +123,14 @@ function kindOfProgram({ settings, environment: { from }, registry, sources }: I
   return logos === undefined ? "nomos" : "logos";
 }
 
-/**
- * The real node's parameters, except that the smaller block id wins ties. Only that rule guarantees that healthy nodes
- * agree.
- */
+/** The real node's parameters, except for the tie-break: only "smaller-id" guarantees that healthy nodes agree. */
 const DEFAULT_CONSENSUS: Consensus = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" };
 
 export function defaultConsensus({ consensus }: Pick<NodeKind, "consensus">): Consensus {
   return consensus ?? DEFAULT_CONSENSUS;
 }
 
-/**
- * The profile `fast`. It raises k, because with k 10 and such short slots, one stall of the machine could outlast
- * finality.
- */
+/** The profile `fast` raises k as well: with such short slots and k 10, one machine stall could outlast finality. */
 export const FAST_CONSENSUS = { slotMs: 250, k: 40 } as const;
 
 export interface ResolvedConsensus {

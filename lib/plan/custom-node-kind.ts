@@ -24,7 +24,6 @@ export const CUSTOM_CAPABILITIES = [
 ] as const;
 export type CustomCapability = (typeof CUSTOM_CAPABILITIES)[number];
 
-/** Timeout of a health check. */
 const HEALTH_TIMEOUT_MS = 2_000;
 
 /** The files and the command that start a custom node. */
@@ -78,7 +77,7 @@ export interface CustomNodeKind<Client = unknown> {
   metrics?(client: Client, options: CallOptions): Promise<string>;
 }
 
-/** A custom node kind that can return the client of a node. */
+/** A custom node kind with a helper that returns a node's typed client. */
 export type DefinedNodeKind<Client> = CustomNodeKind<Client> & {
   /** Returns the client of a running node. @throws CodedError NR-NODE-KIND if it is stopped or of another kind */
   client(node: Node): Client;

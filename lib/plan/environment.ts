@@ -6,9 +6,9 @@ import { shown as quoted } from "./shown.ts";
 
 interface Definition<Value = unknown> {
   readonly name: string;
-  /** One line for the command `env`. */
+  /** The description that `nomos-run env` prints. */
   readonly meaning: string;
-  /** Describes a valid value, in words that follow "must be". */
+  /** Describes a valid value. It completes the sentence "It must be ...". */
   readonly form: string;
   /** True if `0` is an ordinary value. Otherwise it means off, just like an empty string or `false`. */
   readonly zeroCounts?: boolean;
@@ -16,7 +16,7 @@ interface Definition<Value = unknown> {
   parse(text: string): Value | undefined;
 }
 
-/** Defines a variable whose text is its value. */
+/** Defines a variable that is used as is, without parsing. */
 function text(name: string, form: string, meaning: string): Definition<string> {
   return { name, meaning, form, parse: (value) => value };
 }
@@ -38,7 +38,7 @@ function url(name: string, meaning: string): Definition<string> {
   return { name, meaning, form: "an http or https URL", parse: httpUrl };
 }
 
-/** All variables that are read, by the names of their values. Flags override them, and they override the scenario file. */
+/** All supported environment variables. They override the scenario file, and flags override them. */
 const VARIABLES = {
   slotMs: {
     name: "CONSENSUS_SLOT_TIME",
@@ -225,7 +225,7 @@ type EnvironmentValues = {
   readonly [Key in EnvironmentKey]: NonNullable<ReturnType<(typeof VARIABLES)[Key]["parse"]>>;
 };
 
-/** The values that are set, with the variables that set them. */
+/** The settings that were read from environment variables, and which variable set each one. */
 export interface Environment {
   readonly values: Partial<EnvironmentValues>;
   /** The name of the variable, or of its alias, that set each value. */
@@ -326,13 +326,13 @@ function whole(value: number): number | undefined {
   return Number.isSafeInteger(value) ? value : undefined;
 }
 
-/** Returns whole milliseconds, ignoring rounding errors: 0.3 s is 300.00000000000006 ms. */
+/** Rounds away floating-point error (0.3 s is 300.00000000000006 ms). Returns undefined for real fractions. */
 function wholeMs(ms: number): number | undefined {
   const rounded = Math.round(ms);
   return rounded >= 1 && Math.abs(ms - rounded) < 1e-6 ? rounded : undefined;
 }
 
-/** Accepts http and https URLs without user, password and token, because they are printed and recorded. */
+/** Accepts only http and https URLs without credentials, because these URLs are printed and recorded. */
 export function httpUrl(text: string): string | undefined {
   const { protocol = "" } = URL.parse(text) ?? {};
   return /^https?:$/.test(protocol) && withoutUrlPasswords(text) === text ? text : undefined;

@@ -7,22 +7,18 @@ import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./pieces.ts";
 import { stakeOf } from "./topology.ts";
 
-/**
- * The last message needs two blocks besides the k for finality: one to include it, and one in case a reorg drops it.
- */
+/** Besides k blocks for finality, the last message needs one to include it and a spare in case of a reorg. */
 const INCLUSION_BLOCKS = 2;
 /** Safety margin in standard deviations: about one run in 500 needs longer. */
 const SETTLE_DEVIATIONS = 3;
-/** The window opens in the middle of a slot, so it has one whole slot fewer. */
+/** The judged window opens in the middle of a slot, so that partial slot doesn't count. */
 const SPLIT_SLOTS = 1;
 
 /** The part of a node kind that determines how often blocks are made. */
 export type Occupancy = Pick<NodeKind, "occupancy">;
 type Expectations = Pick<Registry, "expectations">;
 
-/**
- * Forecasts a run of the plan with all nodes up. Limits for the pace of the chain use the plan's error probabilities.
- */
+/** Predicts how a run behaves with all nodes up. The liveness limits use the plan's error probabilities. */
 export function forecast(
   plan: Plan,
   nodeKind: Pick<NodeKind, "occupancy" | "service">,
@@ -86,12 +82,12 @@ export function settleSlots(k: number, p: number): number {
   return Math.ceil((blocks + SETTLE_DEVIATIONS * Math.sqrt(blocks * (1 - p))) / p);
 }
 
-/** Returns the shortest drive in which liveness can be judged, in ms as the plan counts them. */
+/** Returns the shortest drive that is long enough to judge liveness, in ms after profile scaling. */
 export function shortestRunMs(plan: Plan, forecast: Forecast): number {
   return runMs(forecast.shortestWindowSlots, plan, forecast);
 }
 
-/** Returns the length of the drive for a window of this many slots. */
+/** Returns the drive duration, in ms, that gives a judged window of this many slots. */
 export function runMs(slots: number, plan: Plan, { driveSlots, windowSlots }: Forecast): number {
   return Math.max(0, slots - (windowSlots - driveSlots)) * plan.consensus.slotMs;
 }
@@ -101,13 +97,13 @@ export function blockIntervalMs(plan: Plan, nodeKind: Occupancy): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
-/** Returns the parameters of the network that determine how often it forks naturally, except for the run's length. */
+/** Returns the network parameters that determine how often a healthy chain forks. */
 export function healthyNetwork(plan: Plan, nodeKind: Occupancy): Omit<HealthyNetwork, "slots"> {
   const { nodes } = plan.topology;
   return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak: plan.consensus.tieBreak };
 }
 
-/** Returns the probability that a slot extends a chain that only these nodes build on. */
+/** Returns the probability of a new block per slot if only these nodes build on the chain. */
 export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: Occupancy): number {
   const stakes = nodes.map(({ stake }) => stake);
   return nodeKind.occupancy(plan.consensus, stakes, stakeOf(plan.topology.nodes));

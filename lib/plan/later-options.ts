@@ -8,7 +8,7 @@ import { shown } from "./shown.ts";
 import { Sources } from "./sources.ts";
 import type { JsonObject } from "./written.ts";
 
-/** Fills in options that didn't exist yet when a plan was recorded. Plans from this version are unchanged. */
+/** Adds the options that didn't exist yet when a plan was recorded. Returns current plans unchanged. */
 export function withLaterOptions(plan: Plan, registry: Kinds): Plan {
   return {
     ...plan,

@@ -18,12 +18,12 @@ export const lockEnvironment = v.object({
   /** Digests of container images, by the requested name. */
   images: v.optional(v.record(v.string(), v.string())),
 });
-/** Facts about a run that are not part of its plan. */
+/** Metadata about a run that isn't part of its plan. */
 export type LockEnvironment = v.InferOutput<typeof lockEnvironment>;
 
 const lockSchema = v.object({ plan: v.unknown(), digest: v.string(), environment: lockEnvironment });
 
-/** `plan.lock.json`: the plan, the digest of its canonical JSON and, outside the digest, facts about the run. */
+/** The content of `plan.lock.json`. The digest covers the plan's canonical JSON, but not the environment. */
 export interface PlanLock {
   readonly plan: Plan;
   readonly digest: string;

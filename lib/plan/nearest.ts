@@ -14,7 +14,7 @@ export function nearest(written: string, candidates: readonly string[]): string 
   return closest(written, [...(written.length >= SHORTEST_PART && whole.length > 0 ? whole : candidates)]);
 }
 
-/** Returns the nearest candidate, or undefined if it is too different to be what the writer meant. */
+/** Returns the closest candidate, or undefined if the input is too different from it to be a typo. */
 export function meant(written: string, candidates: readonly string[]): string | undefined {
   if (candidates.length === 0) return undefined;
   const candidate = nearest(written, candidates);

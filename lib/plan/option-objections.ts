@@ -13,7 +13,7 @@ export function optionObjections(schema: v.GenericSchema, options: unknown, path
   });
 }
 
-/** Type names, phrased to follow "must be". */
+/** User-friendly type names, which complete "must be ...". */
 const TYPES: Readonly<Record<string, string>> = {
   number: "a number",
   string: "text",
@@ -29,7 +29,7 @@ const BOUNDS: Readonly<Record<string, string>> = {
   lt_value: "below",
 };
 
-/** Describes the requirement that was not met, in words that follow "must be". */
+/** Describes the violated requirement, as text that completes "must be ...". */
 export function wanted(issue: v.BaseIssue<unknown>): string {
   if (issue.type in BOUNDS) return `${BOUNDS[issue.type]} ${String(issue.requirement)}`;
   switch (issue.type) {

@@ -30,7 +30,7 @@ export class PieceResolver {
     return document.workloads.map((written) => this.#scaled("workloads", this.#withDefaults("workloads", written)));
   }
 
-  /** Returns the default expectations, those that workloads add and the scenario's, minus those that it switches off. */
+  /** Merges the default, workload and scenario expectations, and removes those that are switched off. */
   expectations(document: WrittenDocument, workloads: readonly PlannedPiece[], hasChain: boolean): PlannedPiece[] {
     const pieces = defaultExpectations(document, workloads, hasChain, this.#kinds);
     const refuse = (path: string, message: string, hint: string) =>
@@ -83,7 +83,7 @@ export class PieceResolver {
   }
 }
 
-/** Returns the expectations that a plan gets without asking for them, by name. */
+/** Returns the expectations that are added to a plan automatically, keyed by name. */
 function defaultExpectations(
   { nodeControl }: WrittenDocument,
   workloads: readonly PlannedPiece[],

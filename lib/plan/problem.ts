@@ -19,7 +19,7 @@ export function within(path: string, objections: readonly Objection[] = []): Obj
   return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
 }
 
-/** The usable parts of a plan that `build()` refused. */
+/** What remains usable of a plan after `build()` refused it. */
 export interface RefusedDraft {
   /** The plan without the refused values. */
   readonly written: WrittenPlan;
@@ -47,7 +47,7 @@ export class RefusedPlan extends CodedError {
   }
 }
 
-/** Merges several refusals into one that has each problem once. @param refused at least one */
+/** Merges one or more refusals into a single one, without duplicate problems. */
 export function allRefused(refused: readonly RefusedPlan[]): RefusedPlan {
   const whats = [...new Set(refused.map(({ what }) => what))];
   const problems = new Map(refused.flatMap((one) => one.problems.map((problem) => [problemText(problem), problem])));
@@ -79,7 +79,7 @@ export class WrongParts {
     this.#paths.add(path);
   }
 
-  /** Returns true if no problem is known in these parts or in anything that contains them. */
+  /** Returns true if none of these parts, their ancestors or their descendants has a known problem. */
   sound(...parts: readonly string[]): boolean {
     return parts.every((part) => [...this.#paths].every((wrong) => !isWithin(wrong, part) && !isWithin(part, wrong)));
   }

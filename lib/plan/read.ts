@@ -66,7 +66,7 @@ export function readUrl(call: string, value: unknown): Read<string> {
   return refusal(message, "Remove the user and password from the URL.", "NR-PLAN-URL");
 }
 
-/** Reads a value that JSON can store unchanged. */
+/** Reads a value that survives a JSON round trip unchanged. */
 export function readJson(call: string, value: unknown): Read<Json> {
   const problem = nonJsonPart(value, "", new Set());
   if (problem === undefined) return { value: structuredClone(value) as Json };

@@ -42,7 +42,7 @@ export interface ResolvedPlan {
   readonly capabilities: readonly CapabilityRow[];
   /** The scenario's durations before the profile scaled them, in ms, by path. Excludes those set by flags. */
   readonly writtenMs: ReadonlyMap<string, number>;
-  /** The origin of each part: `file:line`, a flag or a variable. */
+  /** Maps each part of the plan to the `file:line`, flag or variable that set it. */
   readonly sources: Sources;
 }
 
@@ -66,7 +66,7 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   if (!refused.draft) return refused;
   const { written, wrong } = refused.draft;
   const { problems } = examine(written, settings, registry, new WrongParts(wrong));
-  // The file's own tasks are not loaded yet, so they would be reported as unknown.
+  // The scenario file's custom tasks aren't loaded yet, so they would be reported as unknown.
   const certain = problems.filter(({ code }) => code !== "NR-TASK-UNKNOWN");
   const more = certain.filter(({ code, at }) => !refused.problems.some((one) => one.code === code && one.at === at));
   return new RefusedPlan(refused.what, [...refused.problems, ...more], refused.draft);

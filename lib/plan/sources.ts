@@ -13,7 +13,7 @@ export class Sources {
 
   /** Records that a flag or variable set the part at `path`. The last call wins. */
   override(path: string, by: string): void {
-    // A task's options may be secret, but this text is printed.
+    // Drop the value of a task option: it may be secret, and this text is printed.
     this.#overrides.set(path, path.startsWith("setup.") ? by.replace(/=.*/s, "") : by);
   }
 

@@ -36,7 +36,7 @@ function checkedPart<T>(task: string, part: keyof typeof PARTS, value: T, at: st
   throw new CodedError("NR-PLAN-VALUE", `task(${shown(task)}): ${wrong}`, { hint: `${part} must be ${form}.`, at });
 }
 
-/** Returns why a value is invalid, phrased to follow "it". An exception in the option's check also makes it invalid. */
+/** Returns why a value is invalid, as text that completes "it ...". A check that throws also rejects the value. */
 export function objection(option: TaskOption, value: string): string | undefined {
   try {
     return option.check?.(value);
@@ -48,7 +48,7 @@ export function objection(option: TaskOption, value: string): string | undefined
 /** A value, or a function that derives it from the task's options. */
 type Given<T, Option extends string = string> = T | ((given: TaskGiven<Option>) => T);
 
-/** The definition of a task by its author. */
+/** The definition that is passed to `task()`. */
 export interface TaskDefinition<Option extends string = string, Output extends string = string> {
   /** One line for `task --list`. */
   readonly description: string;

@@ -84,7 +84,7 @@ export interface WrittenDocument {
 /** A global symbol, so that plans from another copy of this module are recognised. */
 const WRITTEN = Symbol.for("nomos-run.written-plan");
 
-/** Also a global symbol, so that other copies of this module recognise it. */
+/** The key of a plan's refusal. It is a global symbol, so that other copies of this module can read it. */
 const REFUSED = Symbol.for("nomos-run.refused-plan");
 
 /** The result of `build()`, which scenario files export. Everything except `customs` can be serialised. */

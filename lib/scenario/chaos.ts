@@ -36,7 +36,7 @@ export interface RestartOptions {
   readonly includeExecutors?: boolean;
 }
 
-/** The key of each of these options in the plan. */
+/** Maps each restart option to its key in the plan. */
 const RESTART_KEYS = {
   minDelay: "minDelayMs",
   maxDelay: "maxDelayMs",

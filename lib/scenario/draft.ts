@@ -18,7 +18,7 @@ import { CallLog, Part, type Site } from "./part.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** The document while builder calls can still change it. */
+/** A mutable version of the document, which builder calls fill in. */
 interface DraftDocument extends Mutable<WrittenDocument> {
   topology: Mutable<WrittenDocument["topology"]>;
   workloads: DraftPiece[];
@@ -57,7 +57,7 @@ export class Draft {
     };
   }
 
-  /** Returns the part at `path`, as the call at `at` sets it. */
+  /** Returns a handle through which the builder call at `at` sets the part at `path`. */
   part(path: string, at: Site): Part {
     return new Part(this.log, path, at);
   }

@@ -42,7 +42,7 @@ export interface KubernetesOptions {
 }
 
 const CALL = "withKubernetes";
-/** Options that the plan stores as written. The others are converted to MiB or ms. */
+/** The options that are stored unchanged. The others are converted to MiB or ms. */
 const PLAIN = Object.keys(KUBERNETES_DEFAULTS).filter((key) => !/^requests$|MiB$|Ms$/.test(key));
 const OPTIONS = [...PLAIN, "requests", "storage", "grace", "timeout"];
 

@@ -56,7 +56,7 @@ export class Part {
     return read.value;
   }
 
-  /** Takes a value for the child `key` and stores it in `target`, unless it was refused. */
+  /** Stores a value in `target[key]` and records the call's line. Records the problem instead if it was refused. */
   set<Target, Key extends keyof Target & (string | number)>(target: Target, key: Key, read: Read<Target[Key]>): void {
     const value = this.child(key).take(read);
     if (value !== undefined) target[key] = value;

@@ -9,7 +9,7 @@ import type { Draft, DraftPiece } from "./draft.ts";
 import type { Part, Site } from "./part.ts";
 import type { ScenarioBuilder } from "./scenario.ts";
 
-/** The common part of the builders of all built-in workloads. */
+/** The base class of the builders for built-in workloads. */
 export class WorkloadBuilder {
   /** @internal */
   protected readonly draft: Draft;
@@ -66,7 +66,7 @@ interface Rule {
   readonly pipe?: readonly object[];
 }
 
-/** Returns all rules of a schema, without the layers for defaults and null. */
+/** Flattens a schema into its rules, unwrapping `optional` and `nullable`. */
 function rulesOf(schema: object): readonly Rule[] {
   const rule = schema as Rule;
   if (rule.wrapped) return rulesOf(rule.wrapped);

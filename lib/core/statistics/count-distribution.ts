@@ -53,10 +53,7 @@ export class CountDistribution {
     return Math.min(sum, 1);
   }
 
-  /**
-   * Returns the largest `c` with P(count < c) <= `alpha`. A count below it is a false alarm with at most that
-   * probability.
-   */
+  /** Returns the largest `c` with P(count < c) <= `alpha`, i.e. a lower limit with a false-alarm rate of `alpha`. */
   lowerQuantile(alpha: number): number {
     let sum = 0;
     for (let i = 0; i < this.#width; i++) {

@@ -13,10 +13,7 @@ export function emptyRunLongerThan(success: readonly number[], longest: number):
   return runLongerThan(failureLogs(success), success, longest);
 }
 
-/**
- * Returns the smallest `g` with P(some run of more than `g` failures in a row) <= `alpha`, at most the number of
- * trials.
- */
+/** Returns the smallest `g` with P(more than `g` failures in a row) <= `alpha`, capped at the number of trials. */
 export function longestEmptyRun(success: readonly number[], alpha: number): number {
   const logs = failureLogs(success);
   const allowed = (longest: number) => runLongerThan(logs, success, longest) <= alpha;
@@ -34,10 +31,7 @@ export function longestEmptyRun(success: readonly number[], alpha: number): numb
   return enough;
 }
 
-/**
- * A finite substitute for log(0), for trials that never fail. Its exponential is practically 0, but differences stay
- * finite.
- */
+/** Stands in for log(0) if a trial never fails. Its exponential is practically 0, but differences stay finite. */
 const NEVER = -690;
 
 /** logs[t]: logarithm of P(the first t trials all fail). */

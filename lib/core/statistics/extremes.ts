@@ -1,6 +1,4 @@
-/**
- * Returns the largest value, or `least` if the list is empty. `Math.max(...values)` overflows the stack for long lists.
- */
+/** Returns the largest value, or `least` for an empty list. Unlike `Math.max(...values)`, it handles long lists. */
 export function largest(values: Iterable<number>, least = Number.NEGATIVE_INFINITY): number {
   let most = least;
   for (const value of values) if (value > most) most = value;

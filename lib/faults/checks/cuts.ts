@@ -14,10 +14,7 @@ import { heldMs } from "./faults.ts";
 
 type Sides = readonly (readonly PlannedNode[])[];
 
-/**
- * How long a node may take to stop, start and respond, in ms. It allows for a busy machine, and profiles don't scale
- * it.
- */
+/** How long a node may take to restart and respond on a busy machine, in ms. Profiles don't scale it. */
 export const RETURN_MS = 3_000;
 /** Messages list the size of each side only if a split has at most this many sides. */
 const COUNTED_SIDES = 6;

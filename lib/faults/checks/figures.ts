@@ -72,7 +72,7 @@ function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Pla
   return [{ code, path: "", message, hint }];
 }
 
-/** Checks that the links that a fault names exist. */
+/** Checks that every link named by a fault exists in the layout. */
 function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objection[] {
   const pairs = "links" in entry ? (entry.links ?? []) : [];
   const { layout, nodes } = plan.topology;
@@ -86,7 +86,7 @@ function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objectio
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "links", message, hint }];
 }
 
-/** Checks delays that overlap, because they add up. */
+/** Checks that overlapping delays don't add up to a slot or more. */
 function checkOverlappingDelays(options: ChaosOptions, schedule: readonly PlannedFault[], plan: Plan): Objection[] {
   const { slotMs } = plan.consensus;
   const delays = schedule.flatMap((fault) => {
@@ -124,7 +124,7 @@ function targetsOrAll({ targets }: PlannedFault, { topology }: Plan): readonly s
   return targets.length > 0 ? targets : topology.nodes.map(({ name }) => name);
 }
 
-/** Finds faults that need nodes before they join: as targets, or to keep a quorum without the targets. */
+/** Finds faults that depend on a node that hasn't joined yet, either as a target or for the quorum. */
 function checkEarly(occurrences: readonly PlannedFault[], joins: PlannedChaos["joins"], plan: Plan): Objection[] {
   const { nodes } = plan.topology;
   for (const fault of occurrences) {
@@ -162,10 +162,7 @@ function hasNoTarget({ options, targets }: PlannedFault): boolean {
   );
 }
 
-/**
- * Checks that blobs can be dispersed before the late nodes join. That needs an executor, and a member in each
- * subnetwork.
- */
+/** Checks that an executor and one member of each subnetwork run from the start, so blobs can be dispersed. */
 function checkHolders(plan: Plan): Objection[] {
   const { da, topology, workloads } = plan;
   const late = new Set(topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));

@@ -8,7 +8,7 @@ import { chance } from "../../plan/shown.ts";
 import { kindOf } from "../kinds.ts";
 import type { PlannedFault } from "../schedule.ts";
 
-/** A smaller chance of a fork isn't worth a warning. */
+/** The lowest probability of a fork that triggers a warning. */
 const LEAST_CHANCE = 0.005;
 
 /** Warns if a restarted node may finalise its own fork before its blocks reach its peers again. */

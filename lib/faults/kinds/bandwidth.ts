@@ -18,7 +18,7 @@ export interface Bandwidth extends LinkFault {
   readonly rate: LineRate;
 }
 
-/** At the lowest bandwidth, a full-size packet takes 1.5 s. The highest is as fast as an unlimited link. */
+/** The allowed range: at the minimum, a full-size packet takes 1.5 s; the maximum is effectively unlimited. */
 const LEAST_KBIT = 8;
 const MOST_KBIT = 10_000_000;
 const UNIT_KBIT = { kbit: 1, mbit: 1_000, gbit: 1_000_000 } as const;
@@ -55,7 +55,7 @@ function readRate(call: string, value: unknown): Read<number> {
 async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
   const limited = linksInUse(ctx.cluster, conditions);
-  if (limited.length === 0) return { done: false, seen: "no affected link has two running ends" };
+  if (limited.length === 0) return { done: false, seen: "no affected link has a running node at both ends" };
   const names = [...new Set(limited.map(({ from }) => from))];
   const counts = new Map(await Promise.all(names.map(async (name) => [name, await cluster.filtered?.(name)] as const)));
   let [packets, bytes, waited] = [0, 0, 0];

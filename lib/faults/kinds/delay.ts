@@ -63,7 +63,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
   let rounds = 0;
   let shortest: Trip | null = null;
   return {
-    /** Measures the links before the fault, for about one slot at most. */
+    /** Measures baseline round trips before the fault starts, for about one slot at most. */
     async before(ctx, conditions) {
       const began = ctx.clock.now();
       for (let i = 0; i === 0 || (i < ROUNDS && ctx.clock.now() - began < ctx.plan.consensus.slotMs); i++) {
@@ -79,7 +79,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
       if ("failed" in round) return { done: false, seen: round.failed };
       const all = byPair(round.inForce);
       const known = round.trips.filter(({ ms }) => ms !== null);
-      if (known.length === 0) return { done: false, seen: "no probe came back" };
+      if (known.length === 0) return { done: false, seen: "none of the probes was answered" };
       for (const trip of known) {
         const ms = trip.ms ?? 0;
         if (ms < least(trip, all) - TIMER_MS) return { done: false, seen: shown(trip) };

@@ -61,7 +61,7 @@ export const flap: FaultKind<Options> = {
 /** The fault counts as effective once the links were seen cut, restored and cut again. */
 function flapAct(options: Options, targets: readonly string[], book: LinkBook): Act {
   const cut = linksAct(links, options, targets, book, createLossObserver(book, options.oneWay));
-  /** Also false while the links are being changed. */
+  /** True while the links are cut; false while they are up or being changed. */
   let isCut = false;
   const seen: boolean[] = [];
   return {

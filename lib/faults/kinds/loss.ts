@@ -46,10 +46,10 @@ function readLoss(call: string, value: unknown): Read<number> {
 
 /** Warn if the loss breaks agreement with more than this probability. The estimate can be up to ten times too high. */
 const WARNED_FROM = 1e-3;
-/** Messages that a node needs to catch up over one link: a block, the request for missing ones, and the answer. */
+/** To catch up over a link, a node must receive a block, request the missing ones and receive the response. */
 const TO_CATCH_UP = { received: 2, sent: 1 };
 
-/** Finds a loss that could isolate a node until both sides have made k blocks, like a long partition. */
+/** Warns if packet loss could isolate a node until both sides have made k blocks, as a long partition does. */
 function heavyLoss(fault: Options, plan: Plan, nodeKind: Occupancy): Objection[] {
   const { slotMs, k } = plan.consensus;
   const worst = chanceApart(fault, plan, nodeKind);
@@ -61,7 +61,7 @@ function heavyLoss(fault: Options, plan: Plan, nodeKind: Occupancy): Objection[]
   return [{ code: "NR-PLAN-PARTITION", path: "loss", message, hint }];
 }
 
-/** Returns the node that the fault is most likely to isolate for long enough, with the probability. */
+/** Returns the node that is most at risk of a fatal isolation, and the total risk over all nodes. */
 function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
   const { nodes } = plan.topology;
   // If the seed or the run chooses the targets, check as if all nodes were targets.

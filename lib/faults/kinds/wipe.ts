@@ -42,10 +42,7 @@ function wipeAct(targets: readonly string[]): Act {
   };
 }
 
-/**
- * Checks that a node has reprocessed the whole chain. If it had kept its state, it would only process the blocks that
- * it missed.
- */
+/** Checks that a node has reprocessed the whole chain. With its old state, it would only process missed blocks. */
 async function lookForFreshChain(
   { cluster, nodeKind, signal }: RunContext,
   target: string,
@@ -54,7 +51,7 @@ async function lookForFreshChain(
   const node = cluster.node(target);
   if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
   const { identity } = await cluster.observe(target);
-  if (identity === before) return { done: false, seen: `the process is still the old one, ${identity}` };
+  if (identity === before) return { done: false, seen: `the old process is still running: ${identity}` };
   // Without chain metrics, the empty disk is the only evidence.
   if (!nodeKind.metrics?.length && cluster.hasState)
     return { done: true, value: `${target} started with an empty disk` };

@@ -135,10 +135,7 @@ export class FaultRun {
     }
   }
 
-  /**
-   * Waits until every affected node has recovered. Restarts the timeout if another fault affected one of them
-   * meanwhile.
-   */
+  /** Waits until every affected node has recovered. The timeout restarts if another fault hits one of them. */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
     const { clock, events, signal } = ctx;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.

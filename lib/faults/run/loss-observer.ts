@@ -15,7 +15,7 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
   let others: Pairs = new Map();
   const tally = { sent: 0, lost: 0, expected: 0, withoutIt: 0 };
   return {
-    /** Remembers the loss that other faults cause. */
+    /** Records the packet loss that other faults already cause, as a baseline. */
     async before() {
       others = byPair(book.inForce());
     },
@@ -55,7 +55,7 @@ function chanceOfLoss(trip: Trip, pairs: Pairs): number {
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
   const lossy = linksInUse(cluster, conditions).filter(({ loss }) => loss > 0);
-  if (lossy.length === 0) return { done: false, seen: "no affected link has two running ends" };
+  if (lossy.length === 0) return { done: false, seen: "no affected link has a running node at both ends" };
   const names = [...new Set(lossy.flatMap(({ from, to }) => [from, to]))];
   const counts = new Map(await Promise.all(names.map(async (name) => [name, await cluster.filtered?.(name)] as const)));
   const droppedAt = (node: string, way: "in" | "out", peer: string) =>
@@ -69,7 +69,7 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   const sum = [...dropped.values()].reduce((total, packets) => total + packets, 0);
   const seen = `${sum} packets dropped by the kernel over ${lossy.length} links`;
   if (without.length === 0) return { done: true, value: seen };
-  return { done: false, seen: `${seen}, but none yet on the way to ${without.join(", ")}` };
+  return { done: false, seen: `${seen}, but none so far on the links to ${without.join(", ")}` };
 }
 
 /**
@@ -84,7 +84,7 @@ async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[])
     const reachable = present.filter((peer) => !cut.get(node.planned.name)?.has(peer)).length;
     return reachable < present.length ? [{ node, reachable }] : [];
   });
-  if (cutOff.length === 0) return { done: false, seen: "no cut link has two running ends" };
+  if (cutOff.length === 0) return { done: false, seen: "no cut link has a running node at both ends" };
   return everyLook(cutOff, ({ node, reachable }) =>
     orNotYet(ctx.signal, async () => {
       const { peers } = await node.client.networkInfo({ timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal });

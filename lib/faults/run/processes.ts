@@ -20,7 +20,7 @@ export async function startAll(ctx: RunContext, targets: readonly string[]): Pro
   await onAll(ctx, "start", stopped);
 }
 
-/** Returns the result of a check whose description is the same whether or not it passed. */
+/** Builds a poll result that has the same description whether the check passed or not. */
 export function doneIf(done: boolean, seen: string): Look<string> {
   return done ? { done, value: seen } : { done, seen };
 }
@@ -54,10 +54,10 @@ export async function lookForNewProcess(
 ): Promise<Look<string>> {
   const { alive, identity } = await cluster.observe(target);
   if (!alive) return { done: false, seen: "there is no process" };
-  if (identity === before) return { done: false, seen: `the process is still the old one, ${identity}` };
+  if (identity === before) return { done: false, seen: `the old process is still running: ${identity}` };
   const replaced = before === null ? `new process ${identity}` : `${identity} replaced ${before}`;
   const node = cluster.node(target);
-  if (node.state === "stopped") return { done: false, seen: `${replaced}, but has ended` };
+  if (node.state === "stopped") return { done: false, seen: `${replaced}, but it has exited` };
   try {
     return { done: true, value: `${replaced}; ${await health.answer(node, signal)}` };
   } catch (thrown) {

@@ -75,7 +75,7 @@ export class ChaosWorkload implements Workload {
 
   /** Returns the reason why this fault can't run now; null if it can. */
   #whyNot({ clock, cluster, driveEnds, plan }: RunContext, planned: ForeseenFault): string | null {
-    if (planned.targets.length === 0) return "there is no node to hit";
+    if (planned.targets.length === 0) return "no node qualifies as a target";
     const { nodes } = plan.topology;
     const down = cluster.nodes().filter((node) => node.state === "stopped");
     const names = (some: typeof down) => new Set(some.map((node) => node.planned.name));
@@ -85,7 +85,7 @@ export class ChaosWorkload implements Workload {
     const missing = missingFor(planned, { stopped, toJoin }, nodes);
     if (missing !== null) {
       const [first] = down.filter((node) => missing.includes(node.planned.name));
-      if (!first) return "none of its links has two running ends";
+      if (!first) return "none of its links has a running node at both ends";
       return `${first.planned.name} is not running: ${first.why ?? "it was never started"}`;
     }
     const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);

@@ -101,7 +101,7 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
   return [{ code: "NR-PLAN-LIMITS", path: "topology.limits", message, hint }];
 }
 
-/** Warns of a URL for metrics that the plan's nodes never push to. */
+/** Warns if an OTLP ingest URL is set although the nodes don't push metrics. */
 export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): Objection[] {
   if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.pushesMetrics) return [];
   const message = `${nodeKind.name} nodes push no metrics, so the OTLP ingest URL has no effect`;

@@ -32,7 +32,7 @@ function clashes(noun: string, pieces: readonly WrittenPiece[], builtIn: readonl
   return objections;
 }
 
-/** Checks that the expectations to switch off exist and are not also requested. */
+/** Checks that each name passed to `without` is a known expectation that the scenario doesn't also request. */
 export function checkWithout(document: WrittenDocument, { expectations }: Kinds): Objection[] {
   const asked = document.expectations.map((expectation) => expectation.name);
   const known = [...new Set([...expectations.keys(), ...asked])];
@@ -109,7 +109,7 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
   return [...workloads, ...expectations];
 }
 
-/** Finds the parts of a plan that need a blockchain if its nodes have none. */
+/** Refuses the parts of a plan that need a blockchain, if the plan's nodes don't have one. */
 export function checkNoChain({ plan, registry }: CheckContext): Objection[] {
   if (!plan.customNodeKind) return [];
   const objection = (path: string, what: string): Objection => {

@@ -17,7 +17,7 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
     return [{ code: "NR-PLAN-NO-NODES", path: "topology.validators", message, hint }];
   }
   if (count > MAX_NODES) {
-    const message = `${validators} validators and ${executors} executors are ${count} nodes, but at most ${MAX_NODES} are allowed`;
+    const message = `${validators} validators and ${executors} executors make ${count} nodes, but at most ${MAX_NODES} are allowed`;
     const hint = `Remove ${count - MAX_NODES} of them.`;
     return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.executors", message, hint }];
   }
@@ -66,7 +66,7 @@ export function checkPatches({ plan, nodeKind: { checkPatch } }: CheckContext): 
   return plan.topology.nodes.flatMap(({ name, index, configPatch }) => {
     const defect = configPatch === undefined ? null : (checkPatch?.(configPatch) ?? null);
     if (!defect) return [];
-    const message = `nodeConfigPatch(${index}, ...), of ${name}: ${defect.field}: ${defect.message}`;
+    const message = `nodeConfigPatch(${index}, ...) for ${name}: ${defect.field}: ${defect.message}`;
     return [{ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint: defect.hint }];
   });
 }

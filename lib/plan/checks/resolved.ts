@@ -87,7 +87,7 @@ function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objec
   return objections;
 }
 
-/** Returns the valid slot length nearest to the given one; the default if that isn't a slot length at all. */
+/** Rounds a slot length to the nearest valid one. Falls back to the default if it isn't a positive number. */
 function nearestStep(slotMs: number, usual: number, step: number): number {
   const wanted = Number.isFinite(slotMs) && slotMs > 0 ? slotMs : usual;
   return Math.max(step, Math.round(wanted / step) * step);

@@ -47,7 +47,7 @@ function optionObjections(task: Task, options: PlannedTask["options"], path: str
     }
     const wrong = value === null ? undefined : objection(option, value);
     if (wrong === undefined) return [];
-    const shown = secret ? "as it is" : JSON.stringify(value);
+    const shown = secret ? "with this value" : JSON.stringify(value);
     return refuse(`task ${task.name} can't use ${name} ${shown}: it ${wrong}`, `${name} is: ${option.summary}.`);
   });
 }

@@ -23,7 +23,6 @@ export interface PlanDocument {
   readonly warnings: readonly Problem[];
 }
 
-/** Returns the document of the `plan` command. */
 export function planDocument(resolved: ResolvedPlan, registry: Registry): PlanDocument {
   const { plan, digest, forecast, writtenMs, capabilities, warnings } = resolved;
   return {

@@ -118,7 +118,7 @@ function wallets({ count, totalFunds }: { count: number; totalFunds: number }): 
 const KEY_MS = 0.06;
 const GENESIS_BYTES = 118;
 
-/** Returns the cost of making the wallets, if it takes noticeable time. */
+/** Describes the cost of creating the wallets, if it takes a second or more. */
 function walletCost(count: number): string[] {
   const ms = count * KEY_MS;
   if (ms < 1_000) return [];
@@ -183,7 +183,7 @@ function customText(piece: Pick<PlannedPiece, "options">): string {
   return options === "{}" ? "custom" : `custom, with ${options}`;
 }
 
-/** Returns durations that the profile scaled, before and after. */
+/** Lists each duration that the profile scaled, with its original and its scaled value. */
 function durationEntries({ plan, writtenMs }: ResolvedPlan): Entry[] {
   if (plan.timeScale === 1) return [];
   return [...writtenMs].map(([path, ms]) => {

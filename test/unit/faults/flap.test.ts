@@ -26,7 +26,7 @@ function refusals(options: Partial<Flap>): string[] {
   }
 }
 
-test("a flap may outlast finality if the nodes have time to converge between cuts", () => {
+test("a flapping link may last longer than finality if the nodes can converge between cuts", () => {
   assert.deepEqual(refusals({}), []);
   assert.deepEqual(refusals({ for: "200s" }), []);
   assert.match(
@@ -44,7 +44,7 @@ test("a link may flap for any duration if the nodes stay connected through other
   assert.deepEqual(refusals({ links, cut: "9s" }), []);
 });
 
-test("refuses a flap whose links would never be up, or that is too short for two cuts", () => {
+test("a flap fault is refused if its links would never be up, or if it is too short for two cuts", () => {
   assert.deepEqual(refusals({ cut: "10s" }), [
     "NR-PLAN-DELAYS flap cuts links for 10s every 10s, so they would never be up | Use a cut below 10s, or partition.",
   ]);

@@ -85,7 +85,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-test("reports the problems of the builder and of the backend together", async (t) => {
+test("builder errors and backend errors are reported together", async (t) => {
   const write = await scenarioFolder(t);
   for (const { what, calls, settings, problems } of cases) {
     await t.test(what, async () => {
@@ -107,7 +107,7 @@ test("reports the problems of the builder and of the backend together", async (t
   }
 });
 
-test("reports all other problems despite an unknown backend", async (t) => {
+test("an unknown backend doesn't hide the plan's other problems", async (t) => {
   const file = await (await scenarioFolder(t))([NODES, ".withRunDuration('1s')"]);
   const written = await file.load();
   const settings = { drawnSeed: "drawn", deployer: "lokal", sets: [SET] };

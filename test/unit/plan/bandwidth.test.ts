@@ -26,7 +26,7 @@ const narrow = () =>
     .withRunDuration("90s")
     .build();
 
-test("limits bandwidth on container backends and refuses a limit on other backends before the run starts", () => {
+test("a bandwidth fault is accepted on container backends and refused up front on all others", () => {
   for (const deployer of ["local", "sim"]) {
     assert.throws(
       () => resolve(narrow(), { drawnSeed: "7", deployer }, withBackends),
@@ -53,7 +53,7 @@ test("limits bandwidth on container backends and refuses a limit on other backen
   );
 });
 
-test("applies the lower of two bandwidths, on top of other link faults", () => {
+test("overlapping link faults are combined, and the lower bandwidth limit wins", () => {
   const link = { from: "a", to: "b", delayMs: 0, jitterMs: 0, loss: 0 };
   const slow = { ...link, delayMs: 50 };
   const together = [{ ...link, bandwidthKbit: 64, ...slow }];

@@ -20,7 +20,7 @@ function section(text: string, title: string): string[] {
   return lines.slice(start + 1, end).map((line) => line.trim().replaceAll(/ +/g, " "));
 }
 
-test("the description of the chaos scenario and its expectations fits on one screen", () => {
+test("the plan output for the chaos scenario fits on one screen", () => {
   const resolved = resolve(chaos, { drawnSeed: "7" }, registry);
   const text = describePlan(resolved, registry);
   const lines = text.trimEnd().split("\n");
@@ -50,7 +50,7 @@ test("the description of the chaos scenario and its expectations fits on one scr
   assert.doesNotMatch(text, /durations|warnings/);
 });
 
-test("shows durations before and after the profile fast scales them", () => {
+test("the plan output shows durations before and after scaling by the fast profile", () => {
   const text = describePlan(resolve(chaos, { drawnSeed: "7", profile: "fast" }, registry), registry);
   assert.deepEqual(section(text, "durations, scaled by 0.125 for the profile fast"), [
     "chaos.restart.minDelay 10s becomes 1.25s",
@@ -60,7 +60,7 @@ test("shows durations before and after the profile fast scales them", () => {
   ]);
 });
 
-test("shows non-default settings, and which flag or variable set a value", () => {
+test("the plan output shows non-default settings and the flag or variable that set them", () => {
   const written = scenario("odd")
     .topologyWith((t) =>
       t
@@ -108,7 +108,7 @@ test("shows non-default settings, and which flag or variable set a value", () =>
   );
 });
 
-test("describes faults in sequence, faults on the leader, and groups of users", () => {
+test("the plan output describes rolling restarts, faults on the leader and user groups", () => {
   const { registry: backends } = builtIn();
   const written = scenario("odd")
     .topologyWith((t) => t.networkFull().validators(4))
@@ -133,7 +133,7 @@ test("describes faults in sequence, faults on the leader, and groups of users", 
   );
 });
 
-test("lists faults with their links, strength and direction", () => {
+test("the plan output lists each fault's links, magnitude and direction", () => {
   const { registry: backends } = builtIn();
   const links = [
     ["validator-2", "validator-3"],
@@ -161,7 +161,7 @@ test("lists faults with their links, strength and direction", () => {
   assert.ok(section(plan, "workloads").join(" ").includes(listed.join(", ")), plan);
 });
 
-test("the JSON document has the plan's fields at the paths that --set uses", () => {
+test("plan --json shows each field at the path that --set accepts", () => {
   const resolved = resolve(chaos, { drawnSeed: "7", profile: "fast" }, registry);
   const document = JSON.parse(JSON.stringify(planDocument(resolved, registry)));
   assert.deepEqual(document.plan, resolved.plan);

@@ -3,7 +3,7 @@ import test from "node:test";
 import { ENVIRONMENT, readEnvironment } from "../../../lib/plan/environment.ts";
 import { problemsOf } from "./scenario-files.ts";
 
-test("reads every variable, by either of its names", () => {
+test("every environment variable can be set by its name or its alias", () => {
   assert.deepEqual(
     readEnvironment({
       CONSENSUS_SLOT_TIME: "0.25",
@@ -54,7 +54,7 @@ test("reads every variable, by either of its names", () => {
   );
 });
 
-test("treats empty, false and 0 as off, except for counts and seeds of 0", () => {
+test("a variable that is empty, false or 0 counts as unset, but 0 is a valid count or seed", () => {
   for (const off of ["", " ", "false", "0"]) {
     const env = Object.fromEntries(ENVIRONMENT.filter((each) => !each.zeroCounts).map((each) => [each.name, off]));
     assert.deepEqual(readEnvironment(env), { values: {}, from: {} });
@@ -67,7 +67,7 @@ test("treats empty, false and 0 as off, except for counts and seeds of 0", () =>
   assert.deepEqual(values, { demoExecutors: 0, seed: "0" });
 });
 
-test("reports all malformed variables together, and names each one", async () => {
+test("all malformed environment variables are reported together, each by name", async () => {
   const env = {
     CONSENSUS_SLOT_TIME: "2s",
     CONSENSUS_ACTIVE_SLOT_COEFF: "1.1",
@@ -91,7 +91,7 @@ test("reports all malformed variables together, and names each one", async () =>
   ]);
 });
 
-test("refuses a slot of less than a millisecond", async () => {
+test("a slot length below one millisecond is refused", async () => {
   const [problem] = await problemsOf("", () => readEnvironment({ CONSENSUS_SLOT_TIME: "0.0005" }));
   assert.match(problem ?? "", /^CONSENSUS_SLOT_TIME NR-PLAN-ENVIRONMENT/);
 });

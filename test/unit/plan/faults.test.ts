@@ -70,7 +70,7 @@ test("refuses a partition that outlasts finality, and names the longest safe len
   assert.ok(names.includes("divergence") && !names.includes("agreement"), names.join());
 });
 
-test("treats a stopped hub or middle node as a partition, including its restart", () => {
+test("stopping a hub or middle node counts as a partition until it has restarted", () => {
   const stop = (seconds: number) => (c: ChaosBuilder) => c.stop({ at, for: seconds * 1_000, targets: "validator-0" });
   assert.deepEqual(refusals(stop(11), { star: true }), []);
   assert.deepEqual(refusals(stop(40)), [], "a mesh holds together");
@@ -105,7 +105,7 @@ test("treats a stopped hub or middle node as a partition, including its restart"
   assert.match(random[0] ?? "", /^NR-PLAN-PARTITION stopping validator-0 splits the star/);
 });
 
-test("warns of heavy loss, with its possible consequences", () => {
+test("heavy packet loss causes a warning that explains the risk", () => {
   const warnings = (loss: number, setting?: Setting) =>
     planned((c) => c.loss({ at, for: "60s", loss }), setting).warnings.map(
       ({ message, hint }) => `${message} | ${hint}`,
@@ -121,7 +121,7 @@ test("warns of heavy loss, with its possible consequences", () => {
   assert.deepEqual(warnings(0.7, { star: true, k: 100 }), []);
 });
 
-test("refuses faults on an attached network, and suggests a new one", () => {
+test("faults on an attached network are refused with a hint to deploy a new network", () => {
   const found = refusals((c) => c.kill({ at }), { deployer: "attached" });
   assert.match(
     found.join("\n"),
@@ -129,7 +129,7 @@ test("refuses faults on an attached network, and suggests a new one", () => {
   );
 });
 
-test("accepts leaders() as targets of every fault", () => {
+test("every kind of fault accepts leaders() as its target", () => {
   const faults: readonly ((c: ChaosBuilder) => ChaosBuilder)[] = [
     (c) => c.partition({ at, for: "8s", targets: leaders() }),
     (c) => c.clockOffset({ at, for: "4s", offset: "6s", targets: leaders() }),
@@ -275,7 +275,7 @@ test("refuses impossible faults, and quotes the value and the limit", () => {
   }
 });
 
-test("derives schedules from the seed, with independent draws for each fault", () => {
+test("fault schedules are derived from the seed, with independent random draws for each fault", () => {
   const schedule = (faults: object[], seed = "a") => {
     const { plan } = planned((c) => c.restart({ at }));
     return faultSchedule({ ...plan, seed }, v.parse(ChaosOptionsSchema, { faults }));
@@ -310,7 +310,7 @@ test("derives schedules from the seed, with independent draws for each fault", (
   );
 });
 
-test("skips nodes that haven't joined yet as targets, and leaves later random choices unchanged", () => {
+test("nodes that haven't joined yet are never targeted, and skipping them doesn't affect later draws", () => {
   const schedule = (faults: object[], restart: object | null = null) => {
     const { plan } = planned((c) => c.restart({ at }));
     return faultSchedule(plan, v.parse(ChaosOptionsSchema, { restart, faults }));
@@ -366,7 +366,7 @@ test("the same seed gives the same schedule, and all its targets are valid", () 
   assert.ok(schedule.length >= 40, `${schedule.length} faults`);
 });
 
-test("adds up delays only if they overlap on the same links", () => {
+test("delay faults add up only if they overlap on the same links", () => {
   const after = refusals((c) =>
     c.delay({ at, for: "10s", delay: "1200ms" }).delay({ at: "30s", for: "10s", delay: "1s" }),
   );
@@ -408,7 +408,7 @@ test("lets a node join only once, even if the fault repeats", () => {
   assert.equal(faultSchedule(plan, v.parse(ChaosOptionsSchema, chaos?.options)).length, 1);
 });
 
-test("warns only of wipes that destroy all copies of too many shares", () => {
+test("disk wipes cause a warning only if they destroy too many shares to recover a blob", () => {
   const warnings = (times: number, minReadPercent = 100) => {
     const wipes = (c: ChaosBuilder) =>
       [...Array(times).keys()].reduce(
@@ -443,7 +443,7 @@ test("warns if most faults of a plan can't happen, unless the plan allows it", (
   };
   assert.match(
     warnings(50)[0] ?? "",
-    /^the run will be inconclusive: 3 of its 5 faults can't happen, .*; the first: 15s of the drive are left/,
+    /^the run will be inconclusive: 3 of its 5 faults can't happen, .*; the first: only 15s of the drive is left/,
   );
   assert.deepEqual(warnings(60), []);
 });

@@ -11,7 +11,7 @@ const chaos = await shippedPlan("chaos");
 const { plan, digest } = resolve(chaos, { drawnSeed: "7" }, registry);
 const environment = { build: "0.1.0+abc", scenarioDigest: "sha256:00" };
 
-/** Reads a lock as if from a file, after changing it. */
+/** Modifies a lock, and then reads it back as if it came from a file. */
 function stored(change: (lock: PlanLock & { plan: Record<string, unknown> }) => void): unknown {
   const lock = JSON.parse(JSON.stringify(lockPlan(plan, environment)));
   change(lock);
@@ -25,7 +25,7 @@ test("a plan lock survives a round trip, and its digest excludes the environment
   assert.deepEqual(readLock(JSON.parse(JSON.stringify(lock)), "plan.lock.json"), lock);
 });
 
-test("refuses an altered plan", () => {
+test("a lock file whose plan was edited is refused", () => {
   const altered = stored(({ plan }) => {
     plan["seed"] = "8";
   });
@@ -36,7 +36,7 @@ test("refuses an altered plan", () => {
   });
 });
 
-test("refuses files that are not locks", () => {
+test("a file that isn't a plan lock is refused", () => {
   for (const [value, message] of [
     [null, "this is not a plan lock: expected Object, got null"],
     [{ plan, digest }, 'this is not a plan lock: environment: expected "environment", got undefined'],

@@ -4,7 +4,7 @@ import { didYouMean, nearestOrAll } from "../../../lib/plan/nearest.ts";
 
 const NAMES = ["agreement", "liveness", "fair-share", "transaction-inclusion"];
 
-test("distinguishes a typo from a different word", () => {
+test("name suggestions are offered for typos, but not for unrelated words", () => {
   for (const [written, meant] of [
     ["livenes", "liveness"],
     ["Liveness", "liveness"],
@@ -21,21 +21,21 @@ test("distinguishes a typo from a different word", () => {
   assert.equal(didYouMean("anything", []), "");
 });
 
-test("ignores leading dashes when it compares flags", () => {
+test("suggestions for flags ignore the leading dashes", () => {
   const flags = ["--keep", "--duration", "-f", "-h"];
   assert.equal(didYouMean("--seed", flags), "");
   assert.equal(didYouMean("-x", flags), "");
   assert.equal(didYouMean("--durations", flags), "Did you mean --duration? ");
 });
 
-test("ignores the extension when it compares files", () => {
+test("suggestions for file names ignore the extension", () => {
   const files = ["smoke.scenario.ts", "chaos.scenario.ts"];
   assert.equal(nearestOrAll("smok.scenario.ts", files), "The closest match is smoke.scenario.ts.");
   assert.equal(nearestOrAll("mine.scenario.ts", files), "There are smoke.scenario.ts, chaos.scenario.ts.");
   assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "The closest match in /here is chaos.scenario.ts.");
 });
 
-test("lists the candidates if none is a close match, and truncates a long list", () => {
+test("without a close match, the hint lists the candidates and truncates a long list", () => {
   assert.equal(nearestOrAll("x", ["validator-0"]), "There is validator-0.");
   const many = Array.from({ length: 30 }, (_, i) => `validator-${i}`);
   assert.equal(nearestOrAll("x", many), `There are ${many.slice(0, 12).join(", ")} and 18 more.`);

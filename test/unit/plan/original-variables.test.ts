@@ -7,7 +7,7 @@ import { scenario } from "../../../lib/scenario/scenario.ts";
 import { registry } from "./registry.ts";
 import { problemsOf } from "./scenario-files.ts";
 
-/** Every variable in the Rust framework's documentation, source code and scripts, copied by hand. */
+/** Every variable in the Rust framework's documentation, source code and scripts. */
 const NAMES =
   `POL_PROOF_DEV_MODE SLOW_TEST_ENV CONSENSUS_SLOT_TIME CONSENSUS_ACTIVE_SLOT_COEFF NOMOS_NODE_BIN NOMOS_EXECUTOR_BIN
 NOMOS_TESTS_KEEP_LOGS NOMOS_TESTS_TRACING NOMOS_LOG_DIR NOMOS_LOG_LEVEL NOMOS_LOG_FILTER NOMOS_OTLP_ENDPOINT
@@ -33,7 +33,7 @@ RAPIDSNARK_USE_ASM RAPIDSNARK_BUILD_GMP RAPIDSNARK_GMP_TARGET RAPIDSNARK_PACKAGE
 PYTHON_BIN COMPOSE_NODE_PAIRS LOCAL_DEMO_VALIDATORS LOCAL_DEMO_EXECUTORS LOCAL_DEMO_RUN_SECS
 K8S_RUNNER_PROMETHEUS_HTTP_TIMEOUT_SECS K8S_RUNNER_PROMETHEUS_HTTP_PROBE_TIMEOUT_SECS NOMOS_STATE_DIR`.split(/\s+/);
 
-test("reads or explains every variable of the Rust framework, each only once", () => {
+test("every environment variable of the Rust framework is either supported or documented as obsolete", () => {
   const known = [...ENVIRONMENT, ...ORIGINAL_VARIABLES].map(({ name }) => name);
   assert.deepEqual(
     NAMES.filter((name) => !known.includes(name)),
@@ -67,7 +67,7 @@ test("refuses legacy variables that would change the network; ignores the others
   assert.deepEqual(readEnvironment(set(others, "x")).values, {});
 });
 
-test("prefers observability URLs from the environment to the scenario's", () => {
+test("observability URLs from the environment override those in the scenario", () => {
   const written = scenario("observed")
     .topologyWith((t) => t.validators(1))
     .withMetricsQueryUrl("http://scenario:9090")
@@ -81,7 +81,7 @@ test("prefers observability URLs from the environment to the scenario's", () => 
   });
 });
 
-test("refuses an invalid URL", async () => {
+test("an invalid observability URL in the environment is refused", async () => {
   assert.deepEqual(await problemsOf("", () => readEnvironment({ NOMOS_GRAFANA_URL: "localhost:3000" })), [
     'NOMOS_GRAFANA_URL NR-PLAN-ENVIRONMENT NOMOS_GRAFANA_URL is "localhost:3000" | It must be an http or https URL; unset it for the default.',
   ]);

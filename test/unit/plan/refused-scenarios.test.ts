@@ -43,7 +43,7 @@ const cases: readonly Case[] = [
     what: "more nodes than addresses",
     calls: [".topologyWith((t) => t.validators(65_000)", "  .executors(2))"],
     problems: [
-      ":4 NR-PLAN-TOO-MANY-NODES 65000 validators and 2 executors are 65002 nodes, but at most 65000 are allowed | Remove 2 of them.",
+      ":4 NR-PLAN-TOO-MANY-NODES 65000 validators and 2 executors make 65002 nodes, but at most 65000 are allowed | Remove 2 of them.",
     ],
   },
   {
@@ -691,7 +691,7 @@ test("refuses a scenario that no backend can run, with the line of every problem
   }
 });
 
-test("lists all problems in the message of the refusal", async (t) => {
+test("the error message of a refused plan lists all of its problems", async (t) => {
   const write = await scenarioFolder(t);
   const file = await write([".topologyWith((t) => t.validators(0))", ".seed('')"]);
   await assert.rejects(file.load(), {

@@ -44,10 +44,10 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(3, { misbehave: 'stall' }))",
     ],
     problems: [
-      `:4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: misbehave.kind: there is no such misbehaviour, "sulk" | ${MISBEHAVIOURS}`,
-      `:5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: misbehave.percent: Invalid value: Expected >0 but received 0 | ${MISBEHAVIOURS}`,
-      `:6 NR-PLAN-VALUE nodeConfigPatch(2, ...), of validator-2: misbehave.percent: Invalid key: Expected never but received "percent" | ${MISBEHAVIOURS}`,
-      `:7 NR-PLAN-VALUE nodeConfigPatch(3, ...), of validator-3: misbehave: Invalid type: Expected Object but received "stall" | ${MISBEHAVIOURS}`,
+      `:4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: misbehave.kind: there is no such misbehaviour, "sulk" | ${MISBEHAVIOURS}`,
+      `:5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: misbehave.percent: Invalid value: Expected >0 but received 0 | ${MISBEHAVIOURS}`,
+      `:6 NR-PLAN-VALUE nodeConfigPatch(2, ...) for validator-2: misbehave.percent: Invalid key: Expected never but received "percent" | ${MISBEHAVIOURS}`,
+      `:7 NR-PLAN-VALUE nodeConfigPatch(3, ...) for validator-3: misbehave: Invalid type: Expected Object but received "stall" | ${MISBEHAVIOURS}`,
     ],
   },
   {
@@ -58,8 +58,8 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(1, { dispersalTimeoutSecs: 20 }))",
     ],
     problems: [
-      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...), of validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. See docs/embedded-node.md for all fields.",
-      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...), of validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/embedded-node.md for all fields.",
+      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. See docs/embedded-node.md for all fields.",
+      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | There are version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/embedded-node.md for all fields.",
     ],
   },
   {

@@ -15,7 +15,7 @@ const strictKind: NodeKind = {
   capabilities: CAPABILITIES.filter((capability) => capability !== "node.restart"),
 };
 
-/** The built-in parts, with a backend that has no capabilities and a node kind with special needs. */
+/** A registry of the built-in parts, plus a backend without capabilities and a restrictive node kind. */
 export const registry: Registry = {
   nodeKinds: new Map([referenceKind, strictKind].map((kind) => [kind.name, kind])),
   deployers: new Map([

@@ -32,13 +32,13 @@ function restartsOf({ plan }: ResolvedPlan): Record<string, unknown> {
 
 const set = (path: string, value: string) => ({ path, value, at: `--set ${path}=${value}` });
 
-test("resolves the shipped scenarios without a warning, with both profiles", () => {
+test("the bundled scenarios resolve without warnings under both profiles", () => {
   for (const written of [chaos, dataAvailability, smoke, transactions]) {
     for (const profile of ["default", "fast"]) assert.deepEqual(resolved(written, { profile }).warnings, []);
   }
 });
 
-test("gives nodes their names, stakes and neighbours", () => {
+test("resolving a plan assigns each node its name, stake and neighbours", () => {
   const neighbours = (written: WrittenPlan) =>
     Object.fromEntries(resolved(written).plan.topology.nodes.map((node) => [node.name, node.neighbours]));
   const base = scenario("shapes").topologyWith((t) => t.validators(2).executors(2).stake(3, 7));
@@ -73,7 +73,7 @@ const noOtherLimit = {
   minSamples: null,
 };
 
-test("fills in every default, and adds the expectations of the planned workloads", () => {
+test("resolving a plan fills in all defaults and adds each workload's expectations", () => {
   const bare = scenario("bare").topologyWith((t) => t.validators(3).executors(1));
   const { plan } = resolved(bare.build());
   assert.equal(plan.durationMs, 60_000);
@@ -135,7 +135,7 @@ test("fills in every default, and adds the expectations of the planned workloads
   );
 });
 
-test("changes and switches off expectations by name", () => {
+test("a scenario can reconfigure or disable an expectation by name", () => {
   const written = scenario("judged")
     .topologyWith((t) => t.validators(3).executors(1))
     .wallets(9)
@@ -158,7 +158,7 @@ test("changes and switches off expectations by name", () => {
   );
 });
 
-test("scales the scenario's durations for the profile fast, but not those from flags", () => {
+test("the fast profile scales durations from the scenario, but not those from flags", () => {
   const { plan, writtenMs, forecast } = resolved(chaos, { profile: "fast" });
   assert.equal(plan.timeScale, 0.125);
   assert.deepEqual(plan.consensus, { slotMs: 250, k: 40, f: 0.9, tieBreak: "smaller-id" });
@@ -182,7 +182,7 @@ test("scales the scenario's durations for the profile fast, but not those from f
   assert.equal(flagged.writtenMs.has(cooldown), false);
 });
 
-test("scales durations of custom parts for the profile fast, and keeps the number of slots", () => {
+test("the fast profile scales custom durations, so they cover the same number of slots", () => {
   const written = scenario("own")
     .topologyWith((t) => t.validators(2).slotDuration("1s"))
     .withWorkload({
@@ -201,7 +201,7 @@ test("scales durations of custom parts for the profile fast, and keeps the numbe
   );
 });
 
-test("doesn't scale wall-clock durations such as HTTP timeouts for the profile fast", () => {
+test("the fast profile doesn't scale wall-clock durations such as HTTP timeouts", () => {
   const reads = { name: "reads", metrics: ["readMs"], start: async () => {} };
   const gaps = {
     name: "gaps",
@@ -240,7 +240,7 @@ test("doesn't scale wall-clock durations such as HTTP timeouts for the profile f
   assert.equal("unscaled" in (plan.workloads[1] ?? {}), false, "the plan's format has no such field");
 });
 
-test("refuses names in unscaled that aren't options", () => {
+test("the `unscaled` list may only name existing options", () => {
   const build = (options: Record<string, number>) =>
     scenario("unscaled")
       .topologyWith((t) => t.validators(3))
@@ -261,7 +261,7 @@ test("a custom expectation named coverage replaces the built-in one", () => {
   assert.deepEqual(found, [{ kind: "custom", name: "coverage", options: { least: 3 }, custom: true }]);
 });
 
-test("prefers flags to the environment, and the environment to the scenario file", () => {
+test("flags override the environment, which overrides the scenario file", () => {
   const written = scenario("layers")
     .topologyWith((t) => t.validators(2).slotDuration("4s").securityParam(7).activeSlotCoeff(0.5))
     .seed("written")
@@ -323,7 +323,7 @@ test("--set replaces entire lists and objects only in custom options and patches
   assert.deepEqual(plan.topology.nodes[1]?.configPatch, { http: { timeoutMs: 2_000 } });
 });
 
-test("gives the same plan and digest only for the same seed and settings", () => {
+test("two plans have the same digest only if their seed and settings are equal", () => {
   const one = resolved(chaos, { seed: "7" });
   assert.match(one.digest, /^blake2b-256:[0-9a-f]{64}$/);
   assert.equal(resolved(chaos, { seed: "7" }).digest, one.digest);
@@ -337,7 +337,7 @@ test("gives the same plan and digest only for the same seed and settings", () =>
   assert.equal(new Set([one, ...others].map(({ digest }) => digest)).size, 5);
 });
 
-test("gives the same digest in another process", async () => {
+test("a plan's digest is the same in another process", async () => {
   const program = [
     `import { resolve } from ${JSON.stringify(join(import.meta.dirname, "../../../lib/plan/resolve.ts"))};`,
     `import { registry } from ${JSON.stringify(join(import.meta.dirname, "registry.ts"))};`,
@@ -349,7 +349,7 @@ test("gives the same digest in another process", async () => {
   assert.equal(stdout, resolved(chaos, { seed: "7" }).digest);
 });
 
-test("warns of natural forks, and of a window that is too short to judge", () => {
+test("planning warns about likely forks and about runs that are too short to judge", () => {
   const short = scenario("short")
     .topologyWith((t) => t.validators(5))
     .topologyWith((t) => t.tieBreak("first-seen"))

@@ -27,7 +27,7 @@ test("reports an invalid task property with its line, even if a function compute
   assert.deepEqual(own({ inputs: () => ["a"] }).inputs(given), { files: ["a"], values: {} });
 });
 
-test("explains how to count nodes, depending on the roles in the network", () => {
+test("the hint for an invalid node index explains how validators and executors are numbered", () => {
   const hint = (validators: number, executors: number) =>
     checkNodeIndices({ layout: "star", validators, executors, stakes: { 9: 1 }, configPatches: {}, limits: {} })[0]
       ?.hint;

@@ -136,7 +136,7 @@ test("a one-way cut blocks messages in one direction, even after a node restarts
 /** How long to wait for an echo before it counts as lost. */
 const PATIENCE_MS = 20_000;
 
-/** Makes B send a probe to A. Returns true if the echo arrives in time. */
+/** Sends a probe from node B to node A. Returns true if the echo arrives in time. */
 async function probe(cluster: Cluster, timeoutMs: number): Promise<boolean> {
   const { client } = running(cluster, B);
   if (!client.roundTrips) throw new Error("these nodes can't send probes");
@@ -180,7 +180,7 @@ test("delay and jitter are measurable on the wire, even after a node restarts", 
   await measure();
 });
 
-test("the configured share of messages is lost on the wire, even after a node restarts", { skip }, async () => {
+test("packet loss drops the configured share of messages, even after a node restarts", { skip }, async () => {
   await using world = await watched(2);
   const { cluster } = world;
   const free = await echoes(world, 100);
@@ -189,7 +189,7 @@ test("the configured share of messages is lost on the wire, even after a node re
   const measure = async () => {
     const since = wallNow();
     await Promise.all(Array.from({ length: 200 }, () => probe(cluster, 600)));
-    // A answers in order, so every echo that isn't lost comes before one to a later probe.
+    // Node A answers in order, so once a later probe is answered, all earlier missing echoes are lost.
     await until("an echo to a later probe", () => probe(cluster, 600));
     const { probes, echoes: back } = await echoesSince(world, since);
     assert.ok(probes > 200);

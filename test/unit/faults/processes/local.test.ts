@@ -69,7 +69,7 @@ test("a delay slows messages down, even after a node restarts", async () => {
   await cluster.control.setLinks([link(A, B, { delayMs: 400, jitterMs: 50 })]);
   const slow = (await travelMs(network, 1, A, B)) ?? 0;
   assert.ok(slow >= 400, `${free} ms without the delay, ${slow} ms with it`);
-  /** Null if B has no connection to A at the moment. */
+  /** Null if node B is currently not connected to node A. */
   const probeMs = async () => (await running(cluster, B).client.roundTrips?.(20_000))?.[A] ?? null;
   let probe: number | null = null;
   await until("an echo", async () => (probe = await probeMs()) !== null);
@@ -106,7 +106,7 @@ test("a paused node accepts connections but doesn't answer, and applies new link
   assert.equal(existsSync(`/proc/${pid}`), false, "a paused node can be stopped normally");
 });
 
-test("starts a killed node again as a new process of the same program", async () => {
+test("a killed node restarts as a new process of the same program", async () => {
   await using network = await startNetwork(2);
   const { cluster } = network;
   const program = (pid: number) => readFileSync(`/proc/${pid}/cmdline`, "utf8");

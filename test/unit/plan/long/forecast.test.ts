@@ -15,7 +15,7 @@ import { registry } from "../registry.ts";
 
 const chaos = await shippedPlan("chaos");
 
-test("forecasts the chaos scenario", () => {
+test("the forecast for the chaos scenario has the expected figures", () => {
   const { forecast } = resolve(chaos, { drawnSeed: "7" }, registry);
   assert.ok(Math.abs(forecast.p - 0.9) < 1e-9);
   assert.ok(Math.abs(forecast.blockIntervalMs - 2_000 / 0.9) < 1e-6);
@@ -37,7 +37,7 @@ test("the settle stage waits for finality only if a workload or expectation need
   assert.deepEqual([bare.driveSlots, bare.settleSlots, bare.windowSlots], [30, 0, 29]);
 });
 
-test("can judge fair shares in a run of the length that the warning suggests", async () => {
+test("the run duration that the fair-share warning suggests is long enough", async () => {
   const lasting = (duration: Duration) =>
     scenario("shares")
       .topologyWith((t) => t.networkFull().validators(4))
@@ -51,7 +51,7 @@ test("can judge fair shares in a run of the length that the warning suggests", a
   assert.equal(report.verdict, "passed", report.why);
 });
 
-test("forecasts liveness with the plan's own limits", () => {
+test("the liveness forecast uses the limits configured in the plan", () => {
   const lax = scenario("lax")
     .topologyWith((t) => t.validators(2))
     .expect("liveness", { power: 0.5, falseAlarm: 0.01 })
@@ -60,7 +60,7 @@ test("forecasts liveness with the plan's own limits", () => {
   assert.ok(forecast.shortestWindowSlots < 20);
 });
 
-test("forecasts finality after (k + 2) / p slots plus three deviations", () => {
+test("the settle stage lasts (k + 2) / p slots plus three standard deviations", () => {
   assert.equal(settleSlots(10, 1), 12);
   assert.equal(settleSlots(10, 0.9), Math.ceil((12 + 3 * Math.sqrt(1.2)) / 0.9));
   assert.equal(settleSlots(40, 0.9), 54);

@@ -46,7 +46,7 @@ const odd = fc.constantFrom<unknown>(
 /** Generates mostly valid arguments, with an occasional invalid one. */
 const argument = fc.oneof({ weight: 12, arbitrary: fc.constant("in order") }, { weight: 1, arbitrary: odd });
 
-test("accepts or refuses any arguments of builder calls without crashing", () => {
+test("the builder accepts or refuses random arguments without crashing", () => {
   let accepted = 0;
   fc.assert(
     fc.property(fc.infiniteStream(argument), (odds) => {
@@ -96,7 +96,7 @@ test("accepts or refuses any arguments of builder calls without crashing", () =>
   assert.ok(accepted > 0, "nothing was accepted");
 });
 
-test("accepts or refuses any --set without crashing", () => {
+test("random --set flags are accepted or refused without a crash", () => {
   const paths = [
     "v",
     "durationMs",
