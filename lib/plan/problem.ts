@@ -75,6 +75,10 @@ export class WrongParts {
     this.#paths = new Set(paths);
   }
 
+  get isEmpty(): boolean {
+    return this.#paths.size === 0;
+  }
+
   add(path: string): void {
     this.#paths.add(path);
   }

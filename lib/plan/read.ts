@@ -97,6 +97,7 @@ function nonJsonPart(value: unknown, path: string, above: ReadonlySet<unknown>):
   if (above.size === MOST_LEVELS) return TOO_DEEP;
   const inside = new Set(above).add(value);
   for (const [key, part] of Object.entries(value as object)) {
+    if (!key.isWellFormed()) return `${place} has the malformed key ${shown(key)}`;
     const problem = nonJsonPart(part, path === "" ? key : `${path}.${key}`, inside);
     if (problem !== undefined) return problem;
   }

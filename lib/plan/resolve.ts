@@ -14,7 +14,7 @@ import {
 } from "./checks/capabilities.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./checks/expectations.ts";
 import { checkBackendSize } from "./checks/network.ts";
-import { checkPlan, checkUrlPasswords } from "./checks/resolved.ts";
+import { checkPlan, checkUnicode, checkUrlPasswords } from "./checks/resolved.ts";
 import { checkSetup, plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type Inputs, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
@@ -115,12 +115,14 @@ function examine(
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));
+  find(checkUnicode(context));
   const capabilities = capabilityMatrix(context);
   if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, document.nodeControl));
   if (!wrong.sound(...FORECAST_READS)) return { problems };
   const expected = forecast(plan, nodeKind, registry);
   find(checkExpectations(context, expected));
-  if (problems.length > 0) return { problems };
+  // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
+  if (problems.length > 0 || !wrong.isEmpty) return { problems };
 
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
   const warnings = [

@@ -14,6 +14,11 @@ export function shown(value: unknown): string {
   return text.length <= 60 ? text : `${text.slice(0, 56)}..."`;
 }
 
+/** Returns a string unchanged, and describes any other value. Unlike `String`, it never throws. */
+export function asText(value: unknown): string {
+  return typeof value === "string" ? value : shown(value);
+}
+
 function kindOfObject(value: object): string {
   if (Array.isArray(value)) return "an array";
   const name = value.constructor?.name;

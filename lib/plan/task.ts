@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { type Duration, durationMs } from "../core/duration.ts";
+import { DURATION_HINT, type Duration, parseDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
 import { callSite } from "./call-site.ts";
@@ -17,6 +17,7 @@ const PARTS = {
   steps: [texts, "a list of lines"],
   outputs: [v.record(v.string(), v.pipe(v.string(), v.nonEmpty())), "an object with a path for each name"],
   values: [v.record(v.string(), v.unknown()), "an object with a text for each name"],
+  needs: [v.object({}), "an object with tools, tasks or both"],
   options: [
     v.record(v.string(), v.looseObject({ summary: v.string(), check: v.optional(v.function()) })),
     "an object with an option for each name, each with a summary",
@@ -107,11 +108,17 @@ export function task<const Option extends string = never, const Output extends s
   // Only the author's functions know the names of options and outputs.
   const written = definition as unknown as TaskDefinition;
   const { needs = {}, inputs = [], values = {}, outputs = {}, steps = [], timeout = "30m" } = written;
+  const timeoutMs = parseDuration(timeout);
+  if (timeoutMs === undefined) {
+    const message = `${call} timeout: ${shown(timeout)} is not a duration`;
+    throw new CodedError("NR-CORE-DURATION", message, { hint: DURATION_HINT, at });
+  }
   const part = <T extends object>(of: Parameters<typeof checkedPart>[1], value: Given<T>) => {
     if (typeof value !== "function") checkedPart(name, of, value, at);
     return (given: TaskGiven): T =>
       typeof value === "function" ? checkedPart(name, of, (value as (given: TaskGiven) => T)(given), at) : value;
   };
+  checkedPart(name, "needs", needs, at);
   const readInputs = part("inputs", inputs);
   const readValues = part("values", values);
   return Object.freeze({
@@ -122,7 +129,7 @@ export function task<const Option extends string = never, const Output extends s
     handed: new Map<string, string>(),
     needs: checkedPart(name, "tasks", needs.tasks ?? [], at),
     recipe: definition.recipe ?? definition.run.toString(),
-    timeoutMs: durationMs(timeout),
+    timeoutMs,
     tools: part("tools", needs.tools ?? []),
     inputs: (given: TaskGiven): TaskInputs => ({ files: readInputs(given), values: readValues(given) }),
     outputs: part("outputs", outputs),

@@ -3,7 +3,7 @@ import type { Task } from "../model/task.ts";
 import { CUSTOM_CAPABILITIES, type CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { available } from "../plan/nearest.ts";
 import { isNot, type Read, readJsonObject, readName, refusal } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 import { isTask, withoutSecrets } from "../plan/task.ts";
 import type { CustomExpectation, CustomWorkload } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
@@ -17,9 +17,20 @@ export function addWorkload(draft: Draft, workload: CustomWorkload, at: Site): v
   }
   const call = `withWorkload(${shown(workload.name)}) needs`;
   const read = readKnown(call, workload.needs ?? [], CAPABILITIES, "capability", "node.stop");
-  const needs = draft.part(`workloads.${String(workload.name)}.needs`, at).take(read);
+  const needs = draft.part(`workloads.${asText(workload.name)}.needs`, at).take(read);
   if (needs && addPiece(draft, "workloads", workload, at)) draft.customWorkloads.set(workload.name, workload);
-  for (const expectation of workload.expectations?.() ?? []) addExpectation(draft, expectation, at);
+  const expectations = draft.part(`workloads.${asText(workload.name)}.expectations`, at).take(readBrought(workload));
+  for (const expectation of expectations ?? []) addExpectation(draft, expectation, at);
+}
+
+/** Reads the expectations that a custom workload brings with it. */
+function readBrought(workload: CustomWorkload): Read<readonly CustomExpectation[]> {
+  const call = `withWorkload(${shown(workload.name)}) expectations`;
+  const hint = "Write expectations: () => [...].";
+  if (workload.expectations === undefined || workload.expectations === null) return { value: [] };
+  if (typeof workload.expectations !== "function") return isNot(call, workload.expectations, "a function", hint);
+  const list = workload.expectations() ?? [];
+  return Symbol.iterator in Object(list) ? { value: [...list] } : isNot(`${call}()`, list, "a list", hint);
 }
 
 export function addExpectation(draft: Draft, expectation: CustomExpectation, at: Site): void {
@@ -57,7 +68,7 @@ function addPiece(
   given: CustomWorkload | CustomExpectation,
   at: Site,
 ): boolean {
-  const part = draft.part(`${list}.${String(given.name)}`, at);
+  const part = draft.part(`${list}.${asText(given.name)}`, at);
   const name = part.take(readName(CALLS[list], given.name));
   if (!name) return false;
   const call = `${CALLS[list]}(${shown(name)})`;
@@ -84,7 +95,7 @@ function readKnown<Name extends string>(
   if (!Array.isArray(value)) return isNot(call, value, "a list", `Write a list such as ["${example}"].`);
   const unknown = value.findIndex((name) => !known.includes(name));
   if (unknown === -1) return { value: [...value] };
-  const hint = known.length === 0 ? `Add it to ${noun}s.` : available(String(value[unknown]), known);
+  const hint = known.length === 0 ? `Add it to ${noun}s.` : available(asText(value[unknown]), known);
   return refusal(`${call}: there is no ${noun} ${shown(value[unknown])}`, hint);
 }
 

@@ -3,7 +3,7 @@ import type { Task } from "../model/task.ts";
 import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { type Problem, RefusedPlan } from "../plan/problem.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
 import {
   type CustomExpectation,
@@ -39,10 +39,14 @@ export class Draft {
   readonly customTasks = new Map<string, Task>();
   customNodeKind: CustomNodeKind | undefined;
   readonly log = new CallLog();
+  /** How a refusal refers to this plan. */
+  readonly #title: string;
 
   constructor(name: string) {
+    this.#title = `the plan ${shown(name)}`;
     this.document = {
-      name,
+      // A name of another type is refused later, but the document must be cloneable until then.
+      name: asText(name),
       seed: null,
       durationMs: null,
       topology: { layout: "star", validators: 0, executors: 0, stakes: {}, configPatches: {}, limits: {} },
@@ -79,7 +83,7 @@ export class Draft {
     if (problems.length === 0) return written;
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
     const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
-    return refusedPlan(written, new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong }));
+    return refusedPlan(written, new RefusedPlan(this.#title, problems, { written, wrong }));
   }
 }
 

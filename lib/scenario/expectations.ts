@@ -7,7 +7,7 @@ import type { Judgement } from "../model/verdict.ts";
 import { available } from "../plan/nearest.ts";
 import { optionObjections } from "../plan/option-objections.ts";
 import { readDuration, readName, readWhole } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 import type { JsonObject } from "../plan/written.ts";
 import { addExpectation } from "./custom-pieces.ts";
 import type { Draft } from "./draft.ts";
@@ -16,10 +16,10 @@ import type { Site } from "./part.ts";
 /** Adds a built-in expectation, or changes its options. Records only the options that are given. */
 export function setExpectation(draft: Draft, name: ExpectationName, options: object, at: Site): void {
   const call = `expect(${shown(name)})`;
-  const part = draft.part(`expectations.${String(name)}`, at);
+  const part = draft.part(`expectations.${asText(name)}`, at);
   const schema = BUILT_IN_EXPECTATIONS.get(name)?.options;
   if (schema === undefined) {
-    const hint = available(String(name), [...BUILT_IN_EXPECTATIONS.keys()]);
+    const hint = available(asText(name), [...BUILT_IN_EXPECTATIONS.keys()]);
     return part.refuse(`${call}: there is no such expectation`, hint, "NR-PLAN-EXPECTATION");
   }
   const fields = Object.keys(schema.entries);

@@ -10,6 +10,7 @@ export class InscriptionsBuilder extends WorkloadBuilder {
    * @param perBlock above 0, can be a fraction; 1 by default
    */
   rate(perBlock: number): this {
+    delete this.piece.options["per"];
     return this.set(this.rate, "rate", rate, perBlock);
   }
 

@@ -2,7 +2,7 @@ import type { ErrorCode } from "../core/error-codes.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import type { Problem } from "../plan/problem.ts";
 import type { Read } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 
 /** The location of a call, as `file:line`. Undefined if the stack trace doesn't show it. */
 export type Site = string | undefined;
@@ -39,7 +39,7 @@ export class Part {
   }
 
   child(key: string | number): Part {
-    return new Part(this.#log, this.#path === "" ? String(key) : `${this.#path}.${String(key)}`, this.#at);
+    return new Part(this.#log, this.#path === "" ? asText(key) : `${this.#path}.${asText(key)}`, this.#at);
   }
 
   /** Records that this call set the part. */

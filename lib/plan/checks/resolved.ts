@@ -135,12 +135,20 @@ function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[]
 
 /** Refuses URLs with a password anywhere in a plan, because plans are printed and recorded. */
 export function checkUrlPasswords(plan: Plan): readonly Objection[] {
-  return [...leavesOf(plan)]
-    .filter(([, value]) => typeof value === "string" && withoutUrlPasswords(value) !== value)
-    .map(([path]) => ({
-      code: "NR-PLAN-URL",
-      path,
-      message: `${path} is a URL with a password, but plans are printed and recorded`,
-      hint: "Remove the user and password from the URL.",
-    }));
+  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+    if (typeof value !== "string" || withoutUrlPasswords(value) === value) return [];
+    const message = `${path} is a URL with a password, but plans are printed and recorded`;
+    return [{ code: "NR-PLAN-URL", path, message, hint: "Remove the user and password from the URL." }];
+  });
+}
+
+/** Refuses text with an unpaired surrogate anywhere in a plan, because canonical JSON can't represent it. */
+export function checkUnicode({ plan, wrong }: CheckContext): Objection[] {
+  // JSON escapes only unpaired surrogates like this, so most plans don't need the slower search below.
+  if (!JSON.stringify(plan).includes("\\ud")) return [];
+  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+    if (typeof value !== "string" || value.isWellFormed() || !wrong.sound(path)) return [];
+    const message = `${path} is ${shown(value)}, which is not valid Unicode`;
+    return [{ code: "NR-PLAN-JSON", path, message, hint: "Remove the unpaired surrogate character." }];
+  });
 }

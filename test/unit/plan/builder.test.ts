@@ -23,7 +23,7 @@ const expectation: CustomExpectation = {
   judge: () => ({ outcome: "passed", summary: "", figures: {}, limits: {}, findings: [] }),
 };
 
-test("writes the settings of every method into the document", () => {
+test("every builder method records its settings in the scenario's document", () => {
   const written = scenario("all-of-it")
     .topologyWith((t) =>
       t
@@ -128,12 +128,12 @@ test("writes the settings of every method into the document", () => {
   assert.equal(written.customs.expectations.get("quiet"), expectation);
 });
 
-test("writes plain JSON, except for custom parts", () => {
+test("a built scenario's document is plain JSON, even with custom workloads", () => {
   const { document } = scenario("plain").topology().nodes(4).apply().enableNodeControl().withWorkload(workload).build();
   assert.deepEqual(JSON.parse(JSON.stringify(document)), document);
 });
 
-test("accepts closures that return the builder, the scenario or nothing", () => {
+test("builder callbacks may return the builder, the scenario or nothing", () => {
   const one = scenario("same")
     .topologyWith((t) => t.networkStar().validators(3).executors(1).apply())
     .wallets(9)
@@ -153,7 +153,7 @@ test("accepts closures that return the builder, the scenario or nothing", () => 
   assert.deepEqual(other.build().document, one.document);
 });
 
-test("changes earlier settings with map, mapTopology, withCapabilities and withWalletConfig", () => {
+test("map, mapTopology, withCapabilities and withWalletConfig override earlier settings", () => {
   const base = (name: string) => scenario(name).topologyWith((t) => t.validators(3));
   const written = base("changed")
     .withMetricsQueryUrl("http://127.0.0.1:1")
@@ -189,7 +189,7 @@ test("only the result of build() counts as a plan", () => {
   for (const value of [null, undefined, {}, [], "plan", scenario("open")]) assert.equal(isWrittenPlan(value), false);
 });
 
-test("documents every method in docs/scenarios.md", async () => {
+test("docs/scenarios.md mentions every builder method", async () => {
   const page = await readFile(join(import.meta.dirname, "../../../docs/scenarios.md"), "utf8");
   const classes = [
     ScenarioBuilder,
@@ -214,4 +214,13 @@ test("the option `for` of expectPromql defaults to 0", () => {
     .build();
   const rule = { query: "up", op: ">", limit: 0, forMs: 0 };
   assert.deepEqual(document.expectations[0]?.options, { rules: [rule, rule] });
+});
+
+test("an inscription rate per block replaces an earlier rate per second", () => {
+  const { document } = scenario("units")
+    .topologyWith((t) => t.validators(1))
+    .wallets(9)
+    .inscriptionsWith((messages) => messages.ratePerSecond(5).rate(2))
+    .build();
+  assert.deepEqual(document.workloads[0]?.options, { rate: 2 });
 });
