@@ -66,7 +66,7 @@ export function readUrl(call: string, value: unknown): Read<string> {
   return refusal(message, "Remove the user and password from the URL.", "NR-PLAN-URL");
 }
 
-/** Reads a value that JSON can store unchanged. */
+/** Reads a value that survives a JSON round trip unchanged. */
 export function readJson(call: string, value: unknown): Read<Json> {
   const problem = nonJsonPart(value, "", new Set());
   if (problem === undefined) return { value: structuredClone(value) as Json };
@@ -97,6 +97,7 @@ function nonJsonPart(value: unknown, path: string, above: ReadonlySet<unknown>):
   if (above.size === MOST_LEVELS) return TOO_DEEP;
   const inside = new Set(above).add(value);
   for (const [key, part] of Object.entries(value as object)) {
+    if (!key.isWellFormed()) return `${place} has the malformed key ${shown(key)}`;
     const problem = nonJsonPart(part, path === "" ? key : `${path}.${key}`, inside);
     if (problem !== undefined) return problem;
   }

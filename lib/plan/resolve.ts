@@ -14,9 +14,9 @@ import {
 } from "./checks/capabilities.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./checks/expectations.ts";
 import { checkBackendSize } from "./checks/network.ts";
-import { checkPlan, checkUrlPasswords } from "./checks/resolved.ts";
+import { checkPlan, checkUnicode, checkUrlPasswords } from "./checks/resolved.ts";
 import { checkSetup, plannedSetup } from "./checks/setup.ts";
-import { type Choice, choose, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
+import { type Choice, choose, type Inputs, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { forecast } from "./forecast.ts";
@@ -42,7 +42,7 @@ export interface ResolvedPlan {
   readonly capabilities: readonly CapabilityRow[];
   /** The scenario's durations before the profile scaled them, in ms, by path. Excludes those set by flags. */
   readonly writtenMs: ReadonlyMap<string, number>;
-  /** The origin of each part: `file:line`, a flag or a variable. */
+  /** Maps each part of the plan to the `file:line`, flag or variable that set it. */
   readonly sources: Sources;
 }
 
@@ -66,7 +66,7 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   if (!refused.draft) return refused;
   const { written, wrong } = refused.draft;
   const { problems } = examine(written, settings, registry, new WrongParts(wrong));
-  // The file's own tasks are not loaded yet, so they would be reported as unknown.
+  // The scenario file's custom tasks aren't loaded yet, so they would be reported as unknown.
   const certain = problems.filter(({ code }) => code !== "NR-TASK-UNKNOWN");
   const more = certain.filter(({ code, at }) => !refused.problems.some((one) => one.code === code && one.at === at));
   return new RefusedPlan(refused.what, [...refused.problems, ...more], refused.draft);
@@ -91,64 +91,61 @@ function examine(
     for (const { path } of objections) wrong.add(path);
   };
 
-  const choice = choose(settings, registry, written, sources);
+  const inputs = {
+    document,
+    customs,
+    settings,
+    environment: settings.environment ?? NO_ENVIRONMENT,
+    registry,
+    sources,
+  };
+  const choice = choose(inputs);
   find(choice.objections);
   const { deployer, nodeKind } = choice;
-  const consensus = resolveConsensus(document.consensus, choice, settings, sources);
-  const draft = draftPlan(written, settings, registry, sources, choice, consensus);
+  const consensus = resolveConsensus(inputs, choice);
+  const draft = draftPlan(inputs, choice, consensus);
   find(draft.objections);
   const set = applySets(draft.plan, settings.sets ?? [], sources);
   problems.push(...set.problems);
   const plan = withDerived(set.plan, nodeKind, registry);
 
-  find(checkPlan(plan, nodeKind, registry, wrong));
-  find(checkNoChain(plan, registry));
-  if (wrong.sound("deployer", "topology")) find(checkBackendSize(plan.topology.nodes.length, deployer));
-  find(checkSetup(plan.setup ?? [], customs, registry));
+  const context = { plan, deployer, nodeKind, registry, customs, wrong };
+  find(checkPlan(context));
+  find(checkNoChain(context));
+  if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  find(checkSetup(context));
   find(checkUrlPasswords(plan));
-  const capabilities = capabilityMatrix(plan, deployer, nodeKind, registry, customs);
-  if (wrong.sound("deployer", "nodeKind")) {
-    find(checkCapabilities(capabilities, document.nodeControl, deployer, nodeKind, registry));
-  }
+  find(checkUnicode(context));
+  const capabilities = capabilityMatrix(context);
+  if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, document.nodeControl));
   if (!wrong.sound(...FORECAST_READS)) return { problems };
   const expected = forecast(plan, nodeKind, registry);
-  find(checkExpectations(plan, expected, nodeKind, registry, wrong));
-  if (problems.length > 0) return { problems };
+  find(checkExpectations(context, expected));
+  // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
+  if (problems.length > 0 || !wrong.isEmpty) return { problems };
 
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
   const warnings = [
     ...consensus.warnings,
-    ...planWarnings(plan, expected, nodeKind, writtenMs, registry),
+    ...planWarnings(context, expected, writtenMs),
     ...(nodeKind.warnings?.(plan) ?? []),
-    ...ingestWithoutEffect(plan, nodeKind),
-    ...limitsWithoutEffect(plan, deployer, registry),
-  ];
-  const resolved = {
-    plan,
-    digest: digestOf(plan),
-    forecast: expected,
-    warnings: warnings.map((objection) => sources.locate(objection)),
-    customs,
-    capabilities,
-    writtenMs,
-    sources,
-  };
+    ...ingestWithoutEffect(context),
+    ...limitsWithoutEffect(context),
+  ].map((objection) => sources.locate(objection));
+  const digest = digestOf(plan);
+  const resolved = { plan, digest, forecast: expected, warnings, customs, capabilities, writtenMs, sources };
   return { problems, resolved };
 }
 
 /** Returns the plan before `--set` changes it. */
 function draftPlan(
-  { document, customs }: WrittenPlan,
-  settings: Settings,
-  registry: Registry,
-  sources: Sources,
+  { document, customs, settings, environment, registry, sources }: Inputs,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
 ): { readonly plan: Plan; readonly objections: readonly Objection[]; readonly writtenMs: ReadonlyMap<string, number> } {
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
-  const environment = settings.environment ?? NO_ENVIRONMENT;
   const observability = { ...document.observability };
   for (const key of OBSERVABILITY_URLS) {
     if (environment.values[key] !== undefined) observability[key] = environment.values[key];
@@ -180,7 +177,7 @@ function draftPlan(
     expectations,
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
-    ...(document.setup.length > 0 && { setup: [...plannedSetup(document, customs)] }),
+    ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
   };
   return { plan, objections: pieces.objections, writtenMs: pieces.writtenMs };
 }

@@ -3,11 +3,12 @@ import type { Task } from "../model/task.ts";
 import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { type Problem, RefusedPlan } from "../plan/problem.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
 import {
   type CustomExpectation,
   type CustomWorkload,
+  refusedPlan,
   type WrittenDocument,
   type WrittenPiece,
   type WrittenPlan,
@@ -17,7 +18,7 @@ import { CallLog, Part, type Site } from "./part.ts";
 
 type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 
-/** The document while builder calls can still change it. */
+/** A mutable version of the document, which builder calls fill in. */
 interface DraftDocument extends Mutable<WrittenDocument> {
   topology: Mutable<WrittenDocument["topology"]>;
   workloads: DraftPiece[];
@@ -38,10 +39,14 @@ export class Draft {
   readonly customTasks = new Map<string, Task>();
   customNodeKind: CustomNodeKind | undefined;
   readonly log = new CallLog();
+  /** How a refusal refers to this plan. */
+  readonly #title: string;
 
   constructor(name: string) {
+    this.#title = `the plan ${shown(name)}`;
     this.document = {
-      name,
+      // A name of another type is refused later, but the document must be cloneable until then.
+      name: asText(name),
       seed: null,
       durationMs: null,
       topology: { layout: "star", validators: 0, executors: 0, stakes: {}, configPatches: {}, limits: {} },
@@ -56,12 +61,12 @@ export class Draft {
     };
   }
 
-  /** Returns the part at `path`, as the call at `at` sets it. */
+  /** Returns a handle through which the builder call at `at` sets the part at `path`. */
   part(path: string, at: Site): Part {
     return new Part(this.log, path, at);
   }
 
-  /** Returns the plan. @throws RefusedPlan if a call was refused or `objections` isn't empty */
+  /** Returns the plan. It is marked as refused if a call was refused or `objections` isn't empty. */
   finish(objections: readonly Objection[]): WrittenPlan {
     const sources = new Sources(this.log.sites);
     const problems = [...this.log.problems, ...objections.map((objection) => sources.locate(objection))].sort(byPlace);
@@ -78,7 +83,7 @@ export class Draft {
     if (problems.length === 0) return written;
     // The empty path is the scenario(...) call itself, where only the name can be wrong.
     const wrong = [...[...this.log.refused].map((path) => path || "name"), ...objections.map(({ path }) => path)];
-    throw new RefusedPlan(`the plan ${shown(this.document.name)}`, problems, { written, wrong });
+    return refusedPlan(written, new RefusedPlan(this.#title, problems, { written, wrong }));
   }
 }
 

@@ -2,7 +2,7 @@ import type { ErrorCode } from "../core/error-codes.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import type { Problem } from "../plan/problem.ts";
 import type { Read } from "../plan/read.ts";
-import { shown } from "../plan/shown.ts";
+import { asText, shown } from "../plan/shown.ts";
 
 /** The location of a call, as `file:line`. Undefined if the stack trace doesn't show it. */
 export type Site = string | undefined;
@@ -39,7 +39,7 @@ export class Part {
   }
 
   child(key: string | number): Part {
-    return new Part(this.#log, this.#path === "" ? String(key) : `${this.#path}.${String(key)}`, this.#at);
+    return new Part(this.#log, this.#path === "" ? asText(key) : `${this.#path}.${asText(key)}`, this.#at);
   }
 
   /** Records that this call set the part. */
@@ -56,7 +56,7 @@ export class Part {
     return read.value;
   }
 
-  /** Takes a value for the child `key` and stores it in `target`, unless it was refused. */
+  /** Stores a value in `target[key]` and records the call's line. Records the problem instead if it was refused. */
   set<Target, Key extends keyof Target & (string | number)>(target: Target, key: Key, read: Read<Target[Key]>): void {
     const value = this.child(key).take(read);
     if (value !== undefined) target[key] = value;

@@ -1,8 +1,9 @@
 import type { Look } from "../../core/wait.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { byPair, type Pairs } from "../links.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
-import { bothWays, byPair, type Pairs, peersOf, probeAll, type Trip } from "./probes.ts";
+import { bothWays, peersOf, probeAll, type Trip } from "./probes.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
@@ -14,7 +15,7 @@ export function createLossObserver(book: LinkBook, oneWay: boolean): LinkObserve
   let others: Pairs = new Map();
   const tally = { sent: 0, lost: 0, expected: 0, withoutIt: 0 };
   return {
-    /** Remembers the loss that other faults cause. */
+    /** Records the packet loss that other faults already cause, as a baseline. */
     async before() {
       others = byPair(book.inForce());
     },
@@ -54,7 +55,7 @@ function chanceOfLoss(trip: Trip, pairs: Pairs): number {
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
   const lossy = linksInUse(cluster, conditions).filter(({ loss }) => loss > 0);
-  if (lossy.length === 0) return { done: false, seen: "no affected link has two running ends" };
+  if (lossy.length === 0) return { done: false, seen: "no affected link has a running node at both ends" };
   const names = [...new Set(lossy.flatMap(({ from, to }) => [from, to]))];
   const counts = new Map(await Promise.all(names.map(async (name) => [name, await cluster.filtered?.(name)] as const)));
   const droppedAt = (node: string, way: "in" | "out", peer: string) =>
@@ -68,7 +69,7 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   const sum = [...dropped.values()].reduce((total, packets) => total + packets, 0);
   const seen = `${sum} packets dropped by the kernel over ${lossy.length} links`;
   if (without.length === 0) return { done: true, value: seen };
-  return { done: false, seen: `${seen}, but none yet on the way to ${without.join(", ")}` };
+  return { done: false, seen: `${seen}, but none so far on the links to ${without.join(", ")}` };
 }
 
 /**
@@ -78,21 +79,18 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
 async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const cut = peersOf(conditions);
   const running = new Map(ctx.cluster.running().map((node) => [node.planned.name, node]));
-  const cutOff = [...running.values()]
-    .map((node) => ({ node, present: node.planned.neighbours.filter((peer) => running.has(peer)) }))
-    .map(({ node, present }) => ({
-      node,
-      present,
-      lost: present.filter((peer) => cut.get(node.planned.name)?.has(peer)),
-    }))
-    .filter(({ lost }) => lost.length > 0);
-  if (cutOff.length === 0) return { done: false, seen: "no cut link has two running ends" };
-  return everyLook(cutOff, ({ node, present, lost }) =>
+  const cutOff = [...running.values()].flatMap((node) => {
+    const present = node.planned.neighbours.filter((peer) => running.has(peer));
+    const reachable = present.filter((peer) => !cut.get(node.planned.name)?.has(peer)).length;
+    return reachable < present.length ? [{ node, reachable }] : [];
+  });
+  if (cutOff.length === 0) return { done: false, seen: "no cut link has a running node at both ends" };
+  return everyLook(cutOff, ({ node, reachable }) =>
     orNotYet(ctx.signal, async () => {
       const { peers } = await node.client.networkInfo({ timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal });
       const { name, neighbours } = node.planned;
       const seen = `${name} has ${peers} of ${neighbours.length} peers`;
-      return doneIf(peers <= present.length - lost.length, seen);
+      return doneIf(peers <= reachable, seen);
     }),
   );
 }

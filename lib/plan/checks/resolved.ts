@@ -4,23 +4,20 @@ import { formatDuration } from "../../core/duration.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.ts";
-import type { Registry } from "../../model/registry.ts";
 import type { Objection } from "../../model/workload.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { wanted } from "../option-objections.ts";
 import { checkOptions, knownWorkloads } from "../pieces.ts";
-import { type WrongParts, within } from "../problem.ts";
+import { within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
+import type { CheckContext } from "./context.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
-/**
- * Finds the problems of a resolved plan on its node kind. Flags and the environment may have changed what `build`
- * checked. Skips checks that rely on a wrong value.
- * @param wrong parts of the plan that are already known to be invalid
- */
-export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wrong: WrongParts): Objection[] {
+/** Checks a resolved plan. Repeats some checks of `build()`, because flags and variables may have changed values. */
+export function checkPlan(context: CheckContext): Objection[] {
+  const { plan, nodeKind, registry, wrong } = context;
   const hasKind = wrong.sound("profile", "nodeKind");
   const consensus = hasKind ? [...checkConsensus(plan, nodeKind), ...(nodeKind.objections?.(plan) ?? [])] : [];
   const known = [
@@ -33,28 +30,21 @@ export function checkPlan(plan: Plan, nodeKind: NodeKind, registry: Registry, wr
       !known.some((one) => one.path === path) && wrong.sound(/^(da|topology)\./.test(path) ? "topology" : path),
   );
   const network = hasKind && shape.length === 0 && wrong.sound("consensus", "topology");
-  const length =
-    network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(plan, nodeKind, registry) : [];
+  const length = network && consensus.length === 0 && wrong.sound("durationMs") ? checkRunLength(context) : [];
   const hasBlocks = consensus.length === 0 && !length.some(({ path }) => path === "consensus.f");
   return [
     ...known,
     ...shape,
     ...(wrong.sound("topology") ? checkNodeCount({ layout: plan.topology.layout, ...roles(plan) }) : []),
-    ...(wrong.sound("topology", "nodeKind") ? checkPatches(plan, nodeKind) : []),
+    ...(wrong.sound("topology", "nodeKind") ? checkPatches(context) : []),
     ...length,
     ...(wrong.sound("wallets") ? checkFunds(plan.wallets) : []),
-    ...(network && wrong.sound("wallets") ? checkWorkloads(plan, nodeKind, hasBlocks, registry, wrong) : []),
+    ...(network && wrong.sound("wallets") ? checkWorkloads(context, hasBlocks) : []),
   ];
 }
 
 /** @param hasBlocks false if the chain wouldn't produce blocks; checks that depend on blocks are then skipped */
-function checkWorkloads(
-  plan: Plan,
-  nodeKind: NodeKind,
-  hasBlocks: boolean,
-  registry: Registry,
-  wrong: WrongParts,
-): Objection[] {
+function checkWorkloads({ plan, nodeKind, registry, wrong }: CheckContext, hasBlocks: boolean): Objection[] {
   const written = { nodes: plan.topology.nodes, wallets: plan.wallets.count };
   const valid = knownWorkloads(plan, registry).filter(({ path }) => wrong.sound(path));
   return valid.flatMap(({ path, kind, options }) => {
@@ -97,7 +87,7 @@ function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objec
   return objections;
 }
 
-/** Returns the valid slot length nearest to the given one; the default if that isn't a slot length at all. */
+/** Rounds a slot length to the nearest valid one. Falls back to the default if it isn't a positive number. */
 function nearestStep(slotMs: number, usual: number, step: number): number {
   const wanted = Number.isFinite(slotMs) && slotMs > 0 ? slotMs : usual;
   return Math.max(step, Math.round(wanted / step) * step);
@@ -121,7 +111,7 @@ function namedPath(plan: Plan, path: string): string {
   );
 }
 
-function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Objection[] {
+function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[] {
   const { durationMs, consensus } = plan;
   const slots = Math.floor(durationMs / consensus.slotMs);
   if (slots < MIN_RUN_SLOTS) {
@@ -145,12 +135,20 @@ function checkRunLength(plan: Plan, nodeKind: NodeKind, registry: Registry): Obj
 
 /** Refuses URLs with a password anywhere in a plan, because plans are printed and recorded. */
 export function checkUrlPasswords(plan: Plan): readonly Objection[] {
-  return [...leavesOf(plan)]
-    .filter(([, value]) => typeof value === "string" && withoutUrlPasswords(value) !== value)
-    .map(([path]) => ({
-      code: "NR-PLAN-URL",
-      path,
-      message: `${path} is a URL with a password, but plans are printed and recorded`,
-      hint: "Remove the user and password from the URL.",
-    }));
+  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+    if (typeof value !== "string" || withoutUrlPasswords(value) === value) return [];
+    const message = `${path} is a URL with a password, but plans are printed and recorded`;
+    return [{ code: "NR-PLAN-URL", path, message, hint: "Remove the user and password from the URL." }];
+  });
+}
+
+/** Refuses text with an unpaired surrogate anywhere in a plan, because canonical JSON can't represent it. */
+export function checkUnicode({ plan, wrong }: CheckContext): Objection[] {
+  // JSON escapes only unpaired surrogates like this, so most plans don't need the slower search below.
+  if (!JSON.stringify(plan).includes("\\ud")) return [];
+  return [...leavesOf(plan)].flatMap(([path, value]): Objection[] => {
+    if (typeof value !== "string" || value.isWellFormed() || !wrong.sound(path)) return [];
+    const message = `${path} is ${shown(value)}, which is not valid Unicode`;
+    return [{ code: "NR-PLAN-JSON", path, message, hint: "Remove the unpaired surrogate character." }];
+  });
 }
