@@ -1,6 +1,5 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
-import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
 import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../evidence/text.ts";
@@ -39,7 +38,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
 
   describe({ withinMs }, plan, forecast) {
     const { slotMs } = plan.consensus;
-    const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs, NOTICE_MS), slotMs);
+    const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs), slotMs);
     return [
       ...(makesFaults(plan)
         ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended`]
@@ -63,17 +62,14 @@ export const convergence: BuiltInExpectation<typeof schema> = {
 
   judge: inWindow((evidence, window, { withinMs }) => {
     const all = foldConvergence(evidence.events, withinMs, window.closedSeq);
-    const own = all.filter(({ overtakenBy }) => overtakenBy === null);
+    const own = all.filter(({ isOvertaken }) => !isOvertaken);
     const late = own.filter((one) => took(one) > withinMs && window.closedAt >= one.endedAt + withinMs);
     const open = own.filter((one) => one.sharedAt === null && !late.includes(one));
     const shared = own.filter(({ sharedAt }) => sharedAt !== null);
     const slowest = Math.max(0, ...shared.map(took));
     const slots = Math.max(1, window.toSlot - window.fromSlot + 1);
-    const lagMs = stalenessLimitMs(slots, window.slotMs, NOTICE_MS);
-    const { stale, longestLagMs } = foldStaleness(evidence.events, evidence.plan.topology.nodes, window, {
-      limitMs: lagMs,
-      graceMs: withinMs,
-    });
+    const lagMs = stalenessLimitMs(slots, window.slotMs);
+    const { stale, longestLagMs } = foldStaleness(evidence, window, { limitMs: lagMs, graceMs: withinMs });
     const inSlots = (ms: number) => slotsText(ms, window.slotMs);
     const figures = {
       faults: all.length,

@@ -28,46 +28,31 @@ type Limits = { readonly [Option in (typeof PERCENTILES)[number][0]]?: number | 
   readonly minSamples: number | null;
 };
 
-/** Describes the limits that are set. */
-export function limitTexts(limits: Limits): readonly string[] {
-  return PERCENTILES.flatMap(([option, , name]) => {
-    const ms = limits[option] ?? null;
-    return ms === null ? [] : [`${name} at most ${formatDuration(ms)}`];
+function limited(limits: Limits) {
+  return PERCENTILES.flatMap(([limit, figure, name, percent]) => {
+    const ms = limits[limit] ?? null;
+    return ms === null ? [] : [{ limit, figure, name, percent, ms }];
   });
 }
 
-/** A percentile compared with its limit. */
-interface Slowness {
-  readonly limit: (typeof PERCENTILES)[number][0];
-  readonly ms: number;
-  readonly outcome: Outcome;
-  readonly text: string;
+/** Describes the limits that are set. */
+export function limitTexts(limits: Limits): readonly string[] {
+  return limited(limits).map(({ name, ms }) => `${name} at most ${formatDuration(ms)}`);
 }
 
 /** Checks each latency percentile that has a limit. */
-export function slowness(
-  included: readonly TxLife[],
-  latencies: Readonly<Record<string, Figure>>,
-  limits: Limits,
-): readonly Slowness[] {
+export function slowness(included: readonly TxLife[], latencies: Readonly<Record<string, Figure>>, limits: Limits) {
   const samples = included.map(latencyOf);
-  return PERCENTILES.flatMap(([option, key, name, percent]): Slowness | [] => {
-    const ms = limits[option] ?? null;
-    if (ms === null) return [];
-    const taken = latencies[key];
+  return limited(limits).map(({ limit, figure, name, percent, ms }) => {
+    const result = (outcome: Outcome, text: string) => ({ limit, ms, outcome, text });
+    const value = latencies[figure];
     const allowed = `(at most ${formatDuration(ms)} allowed)`;
-    if (typeof taken !== "number") {
-      return {
-        limit: option,
-        ms,
-        outcome: "inconclusive",
-        text: `there are no samples for the ${name} until inclusion ${allowed}`,
-      };
+    if (typeof value !== "number") {
+      return result("inconclusive", `there are no samples for the ${name} until inclusion ${allowed}`);
     }
-    const limit = { of: "transaction-inclusion", op: "<=", limit: ms, minSamples: limits.minSamples } as const;
-    const { outcome, few } = judgePercentile(samples, percent, taken, limit);
-    const text = `${name} until inclusion ${formatDuration(taken)} ${few && `${few} `}${allowed}`;
-    return { limit: option, ms, outcome, text };
+    const bound = { of: "transaction-inclusion", op: "<=", limit: ms, minSamples: limits.minSamples } as const;
+    const { outcome, few } = judgePercentile(samples, percent, value, bound);
+    return result(outcome, `${name} until inclusion ${formatDuration(value)} ${few && `${few} `}${allowed}`);
   });
 }
 

@@ -24,12 +24,12 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
     const signed = signedBlocks(events);
     const equivocations = equivocationsAmong(signed, events);
     const statements = events.filter((event) => event.type === "node.contradiction");
-    const looks = events.filter((event) => event.type === "chain.view").length;
+    const reports = events.filter((event) => event.type === "chain.view").length;
     const figures = {
       equivocations: equivocations.length,
       contradictions: statements.length,
       blocks: signed.length,
-      looks,
+      looks: reports,
     };
     const limits = { equivocations: 0, contradictions: 0 };
     if (equivocations.length + statements.length > 0) {
@@ -40,8 +40,8 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
       const findings = listed([...equivocations.map(equivocationText), ...statements.map(statementText)]);
       return { outcome: "failed", summary: facts.join("; "), figures, limits, findings };
     }
-    if (looks === 0) return { ...undecided("no node reported its chain"), figures };
-    const summary = `${counted(signed.length, "signed block")} and ${counted(looks, "status report")} were checked, with no contradiction`;
+    if (reports === 0) return { ...undecided("no node reported its chain"), figures };
+    const summary = `${counted(signed.length, "signed block")} and ${counted(reports, "status report")} were checked, with no contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
   },
 };

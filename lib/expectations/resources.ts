@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { largest } from "../core/statistics/extremes.ts";
-import { MIB } from "../evidence/folds/samples.ts";
+import { MIB, type UsageMeasure } from "../evidence/folds/samples.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
@@ -88,16 +88,12 @@ function limited(options: Options) {
   return MEASURES.filter(({ option }) => options[option] !== null);
 }
 
-/** A node's resource use in the judged window. */
-interface NodeUsage {
-  /** Mean processor use while the node was measured, in percent of one core. */
-  readonly cpuPercent: number;
-  /** Peak memory use. */
-  readonly residentMiB: number;
-  readonly privateMiB: number;
-}
+type NodeUsage = Readonly<Record<UsageMeasure, number>>;
 
-/** Returns the resource use of each measured node. A process that starts within the window counts from its start. */
+/**
+ * Returns the mean processor use and peak memory use of each measured node. A process that starts within the window
+ * counts from its start.
+ */
 function foldUsage(events: readonly RunEvent[], window: Window): ReadonlyMap<string, NodeUsage> {
   const samples = events
     .filter((event) => event.type === "node.usage")

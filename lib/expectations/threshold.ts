@@ -1,9 +1,9 @@
 import * as v from "valibot";
 import { type Duration, durationMs } from "../core/duration.ts";
-import { aggregate } from "../evidence/folds/samples.ts";
+import { aggregate, USAGE_MEASURES, type UsageMeasure } from "../evidence/folds/samples.ts";
 import type { ExpectationKind } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
-import { didYouMean } from "../plan/nearest.ts";
+import { available } from "../plan/nearest.ts";
 import { parseSelector } from "../telemetry/parse-exposition.ts";
 
 /**
@@ -19,10 +19,6 @@ export function percentOf(over: string): number | null {
   const percent = Number(/^p(\d\d?(?:\.\d+)?)$/.exec(over)?.[1] ?? 0);
   return percent > 0 ? percent : null;
 }
-
-/** The measures in each sample of a node's resource usage. */
-export const USAGE_MEASURES = ["cpuPercent", "residentMiB", "privateMiB"] as const;
-export type UsageMeasure = (typeof USAGE_MEASURES)[number];
 
 /** The value that a threshold limits. */
 export type ThresholdSubject =
@@ -85,17 +81,13 @@ export function readSubject(written: string): ThresholdSubject | ThresholdRefusa
   if (piece === "" && !METRIC.test(argument)) return MALFORMED;
   const functions = piece === "" || piece === "resources" ? NODE_FUNCTIONS : SAMPLE_FUNCTIONS;
   if (!functions.includes(over) && percentOf(over) === null) {
-    return unknown(`uses the unknown function ${over}`, over, functions);
+    return notFound(`uses the unknown function ${over}`, over, functions);
   }
   if (piece === "") return { kind: "metric", over, metric: argument };
   if (piece !== "resources") return { kind: "sample", over, piece, metric: member };
   const measure = USAGE_MEASURES.find((one) => one === member);
-  if (!measure) return unknown(`uses the unknown measure resources.${member}`, member, USAGE_MEASURES);
+  if (!measure) return notFound(`uses the unknown measure resources.${member}`, member, USAGE_MEASURES);
   return { kind: "usage", over, measure };
-}
-
-function unknown(message: string, name: string, known: readonly string[]): ThresholdRefusal {
-  return { message, hint: `${didYouMean(name, known)}Available: ${known.join(", ")}.` };
 }
 
 /** A threshold as it is stored in the plan. */
@@ -191,10 +183,8 @@ function whyNoFigure(
     const message = `can't be checked: the plan has no expectation ${expectation}`;
     if (!factories.has(expectation))
       return notFound(message, expectation, [...new Set([...names, ...factories.keys()])]);
-    return {
-      message,
-      hint: `Add the expectation ${expectation} to the scenario. It currently has ${names.join(", ")}.`,
-    };
+    const hint = `Add the expectation ${expectation} to the scenario. It currently has ${names.join(", ")}.`;
+    return { message, hint };
   }
   // The figures of a custom expectation are only known at run time.
   const factory = piece.custom ? undefined : factories.get(piece.kind);
@@ -219,15 +209,12 @@ function whyNoSample(
   const declared = pieces.flatMap(({ metrics }) => metrics ?? []);
   if (declared.includes(metric)) return undefined;
   if (declared.length === 0) {
-    return {
-      message: `refers to a metric of ${name}, which declares no metrics`,
-      hint: `Add metrics: ["${metric}"] to ${name}.`,
-    };
+    const message = `refers to a metric of ${name}, which declares no metrics`;
+    return { message, hint: `Add metrics: ["${metric}"] to ${name}.` };
   }
   return notFound(`refers to the metric ${metric}, which ${name} doesn't declare`, metric, declared);
 }
 
 function notFound(message: string, name: string, known: readonly string[]): ThresholdRefusal {
-  if (known.length === 0) return { message, hint: "Remove the threshold." };
-  return { message, hint: `${didYouMean(name, known)}There are ${known.join(", ")}.` };
+  return { message, hint: known.length === 0 ? "Remove the threshold." : available(name, known) };
 }

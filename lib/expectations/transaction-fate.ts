@@ -48,21 +48,11 @@ export function explainRefusal(life: TxLife): string {
 /** Maximum probability of blaming a node whose true drop rate is within the limit. */
 const FALSE_ALARM = 1e-6;
 
-/** A transaction that a node accepted but neither forwarded nor put into its own block. */
-interface Dropped {
-  readonly life: TxLife;
-  /** The node's own block that should have contained it. */
-  readonly block: SeenEvent;
-  /** The node that received it next and didn't know it yet; null when it was not submitted again. */
-  readonly newTo: string | null;
-}
-
 /** A node that dropped more accepted transactions than is allowed. */
-export interface Dropper {
-  readonly node: string;
-  /** Number of accepted transactions that its own blocks should have contained. */
-  readonly due: number;
-  readonly dropped: readonly Dropped[];
+interface Dropper {
+  readonly summary: string;
+  /** One finding for each dropped transaction. */
+  readonly findings: readonly string[];
 }
 
 /**
@@ -89,7 +79,7 @@ export function droppersOf(
   );
   const undisturbed = foldUndisturbed(evidence.events, evidence.plan.topology.nodes, window);
   const due = new Map<string, number>();
-  const dropped = new Map<string, Dropped[]>();
+  const dropped = new Map<string, string[]>();
   for (const life of accepted) {
     for (const [i, { node, t, duplicate }] of life.acceptances.entries()) {
       // Skip the current slot: its block may have been made before the transaction arrived.
@@ -103,13 +93,15 @@ export function droppersOf(
       if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
       // Another block had it, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
-      getOrMake(dropped, node, () => []).push({ life, block, newTo: again?.node ?? null });
+      getOrMake(dropped, node, () => []).push(explainDrop(life, node, block, again?.node));
     }
   }
-  return [...dropped].flatMap(([node, lives]) => {
+  return [...dropped].flatMap(([node, findings]) => {
     const all = due.get(node) ?? 0;
-    const isChance = binomialAtLeast(all, maxPercent / 100, lives.length) > FALSE_ALARM;
-    return isChance ? [] : [{ node, due: all, dropped: lives }];
+    if (binomialAtLeast(all, maxPercent / 100, findings.length) > FALSE_ALARM) return [];
+    const part = percentText(percentOf(findings.length, all));
+    const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
+    return [{ summary, findings }];
   });
 }
 
@@ -119,15 +111,9 @@ function firstAfter(blocks: readonly SeenEvent[], slot: number): SeenEvent | und
   return blocks[position - 1];
 }
 
-export function dropperText({ node, due, dropped }: Dropper, maxPercent: number): string {
-  const part = percentText(percentOf(dropped.length, due));
-  return `${node} dropped ${dropped.length} of ${due} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
-}
-
-export function dropTexts({ node, dropped }: Dropper): readonly string[] {
-  return dropped.map(({ life, block, newTo }) => {
-    const at = life.acceptances.find((one) => one.node === node)?.t ?? life.intended;
-    const after = newTo === null ? "no other node ever accepted it" : `it was new to ${newTo} afterwards`;
-    return `${txName(life)} was accepted by ${node} ${atTime(at)} and is not in its block ${block.block} of slot ${block.slot}; ${after}`;
-  });
+/** @param nextNode the node that later accepted the transaction as new, if any */
+function explainDrop(life: TxLife, node: string, block: SeenEvent, nextNode: string | undefined): string {
+  const at = life.acceptances.find((one) => one.node === node)?.t ?? life.intended;
+  const after = nextNode === undefined ? "no other node ever accepted it" : `it was new to ${nextNode} afterwards`;
+  return `${txName(life)} was accepted by ${node} ${atTime(at)} and is not in its block ${block.block} of slot ${block.slot}; ${after}`;
 }

@@ -14,7 +14,7 @@ import { unhealthyGenerators } from "./generator-health.ts";
 import { LATENCY_BOUNDS, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
 import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
-import { droppersOf, dropperText, dropTexts, explainLoss, explainRefusal } from "./transaction-fate.ts";
+import { droppersOf, explainLoss, explainRefusal } from "./transaction-fate.ts";
 import { judgeInvalid } from "./transaction-invalid.ts";
 
 /** A limit in ms, or none. */
@@ -108,13 +108,14 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const forged = judgeInvalid(evidence, all, window);
   const chain = foldChain(evidence.events, window.closedSeq);
   const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent);
+  const drops = droppers.flatMap(({ findings }) => findings);
 
   const facts = [
     `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
     `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
     ...slow.map(({ text }) => text),
     ...forged.facts,
-    ...droppers.map((dropper) => dropperText(dropper, maxDroppedPercent)),
+    ...droppers.map(({ summary }) => summary),
   ].join("; ");
   const failed =
     includedPercent < minIncludedPercent ||
@@ -143,7 +144,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
       included: included.length,
       includedPercent,
       final: included.filter(({ finalAt }) => finalAt !== null).length,
-      dropped: droppers.reduce((sum, { dropped }) => sum + dropped.length, 0),
+      dropped: drops.length,
       inAbandonedBlocks: started.filter(({ orphanedIn }) => orphanedIn.length > 0).length,
       ...latencies,
       ...forged.figures,
@@ -157,7 +158,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     },
     findings: listed([
       ...forged.findings,
-      ...droppers.flatMap(dropTexts),
+      ...drops,
       ...(slow.some(({ outcome }) => outcome !== "passed") ? [slowestText(included)] : []),
       ...lost.map((life) => explainLoss(life, ends, chain)),
       ...refused.map(explainRefusal),

@@ -2,7 +2,7 @@ import * as v from "valibot";
 import type { TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure } from "../model/verdict.ts";
 import { TransactionsOptionsSchema } from "../traffic/transactions/options.ts";
@@ -30,7 +30,7 @@ export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[
   if (!planned && sent.length === 0) return { failed: false, undecided: null, facts: [], figures: {}, findings: [] };
   const included = sent.filter(({ block, orphanedIn }) => block !== null || orphanedIn.length > 0);
   const taken = sent.filter(({ acceptances }) => acceptances.length > 0);
-  const wrongly = takenWrongly(events, sent, window.closedSeq);
+  const wrongly = wronglyAccepted(events, sent, window.closedSeq);
   const answered = sent.filter(({ acceptances, refusals }) => acceptances.length > 0 || refusals.some(isAnswer));
   return {
     failed: included.length > 0 || wrongly.length > 0,
@@ -54,49 +54,39 @@ export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[
       invalidIncluded: included.length,
       invalidNotRefused: wrongly.length,
     },
-    findings: [...included.map(includedText), ...wrongly.map(notRefused)],
+    findings: [...included.map(includedText), ...wrongly.map(({ finding }) => finding)],
   };
 }
 
-/** A node that accepted a transaction that it should have refused. */
-interface WrongAcceptance {
-  readonly life: TxLife;
-  readonly node: string;
-  readonly t: number;
-  /** Height of the node's LIB when it received the transaction. */
-  readonly libHeight: number;
-}
-
-function takenWrongly(
-  events: readonly RunEvent[],
-  sent: readonly TxLife[],
-  untilSeq: number,
-): readonly WrongAcceptance[] {
+/** Finds the nodes that accepted a transaction that they should have refused, with a finding for each case. */
+function wronglyAccepted(events: readonly RunEvent[], sent: readonly TxLife[], untilSeq: number) {
   const suspects = sent.filter(({ refusedFrom, acceptances }) => refusedFrom !== null && acceptances.length > 0);
   if (suspects.length === 0) return [];
-  const bySubmission = new Map(suspects.map((life) => [life.tx, life]));
+  const byTx = new Map(suspects.map((life) => [life.tx, life]));
   const libs = new Map<string, number>();
-  const asked = new Map<string, number>();
-  const found: WrongAcceptance[] = [];
+  const libAtSubmission = new Map<string, number>();
+  const found: { readonly node: string; readonly finding: string }[] = [];
   for (const event of events) {
     if (event.seq > untilSeq) break;
     // A restarted node may have lost its disk.
     if (event.type === "node.started") libs.delete(event.node);
     if (event.type === "chain.view" && event.libHeight !== null) libs.set(event.node, event.libHeight);
     if (event.type !== "tx.submitted" && event.type !== "tx.accepted") continue;
-    const life = bySubmission.get(event.tx);
+    const life = byTx.get(event.tx);
     if (!life) continue;
     const key = `${event.tx} ${event.node}`;
-    if (event.type === "tx.submitted") asked.set(key, libs.get(event.node) ?? 0);
+    if (event.type === "tx.submitted") libAtSubmission.set(key, libs.get(event.node) ?? 0);
     else {
-      const libHeight = asked.get(key) ?? 0;
-      if (libHeight >= (life.refusedFrom ?? 0)) found.push({ life, node: event.node, t: event.t, libHeight });
+      const libHeight = libAtSubmission.get(key) ?? 0;
+      if (libHeight >= (life.refusedFrom ?? 0))
+        found.push({ node: event.node, finding: notRefused(life, event, libHeight) });
     }
   }
   return found;
 }
 
-function notRefused({ life, node, t, libHeight }: WrongAcceptance): string {
+/** @param libHeight height of the node's LIB when it received the transaction */
+function notRefused(life: TxLife, { node, t }: EventOf<"tx.accepted">, libHeight: number): string {
   const { tx, workload, n, invalid, refusedFrom } = life;
   const why =
     refusedFrom === 0

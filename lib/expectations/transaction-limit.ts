@@ -5,7 +5,6 @@ import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts
 import type { Window } from "../evidence/folds/window.ts";
 import {
   type LimitInterval,
-  type LimitSearch,
   limitInterval,
   nextRate,
   oneOfEachSlot,
@@ -18,7 +17,7 @@ import type { Plan } from "../model/plan.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 import { positive } from "../plan/bounds.ts";
 import { figure } from "../plan/shown.ts";
-import { type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
+import { type LimitOptions, type RateUnit, transactionsIn } from "../traffic/transactions/options.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, percentText, undecided } from "./findings.ts";
 
@@ -33,13 +32,8 @@ const schema = v.strictObject({
 });
 type Options = v.InferOutput<typeof schema>;
 
-/** Settings of the search, and the unit of its rates. */
-interface SearchSettings {
-  readonly search: LimitSearch;
-  readonly withinMs: number;
-  readonly per: RateUnit;
-  readonly atLeast: number | null;
-}
+/** The plan's search, with this expectation's options applied. */
+type Search = LimitOptions & { readonly per: RateUnit; readonly atLeast: number | null };
 
 /** Judges the search of `findLimit` for the highest rate that the network sustains. */
 export const transactionLimit: BuiltInExpectation<typeof schema> = {
@@ -52,9 +46,9 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   figures: () => ["low", "high", "probes"],
 
   describe(options, plan) {
-    const settings = settingsIn(plan, options);
-    if (settings === null) return ["no search to judge"];
-    const { search, withinMs, per, atLeast } = settings;
+    const search = searchIn(plan, options);
+    if (search === null) return ["no search to judge"];
+    const { withinMs, per, atLeast } = search;
     const least = atLeast === null ? "" : `, at least ${figure(atLeast)} per ${per}`;
     return [
       `the highest rate at which ${figure(search.percentile)} % are included within ${formatDuration(withinMs)}, known to ${figure(100 * search.precision)} % with ${figure(100 * search.confidence)} % confidence${least}`,
@@ -62,13 +56,13 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   },
 
   object(options, plan) {
-    const settings = settingsIn(plan, options);
-    if (settings === null) {
+    const search = searchIn(plan, options);
+    if (search === null) {
       const message = "transaction-limit has nothing to judge: the plan doesn't search for a limit";
       const hint = "Call findLimit on the transactions, or remove the expectation.";
       return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
     }
-    const { search, per, atLeast } = settings;
+    const { per, atLeast } = search;
     if (atLeast === null || atLeast <= search.to) return [];
     const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
     const hint = `Search up to ${figure(atLeast)} or more, or use an atLeast of ${figure(search.to)} at most.`;
@@ -78,33 +72,26 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   judge: inWindow(judge),
 };
 
-function settingsIn(plan: Plan, options: Options): SearchSettings | null {
+function searchIn(plan: Plan, { percentile, withinMs, atLeast }: Options): Search | null {
   const load = transactionsIn(plan);
   if (!load?.limit) return null;
   const { limit, per } = load;
-  const search = { ...limit, percentile: options.percentile ?? limit.percentile };
-  return { search, withinMs: options.withinMs ?? limit.withinMs, per, atLeast: options.atLeast };
+  return { ...limit, percentile: percentile ?? limit.percentile, withinMs: withinMs ?? limit.withinMs, per, atLeast };
 }
 
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
-  const settings = settingsIn(evidence.plan, options);
-  if (settings === null) return undecided("the plan doesn't search for a limit");
-  const { search, withinMs, per, atLeast } = settings;
-  const probes = foldProbes(evidence.events, window, search, withinMs);
+  const search = searchIn(evidence.plan, options);
+  if (search === null) return undecided("the plan doesn't search for a limit");
+  const { percentile, withinMs, precision, confidence, per, atLeast } = search;
+  const probes = foldProbes(evidence.events, window, search);
   const interval = limitInterval(search, probes);
-  const { outcome, why } = outcomeOf(interval, probes, settings);
-  const aim = `${figure(search.percentile)} % included within ${formatDuration(withinMs)}`;
+  const { outcome, why } = outcomeOf(interval, probes, search);
+  const aim = `${figure(percentile)} % included within ${formatDuration(withinMs)}`;
   return {
     outcome,
     summary: `${why}; ${aim}, ${probes.length} rates tried`,
     figures: { low: interval.low, high: interval.high, per, closed: interval.closed, probes: probes.length },
-    limits: {
-      percentile: search.percentile,
-      withinMs,
-      precision: search.precision,
-      confidence: search.confidence,
-      atLeast,
-    },
+    limits: { percentile, withinMs, precision, confidence, atLeast },
     findings: listed(probes.map((probe) => finding(probe, per))),
   };
 }
@@ -112,10 +99,11 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
 function outcomeOf(
   interval: LimitInterval,
   probes: readonly ProbeEvidence[],
-  { search, per, atLeast }: SearchSettings,
+  search: Search,
 ): { readonly outcome: Outcome; readonly why: string } {
+  const { per, atLeast } = search;
   const { low, high, closed, contradictory } = interval;
-  const between = `${placeOf(low, high)} transactions per ${per}`;
+  const between = `${boundsText(low, high)} transactions per ${per}`;
   if (contradictory) {
     const why = `${figure(low ?? 0)} transactions per ${per} were sustained and ${figure(high ?? 0)} were not: the network changed in between`;
     return { outcome: "inconclusive", why };
@@ -125,10 +113,10 @@ function outcomeOf(
   }
   if (atLeast !== null && low !== null && low >= atLeast) return { outcome: "passed", why: between };
   if (closed && atLeast === null) return { outcome: "passed", why: between };
-  return { outcome: "inconclusive", why: `${between}: ${openBecause(interval, probes, search, per)}` };
+  return { outcome: "inconclusive", why: `${between}: ${whyInconclusive(interval, probes, search)}` };
 }
 
-function placeOf(low: number | null, high: number | null): string {
+function boundsText(low: number | null, high: number | null): string {
   if (low === null)
     return high === null ? "the search found no bound for the limit in" : `the limit lies below ${figure(high)}`;
   return high === null
@@ -137,18 +125,18 @@ function placeOf(low: number | null, high: number | null): string {
 }
 
 /** Explains why the search did not find the limit precisely enough. */
-function openBecause(
+function whyInconclusive(
   { low, high, closed }: LimitInterval,
   probes: readonly ProbeEvidence[],
-  search: LimitSearch,
-  per: RateUnit,
+  search: Search,
 ): string {
+  const { per } = search;
   if (closed) return "the required rate is within this range";
-  const spoilt = probes.find(
+  const late = probes.find(
     ({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > MAX_UNHEALTHY_PERCENT,
   );
   if (probes.length === 0) return "the run ended during the first rate";
-  if (spoilt) return `the generator could not sustain ${figure(spoilt.rate)} per ${per}`;
+  if (late) return `the generator could not sustain ${figure(late.rate)} per ${per}`;
   const stuck = probes.find(({ event }) => !event.drained);
   if (stuck) return `the network did not recover from ${figure(stuck.rate)} per ${per}, so no other rate was tried`;
   if (low === null) return `not even ${figure(search.from)}, the lowest rate, was shown to be sustained`;
@@ -160,10 +148,10 @@ function openBecause(
 }
 
 function finding({ event, rate, of, inTime, generatorPercent, outcome }: ProbeEvidence, per: RateUnit): string {
-  const spoilt =
+  const late =
     generatorPercent === 0 ? "" : `, the generator itself was late with ${percentText(generatorPercent)} of the starts`;
   const drained = event.drained ? "" : ", and the network did not recover";
-  return `${figure(rate)} per ${per}: ${outcome}, ${inTime} of ${of} in time${spoilt}${drained}`;
+  return `${figure(rate)} per ${per}: ${outcome}, ${inTime} of ${of} in time${late}${drained}`;
 }
 
 /** One rate of a search, and the results of its counted transactions. */
@@ -179,13 +167,8 @@ interface ProbeEvidence {
   readonly outcome: ProbeOutcome;
 }
 
-/** Judges the probes of every search in the stream, by the given search settings and time limit. */
-function foldProbes(
-  events: readonly RunEvent[],
-  window: Window,
-  search: LimitSearch,
-  withinMs: number,
-): readonly ProbeEvidence[] {
+/** Judges the probes of every search in the stream, by the given settings. */
+function foldProbes(events: readonly RunEvent[], window: Window, search: Search): readonly ProbeEvidence[] {
   const lives = Map.groupBy(
     foldTransactions(events, window.closedSeq).filter(({ invalid }) => invalid === null),
     ({ workload }) => workload,
@@ -196,9 +179,9 @@ function foldProbes(
       ({ intended }) => intended >= event.countFrom && intended < event.countUntil,
     );
     const asked = oneOfEachSlot(counted, window);
-    const inTime = asked.filter((life) => life.block !== null && latencyOf(life) <= withinMs).length;
-    const spoilt = counted.filter((life) => isGeneratorLate(life, window.slotMs)).length;
-    const generatorPercent = counted.length === 0 ? 0 : (100 * spoilt) / counted.length;
+    const inTime = asked.filter((life) => life.block !== null && latencyOf(life) <= search.withinMs).length;
+    const late = counted.filter((life) => isGeneratorLate(life, window.slotMs)).length;
+    const generatorPercent = counted.length === 0 ? 0 : (100 * late) / counted.length;
     const seen = probeOutcome(search, inTime, asked.length);
     const outcome = generatorPercent <= MAX_UNHEALTHY_PERCENT ? seen : "undecided";
     return { event, rate: event.rate, of: asked.length, inTime, generatorPercent, outcome };

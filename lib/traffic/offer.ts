@@ -16,6 +16,16 @@ export interface Refusal {
   readonly refused: string;
 }
 
+/** The delivery state of a transaction that may have to be resent. */
+export interface Offered {
+  /** True while the transaction is being offered to nodes. */
+  offering: boolean;
+  /** Height of the canonical chain when the transaction was last offered. */
+  offeredAt: number;
+  /** The last node that accepted the transaction; undefined if none has. */
+  node: string | undefined;
+}
+
 interface Offer {
   /** The node to try last, because it accepted the transaction before and lost it. */
   readonly avoid?: string | undefined;

@@ -1,13 +1,12 @@
 import { blake2b256 } from "../chain/blake2b.ts";
 import type { TxHash } from "../chain/types.ts";
 import { bytesToHex } from "../core/bytes.ts";
-import { TaskSet } from "../core/task-set.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { BlockFeed, HeadChange } from "../model/feed.ts";
 import type { RunContext } from "../model/run-context.ts";
-import { allIncluded, followChain } from "./follow-chain.ts";
-import { offerToNodes, type Refusal, requestError } from "./offer.ts";
+import { type Offered, offerToNodes, type Refusal, requestError } from "./offer.ts";
 import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
+import { allIncluded, WorkloadStage } from "./stage.ts";
 
 /** An accepted transaction is resent to another node if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = 5;
@@ -22,17 +21,11 @@ export interface TxSender {
 }
 
 /** A transaction on its way into the chain. */
-interface Sent {
+interface Sent extends Offered {
   readonly sender: TxSender;
   readonly start: PlannedStart;
   /** The ids of all attempts. */
   readonly txs: Set<TxHash>;
-  /** True while it is being offered to nodes. */
-  offering: boolean;
-  /** Canonical height when it was last offered. */
-  offeredAt: number;
-  /** The last node that accepted it. */
-  node: string | undefined;
 }
 
 /**
@@ -61,7 +54,7 @@ export class Senders {
 
   /** Runs the schedule until the drive ends. @param what the word for a sender in messages, such as `wallet` */
   async drive(ctx: RunContext, schedule: Schedule, what: string): Promise<void> {
-    const stage = stageOf(ctx);
+    const stage = new WorkloadStage(this.#workload, ctx);
     const loop = transactionLoop(ctx, this.#workload, {
       from: ctx.clock.now(),
       until: ctx.driveEnds,
@@ -80,12 +73,12 @@ export class Senders {
       this.#follow(stage, change);
       loop.dispatch();
     };
-    await followChain(ctx, stage.tasks, () => loop.run(ctx.signal), onChange);
+    await stage.followChain(() => loop.run(ctx.signal), onChange);
   }
 
   /** Resends lost transactions until the chain has all of them. */
   async settle(ctx: RunContext): Promise<void> {
-    const stage = stageOf(ctx);
+    const stage = new WorkloadStage(this.#workload, ctx);
     for (const sent of new Set([...this.#pending, ...this.#byTx.values()])) {
       this.#place(sent, ctx.feed);
       // The end of the drive may have interrupted its last offer.
@@ -97,7 +90,7 @@ export class Senders {
       return first ? `${this.#pending.size} are missing, the first is number ${first.start.n}` : null;
     };
     const main = () => allIncluded(ctx, "transaction", pending);
-    await followChain(ctx, stage.tasks, main, (change) => this.#follow(stage, change));
+    await stage.followChain(main, (change) => this.#follow(stage, change));
   }
 
   /** Returns the first free sender, and moves it to the back of the queue. */
@@ -109,7 +102,7 @@ export class Senders {
     return free;
   }
 
-  #follow(stage: Stage, { removed, added }: HeadChange): void {
+  #follow(stage: WorkloadStage, { removed, added }: HeadChange): void {
     const { feed, plan } = stage.ctx;
     for (const { txs, height } of [...removed, ...added]) {
       for (const tx of txs) {
@@ -134,7 +127,7 @@ export class Senders {
   }
 
   /** Offers each sender's oldest transaction again if it has waited too long: the later ones depend on it. */
-  #offerOverdue(stage: Stage): void {
+  #offerOverdue(stage: WorkloadStage): void {
     const { height } = stage.ctx.feed.head();
     const asked = new Set<TxSender>();
     for (const sent of [...this.#pending].toSorted((a, b) => a.start.n - b.start.n)) {
@@ -144,7 +137,7 @@ export class Senders {
     }
   }
 
-  async #offer({ ctx, random }: Stage, sent: Sent): Promise<void> {
+  async #offer({ ctx, random }: WorkloadStage, sent: Sent): Promise<void> {
     const { events, feed, signal } = ctx;
     const { n, intended } = sent.start;
     const workload = this.#workload;
@@ -193,11 +186,4 @@ export class Senders {
 /** Creates a placeholder id for an attempt, because the transaction's id is known only after a node accepts it. */
 function requestId(workload: string, attempt: number): string {
   return bytesToHex(blake2b256(new TextEncoder().encode(`request ${workload} ${attempt}`)));
-}
-
-/** The state that belongs to one stage of the run: the drive or the settle stage. */
-type Stage = ReturnType<typeof stageOf>;
-
-function stageOf(ctx: RunContext) {
-  return { ctx, tasks: new TaskSet(ctx.signal), random: ctx.random("nodes") };
 }

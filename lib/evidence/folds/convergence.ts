@@ -11,11 +11,8 @@ export interface Convergence {
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
-  /**
-   * The next fault, if it began before the nodes shared a chain and within the time limit. The later fault is then
-   * judged instead.
-   */
-  readonly overtakenBy: FaultLife | null;
+  /** True if another fault began within the time limit, before the nodes had converged. That one is judged instead. */
+  readonly isOvertaken: boolean;
   /** Nodes that had not converged when they were last observed. */
   readonly apart: readonly Apart[];
 }
@@ -53,13 +50,11 @@ export function foldConvergence(
   }
   const shared = firstShared(judged, new Set(ends.values()), withinMs);
   return [...ends].map(([fault, end]) => {
-    const next = faults
-      .filter((other) => other !== fault && (ends.get(other)?.t ?? Number.POSITIVE_INFINITY) > end.t)
-      .reduce<FaultLife | null>((a, b) => (a && (a.startedAt ?? 0) <= (b.startedAt ?? 0) ? a : b), null);
+    const later = faults.filter((other) => other !== fault && (ends.get(other)?.t ?? Number.POSITIVE_INFINITY) > end.t);
     const { sharedAt, apart } = shared.get(end) ?? { sharedAt: null, apart: [] };
     const inTime = Math.min(sharedAt ?? Number.POSITIVE_INFINITY, end.t + withinMs);
-    const overtaken = next !== null && (next.startedAt ?? 0) < inTime;
-    return { fault, endedAt: end.t, sharedAt, apart, overtakenBy: overtaken ? next : null };
+    const isOvertaken = later.some(({ startedAt }) => (startedAt ?? 0) < inTime);
+    return { fault, endedAt: end.t, sharedAt, apart, isOvertaken };
   });
 }
 

@@ -1,4 +1,5 @@
 import type { RunEvent } from "../../model/events.ts";
+import type { Span } from "./away.ts";
 import type { Draft } from "./start.ts";
 
 /** The last state that a fault reached. */
@@ -45,13 +46,9 @@ export function isFaultEvent(event: RunEvent): event is Extract<RunEvent, { type
   return event.type.startsWith("fault.");
 }
 
-/** A wipe of one node's disk. Times are in ms on the run's clock. */
-export interface Wipe {
+/** A wipe of one node's disk. It lasts from the start of the fault until the node restarts, which may never happen. */
+export interface Wipe extends Span {
   readonly node: string;
-  /** Time when the fault began. It first stops the node, then wipes the disk. */
-  readonly from: number;
-  /** Time when the node was started again, or infinity if it never was. */
-  readonly to: number;
 }
 
 /** Returns one entry for each wiped disk. A single fault can wipe several. */

@@ -4,6 +4,10 @@ import type { Window } from "./window.ts";
 
 export const MIB = 1024 ** 2;
 
+/** The measures in each sample of a node's resource usage. */
+export const USAGE_MEASURES = ["cpuPercent", "residentMiB", "privateMiB"] as const;
+export type UsageMeasure = (typeof USAGE_MEASURES)[number];
+
 /** Returns a metric's samples on each node within the judged window, in chronological order. */
 export function metricSamples(
   events: readonly RunEvent[],
@@ -25,7 +29,7 @@ export function metricSamples(
  */
 export function usageSamples(
   events: readonly RunEvent[],
-  measure: "cpuPercent" | "residentMiB" | "privateMiB",
+  measure: UsageMeasure,
   window: Window,
 ): ReadonlyMap<string, readonly number[]> {
   const samples = new Map<string, number[]>();

@@ -1,6 +1,8 @@
 import type { RunEvent } from "../../model/events.ts";
+import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { LATE_SLOTS } from "../judgement/natural-conflict.ts";
+import { NOTICE_MS } from "./away.ts";
 import { foldUndisturbed } from "./undisturbed.ts";
 import type { Window } from "./window.ts";
 
@@ -11,11 +13,10 @@ const FALSE_ALARM = 1e-6;
  * Returns how far a node may be behind the others, in ms, before chance no longer explains it. A healthy node falls
  * behind by the number of consecutive slots in which its blocks were late, plus the time until an observer sees it.
  * @param slots length of the judged window
- * @param noticeMs maximum time from a node showing a block until an observer sees it
  */
-export function stalenessLimitMs(slots: number, slotMs: number, noticeMs: number): number {
+export function stalenessLimitMs(slots: number, slotMs: number): number {
   const lateInARow = Math.ceil(Math.log(FALSE_ALARM / Math.max(1, slots)) / Math.log(LATE_SLOTS));
-  return lateInARow * slotMs + noticeMs;
+  return lateInARow * slotMs + NOTICE_MS;
 }
 
 /** A node that reached a height long after others did. */
@@ -30,23 +31,17 @@ export interface Stale {
   readonly lagMs: number;
 }
 
-export interface Staleness {
-  /** Nodes that were too far behind, each with its greatest lag. */
-  readonly stale: readonly Stale[];
-  /** The greatest lag of any node that no fault explains, in ms. */
-  readonly longestLagMs: number;
-}
-
 /**
  * Measures how far nodes lagged behind the network within the window. A lag counts only if no fault affected the node
  * from `graceMs` before the lag began until the node caught up or `limitMs` had passed.
+ * @returns the nodes that lagged by more than the limit, and the greatest lag of any node
  */
 export function foldStaleness(
-  events: readonly RunEvent[],
-  nodes: readonly PlannedNode[],
+  { events, plan }: Evidence,
   window: Window,
   { limitMs, graceMs }: { readonly limitMs: number; readonly graceMs: number },
-): Staleness {
+): { readonly stale: readonly Stale[]; readonly longestLagMs: number } {
+  const { nodes } = plan.topology;
   const reached = reachedTimes(events, nodes, window.closedSeq);
   const isUndisturbed = foldUndisturbed(events, nodes, window);
   const worst = new Map<string, Stale>();

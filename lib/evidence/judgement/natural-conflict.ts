@@ -36,13 +36,10 @@ export function naturalConflict(network: HealthyNetwork, k: number): number {
   return inRun(network, k, unmergedByDepth(network, k + 2));
 }
 
-/**
- * Returns the smallest security parameter that makes natural conflicts in a run rarer than `limit`; `Infinity` when
- * none does.
- */
-export function sufficientSecurityParam(network: HealthyNetwork, limit = NATURAL_CONFLICT_LIMIT): number {
+/** Returns the smallest security parameter that makes natural conflicts rare enough; `Infinity` if none does. */
+export function sufficientSecurityParam(network: HealthyNetwork): number {
   const unmerged = unmergedByDepth(network, MAX_K + 2);
-  for (let k = 1; k <= MAX_K; k++) if (inRun(network, k, unmerged) <= limit) return k;
+  for (let k = 1; k <= MAX_K; k++) if (inRun(network, k, unmerged) <= NATURAL_CONFLICT_LIMIT) return k;
   return Number.POSITIVE_INFINITY;
 }
 

@@ -48,16 +48,12 @@ export class EventReader {
     const event = this.#parse(line);
     const seq = this.#events.length;
     if (event.seq !== seq) {
-      throw this.#damaged(
-        "NR-EVIDENCE-ORDER",
-        `has the sequence number ${JSON.stringify(event.seq)} instead of ${seq}`,
-      );
+      const problem = `has the sequence number ${JSON.stringify(event.seq)} instead of ${seq}`;
+      throw this.#damaged("NR-EVIDENCE-ORDER", problem);
     }
     if (event.t < this.#lastT) {
-      throw this.#damaged(
-        "NR-EVIDENCE-ORDER",
-        `has the time ${event.t} ms, but the line before it has ${this.#lastT} ms`,
-      );
+      const problem = `has the time ${event.t} ms, but the line before it has ${this.#lastT} ms`;
+      throw this.#damaged("NR-EVIDENCE-ORDER", problem);
     }
     this.#lastT = event.t;
     if (event.type === "run.ended") this.#end = event;

@@ -87,21 +87,15 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
   const distance = blockIntervalMs(plan, nodeKind) / blobRate;
   const found: Objection[] = [];
   if (blobSize > MAX_BLOB_BYTES) {
-    found.push({
-      code: "NR-PLAN-IMPOSSIBLE",
-      path: "options.blobSize",
-      message: `a blob of ${blobSize} bytes doesn't fit into a request to a node`,
-      hint: `Use at most ${MAX_BLOB_BYTES} bytes.`,
-    });
+    const message = `a blob of ${blobSize} bytes doesn't fit into a request to a node`;
+    const hint = `Use at most ${MAX_BLOB_BYTES} bytes.`;
+    found.push({ code: "NR-PLAN-IMPOSSIBLE", path: "options.blobSize", message, hint });
   }
   const step = nodeKind.blobStep ?? 1;
   if (blobSize % step !== 0) {
-    found.push({
-      code: "NR-PLAN-NODE-KIND",
-      path: "options.blobSize",
-      message: `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`,
-      hint: `Use blobSize(${step * Math.ceil(blobSize / step)}).`,
-    });
+    const message = `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`;
+    const hint = `Use blobSize(${step * Math.ceil(blobSize / step)}).`;
+    found.push({ code: "NR-PLAN-NODE-KIND", path: "options.blobSize", message, hint });
   }
   return [...found, ...tooRare("options.blobRate", `${blobRate} blobs per block`, distance, plan)];
 }

@@ -4,13 +4,11 @@ import type { BlobId, MessageId, SignedTx } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
-import type { Random } from "../../core/random.ts";
-import { TaskSet } from "../../core/task-set.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { followChain } from "../follow-chain.ts";
 import { inscribe } from "../inscribe.ts";
 import { offerTx, requestError } from "../offer.ts";
+import { WorkloadStage } from "../stage.ts";
 import type { Channel, Content, Message } from "./channel.ts";
 
 /**
@@ -24,30 +22,23 @@ function dispersalTimeoutMs(slotMs: number): number {
 type BlobContent = Extract<Content, { type: "blob" }>;
 
 /** Delivers the channels' messages to nodes during one stage, and records the outcome. */
-export class Delivery {
-  readonly #workload: string;
-  readonly #ctx: RunContext;
+export class Delivery extends WorkloadStage {
   readonly #channels: readonly Channel[];
-  readonly #nodes: Random;
   readonly #executors: Random;
-  readonly #tasks: TaskSet;
 
   constructor(workload: string, ctx: RunContext, channels: readonly Channel[]) {
-    this.#workload = workload;
-    this.#ctx = ctx;
+    super(workload, ctx);
     this.#channels = channels;
-    this.#nodes = ctx.random("nodes");
     this.#executors = ctx.random("executors");
-    this.#tasks = new TaskSet(ctx.signal);
   }
 
   /** Follows the chain while `main` runs. Calls `moved` after each change of the canonical chain. */
   during(main: () => Promise<void>, moved?: () => void): Promise<void> {
     for (const channel of this.#channels) {
-      channel.resync(this.#ctx.feed);
+      channel.resync(this.ctx.feed);
       this.#recordUnanswered(channel);
     }
-    return followChain(this.#ctx, this.#tasks, main, (change) => {
+    return this.followChain(main, (change) => {
       for (const channel of this.#channels) {
         channel.follow(change);
         this.#recordUnanswered(channel);
@@ -59,30 +50,30 @@ export class Delivery {
 
   /** Delivers a message in the background. */
   send(channel: Channel, message: Message): void {
-    this.#tasks.add(this.#deliver(channel, message));
+    this.tasks.add(this.#deliver(channel, message));
   }
 
   /** Resends the messages that no node has accepted, or that a node has probably lost. */
   resume(channel: Channel): void {
-    for (const message of channel.due(this.#ctx.feed.head().height)) this.send(channel, message);
+    for (const message of channel.due(this.ctx.feed.head().height)) this.send(channel, message);
   }
 
   /** Records the messages that were never delivered. */
   giveUp(): void {
-    const { events } = this.#ctx;
+    const { events } = this.ctx;
     for (const channel of this.#channels) {
       for (const { content, deliveredAt, lastError } of channel.underWay()) {
         if (deliveredAt !== null) continue;
         const why = lastError ?? "no node answered before the run settled";
         if (content.type === "inscription") events.emit("inscription.failed", { channel: channel.id, why });
-        if (content.type === "blob") events.emit("blob.failed", { workload: this.#workload, n: content.n, why });
+        if (content.type === "blob") events.emit("blob.failed", { workload: this.workload, n: content.n, why });
       }
     }
   }
 
   /** Retries every half slot until a node accepts the message or it appears in the chain. */
   async #deliver(channel: Channel, message: Message): Promise<void> {
-    const { clock, feed, plan, signal } = this.#ctx;
+    const { clock, feed, plan, signal } = this.ctx;
     message.sending = true;
     try {
       while (!channel.isConfirmed(message)) {
@@ -99,7 +90,7 @@ export class Delivery {
 
   /** Records messages that reached the chain although no node acknowledged them. */
   #recordUnanswered(channel: Channel): void {
-    const { events, feed } = this.#ctx;
+    const { events, feed } = this.ctx;
     for (const message of channel.takeUnanswered()) {
       const { content, id, blob, askedOf: node } = message;
       message.deliveredAt = feed.head().height;
@@ -111,7 +102,7 @@ export class Delivery {
 
   #recordDispersed({ n, data }: BlobContent, blob: BlobId, message: MessageId | null, node: string): void {
     const digest = bytesToHex(blake2b256(data));
-    this.#ctx.events.emit("blob.dispersed", { workload: this.#workload, n, blob, message, node, data: digest });
+    this.ctx.events.emit("blob.dispersed", { workload: this.workload, n, blob, message, node, data: digest });
   }
 
   /**
@@ -121,7 +112,7 @@ export class Delivery {
   async #deliverOnce(channel: Channel, message: Message): Promise<boolean> {
     const { content, deliveredAt } = message;
     if (content.type === "buried") return true;
-    if (content.type === "inscription" && this.#ctx.nodeKind.keptWallets) {
+    if (content.type === "inscription" && this.ctx.nodeKind.keptWallets) {
       return this.#inscribeByNode(channel, message, content.inscription);
     }
     const signed = channel.transactionOf(message);
@@ -133,9 +124,9 @@ export class Delivery {
   }
 
   async #inscribe(channel: Channel, message: Message, signed: SignedTx): Promise<boolean> {
-    const { events } = this.#ctx;
+    const { events } = this.ctx;
     const id = must(message.id, `the id of the inscription of channel ${channel.id}`);
-    const fields = { workload: this.#workload, channel: channel.id, message: id, tx: txHash(signed.tx) };
+    const fields = { workload: this.workload, channel: channel.id, message: id, tx: txHash(signed.tx) };
     const taken = await this.#offer(message, signed, (node) =>
       events.emit("inscription.submitted", { ...fields, node, intended: message.intended }),
     );
@@ -145,16 +136,16 @@ export class Delivery {
 
   /** Asks each running node once, in random order, to write an inscription from its own wallet. */
   async #inscribeByNode(channel: Channel, message: Message, inscription: Uint8Array): Promise<boolean> {
-    const { cluster, events, signal } = this.#ctx;
+    const { cluster, events, signal } = this.ctx;
     const id = must(message.id, `the id of the inscription of channel ${channel.id}`);
     const { parent, intended } = message;
-    for (const node of this.#nodes.shuffle(cluster.running())) {
+    for (const node of this.random.shuffle(cluster.running())) {
       const { name } = node.planned;
       message.askedOf = name;
       try {
-        const made = await inscribe(node, { channel: channel.id, parent, inscription }, this.#ctx, signal);
+        const made = await inscribe(node, { channel: channel.id, parent, inscription }, this.ctx, signal);
         if (made.accepted) {
-          const fields = { workload: this.#workload, channel: channel.id, message: id, tx: made.tx };
+          const fields = { workload: this.workload, channel: channel.id, message: id, tx: made.tx };
           events.emit("inscription.submitted", { ...fields, node: name, intended });
           events.emit("inscription.accepted", { channel: channel.id, message: id });
           return true;
@@ -169,8 +160,8 @@ export class Delivery {
 
   #offerAgain(channel: Channel, message: Message, n: number, signed: SignedTx): Promise<boolean> {
     const { intended } = message;
-    const fields = { workload: this.#workload, n, channel: channel.id, intended };
-    return this.#offer(message, signed, (node) => this.#ctx.events.emit("blob.submitted", { ...fields, node }));
+    const fields = { workload: this.workload, n, channel: channel.id, intended };
+    return this.#offer(message, signed, (node) => this.ctx.events.emit("blob.submitted", { ...fields, node }));
   }
 
   async #offer(message: Message, tx: SignedTx, record: (node: string) => void): Promise<boolean> {
@@ -182,12 +173,12 @@ export class Delivery {
       message.lastError = `${node}: ${reason}`;
     };
     const offer = { tx, avoid: message.askedOf ?? undefined, submitting, refused };
-    return (await offerTx(this.#ctx, this.#nodes, offer, this.#ctx.signal)) !== null;
+    return (await offerTx(this.ctx, this.random, offer, this.ctx.signal)) !== null;
   }
 
   /** Asks each running executor once, in random order. */
   async #disperse(channel: Channel, message: Message, content: BlobContent): Promise<boolean> {
-    const { cluster } = this.#ctx;
+    const { cluster } = this.ctx;
     const executors = cluster.running().filter(({ planned }) => planned.role === "executor");
     if (executors.length === 0) message.lastError = "no executor is running";
     for (const executor of this.#executors.shuffle(executors)) {
@@ -198,11 +189,11 @@ export class Delivery {
   }
 
   async #disperseOn(executor: RunningNode, channel: Channel, message: Message, content: BlobContent): Promise<boolean> {
-    const { events, plan, signal } = this.#ctx;
+    const { events, plan, signal } = this.ctx;
     const node = executor.planned.name;
     const { intended, parent } = message;
     message.askedOf = node;
-    events.emit("blob.submitted", { workload: this.#workload, n: content.n, channel: channel.id, node, intended });
+    events.emit("blob.submitted", { workload: this.workload, n: content.n, channel: channel.id, node, intended });
     try {
       const { blob } = await executor.client.disperse(
         { channel: channel.id, parent, signer: channelSigner().key, data: content.data },

@@ -1,8 +1,8 @@
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { allIncluded } from "../follow-chain.ts";
 import { OpenLoop, steady } from "../open-loop.ts";
+import { allIncluded } from "../stage.ts";
 import { channelsOpened, type DataAvailabilityOptions } from "./capacity.ts";
 import { type BlobLayout, Channel, channelIdOf } from "./channel.ts";
 import { Delivery } from "./delivery.ts";

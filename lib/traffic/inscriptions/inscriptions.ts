@@ -23,21 +23,15 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     const wanted = `${figure(rate)} ${rate === 1 ? "inscription" : "inscriptions"} per ${per}`;
     const need = rate === 1 ? "needs" : "need";
     if (channels !== null && channels < needed) {
-      found.push({
-        code: "NR-PLAN-TX-RATE",
-        path: "options.channels",
-        message: `${wanted} ${need} ${needed} channels, not ${channels}: each waits until its last message is in a block`,
-        hint: `Use channels(${needed}), or remove channels(...) to get as many as the rate needs.`,
-      });
+      const message = `${wanted} ${need} ${needed} channels, not ${channels}: each waits until its last message is in a block`;
+      const hint = `Use channels(${needed}), or remove channels(...) to get as many as the rate needs.`;
+      found.push({ code: "NR-PLAN-TX-RATE", path: "options.channels", message, hint });
     }
     const payable = nodeKind.keptWallets?.(plan).messages ?? Number.POSITIVE_INFINITY;
     if (needed > payable) {
-      found.push({
-        code: "NR-PLAN-TX-RATE",
-        path: "options.rate",
-        message: `${wanted} ${need} ${needed} notes to pay their fees, but the nodes have only ${payable}`,
-        hint: `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or use fewer wallets to leave room for more notes.`,
-      });
+      const message = `${wanted} ${need} ${needed} notes to pay their fees, but the nodes have only ${payable}`;
+      const hint = `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or use fewer wallets to leave room for more notes.`;
+      found.push({ code: "NR-PLAN-TX-RATE", path: "options.rate", message, hint });
     }
     return [...found, ...tooRare("options.rate", wanted, 1 / ratePerMs(rate, per, interval), plan)];
   },

@@ -1,33 +1,24 @@
 import type { NoteId, SignedTx, TxHash } from "../../chain/types.ts";
 import { type Wallet as KeyedWallet, type RowTransfer, signRowTransfer, walletWithKeys } from "../../chain/wallet.ts";
 import type { SignedAhead, Wallet } from "../../model/sign-ahead.ts";
+import type { Offered } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
 import type { Material, OwnedNote } from "./content.ts";
 
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
-export interface Transfer {
+export interface Transfer extends PlannedStart, Offered {
   readonly lane: Lane;
   /** The note that it creates. Cached, because computing the id costs as much as signing. */
   readonly note: NoteId;
   readonly owner: KeyedWallet;
-  /** Number in the workload's schedule. */
-  readonly n: number;
-  readonly intended: number;
   readonly signed: SignedTx;
   readonly tx: TxHash;
   /** Height of the canonical block that holds it; null if none does. */
   height: number | null;
-  /** The last node that accepted it; undefined if none has. */
-  node: string | undefined;
-  /** True while it is being offered to nodes. */
-  offering: boolean;
-  /** Canonical height when it was last offered. */
-  offeredAt: number;
 }
 
 /** A chain of transfers that begins with a wallet's note. Each one spends the note that the previous one created. */
 export class Lane {
-  readonly label: string;
   /** The wallet that owns the lane's first note. */
   readonly wallet: KeyedWallet;
   readonly #value: bigint;
@@ -45,7 +36,6 @@ export class Lane {
    * stay with their owner
    */
   constructor(wallet: Wallet, ahead?: (index: number) => SignedAhead | undefined) {
-    this.label = wallet.label;
     this.wallet = walletWithKeys(wallet);
     this.#value = wallet.value;
     this.#base = { note: wallet.note, owner: this.wallet };

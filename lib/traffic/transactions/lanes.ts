@@ -2,7 +2,7 @@ import type { TxHash } from "../../chain/types.ts";
 import type { Wallet as KeyedWallet } from "../../chain/wallet.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Random } from "../../core/random.ts";
-import type { BlockFeed, HeadChange } from "../../model/feed.ts";
+import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
 import type { SignAhead, Wallet } from "../../model/sign-ahead.ts";
 import type { PlannedStart } from "../open-loop.ts";
 import type { Material } from "./content.ts";
@@ -40,21 +40,21 @@ export class Lanes {
    * that, it takes the lane whose last transfer is deepest, so that late blocks don't cause missed starts. Returns
    * undefined if every lane has a pending transfer.
    */
-  take(headHeight: number): { readonly lane: Lane; readonly early: boolean } | undefined {
+  take(headHeight: number): Lane | undefined {
     let best: { readonly lane: Lane; readonly height: number } | undefined;
     for (const lane of this.#queue) {
       const height = lane.height();
       if (height === null) continue;
-      if (height < 0 || headHeight - height >= REUSE_DEPTH_BLOCKS) return this.#serve(lane, false);
+      if (height < 0 || headHeight - height >= REUSE_DEPTH_BLOCKS) return this.#moveToBack(lane);
       if (!best || height < best.height) best = { lane, height };
     }
-    return best && this.#serve(best.lane, true);
+    return best && this.#moveToBack(best.lane);
   }
 
-  #serve(lane: Lane, early: boolean) {
+  #moveToBack(lane: Lane): Lane {
     this.#queue.splice(this.#queue.indexOf(lane), 1);
     this.#queue.push(lane);
-    return { lane, early };
+    return lane;
   }
 
   /** Signs the lane's next transfer and starts tracking it. */
@@ -65,8 +65,9 @@ export class Lanes {
     return transfer;
   }
 
-  transfer(tx: TxHash): Transfer | undefined {
-    return this.#transfers.get(tx);
+  /** Returns the tracked transfers that a block contains. */
+  transfersIn({ txs }: SeenBlock): readonly Transfer[] {
+    return txs.map((tx) => this.#transfers.get(tx)).filter((transfer) => transfer !== undefined);
   }
 
   /** Returns the participating wallets in their original order. */
@@ -88,19 +89,10 @@ export class Lanes {
 
   /** Applies a change of the canonical chain. @returns transfers that are no longer in the chain, oldest first */
   follow(change: HeadChange): readonly Transfer[] {
-    const orphaned = new Set<Transfer>();
-    for (const block of change.removed) {
-      for (const tx of block.txs) {
-        const transfer = this.#transfers.get(tx);
-        if (!transfer) continue;
-        this.#place(transfer, null);
-        orphaned.add(transfer);
-      }
-    }
+    const orphaned = new Set(change.removed.flatMap((block) => this.transfersIn(block)));
+    for (const transfer of orphaned) this.#place(transfer, null);
     for (const block of change.added) {
-      for (const tx of block.txs) {
-        const transfer = this.#transfers.get(tx);
-        if (!transfer) continue;
+      for (const transfer of this.transfersIn(block)) {
         this.#place(transfer, block.height);
         orphaned.delete(transfer);
       }

@@ -12,8 +12,8 @@ import {
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { allIncluded } from "../follow-chain.ts";
 import { type OpenLoop, type PlannedStart, type Stretch, steady } from "../open-loop.ts";
+import { allIncluded } from "../stage.ts";
 import type { Lanes } from "./lanes.ts";
 import { countedMs, drainMs, ratePerMs, warmUpOf } from "./load.ts";
 import type { LimitOptions, RateUnit } from "./options.ts";
@@ -51,12 +51,7 @@ export class LimitTrials {
     const { watch, loop, stop } = this.#current;
     loop.dispatch();
     const now = ctx.clock.now();
-    for (const { txs } of added) {
-      for (const tx of txs) {
-        const n = lanes.transfer(tx)?.n;
-        if (n !== undefined) watch.included(n, now);
-      }
-    }
+    for (const { n } of added.flatMap((block) => lanes.transfersIn(block))) watch.included(n, now);
     if (!watch.isLost(now, this.#samples)) return;
     stop.abort(new CodedError("NR-CORE-INTERRUPTED", "the rate is known to be too high"));
   }
@@ -81,13 +76,12 @@ export class LimitTrials {
   async #try(probe: number, rate: number, first: number) {
     const { ctx, limit, per, workload } = this.#options;
     const { slotMs } = ctx.plan.consensus;
-    const { chainStart } = ctx;
     const from = ctx.clock.now();
     const countFrom = from + warmUpOf(limit);
     const distance = 1 / ratePerMs(rate, per, blockIntervalMs(ctx.plan, ctx.nodeKind));
     const until = countFrom + countedMs(limit, 1 / distance, slotMs);
     if (until + limit.withinMs > ctx.driveEnds) return null;
-    const watch = new ProbeWatch(limit, { chainStart, slotMs }, countFrom);
+    const watch = new ProbeWatch(limit, { chainStart: ctx.chainStart, slotMs }, countFrom);
     const loop = this.#options.loopOver({ first, from, until, schedule: steady(distance) }, watch);
     const stop = new AbortController();
     this.#current = { watch, loop, stop };

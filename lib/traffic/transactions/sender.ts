@@ -1,37 +1,28 @@
 import { txHash } from "../../chain/suite.ts";
 import type { TxHash } from "../../chain/types.ts";
-import type { Random } from "../../core/random.ts";
-import { TaskSet } from "../../core/task-set.ts";
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { followChain } from "../follow-chain.ts";
 import { offerTx, submitTo } from "../offer.ts";
 import type { PlannedStart } from "../open-loop.ts";
+import { WorkloadStage } from "../stage.ts";
 import type { Forgery } from "./content.ts";
 import type { Transfer } from "./lane.ts";
 import type { Lanes } from "./lanes.ts";
 
 /** Offers transfers to nodes during one stage, and offers them again if a reorganisation or a node loses them. */
-export class Sender {
-  readonly #workload: string;
-  readonly #ctx: RunContext;
+export class Sender extends WorkloadStage {
   readonly #lanes: Lanes;
-  readonly #random: Random;
-  readonly #tasks: TaskSet;
 
   constructor(workload: string, ctx: RunContext, lanes: Lanes) {
-    this.#workload = workload;
-    this.#ctx = ctx;
+    super(workload, ctx);
     this.#lanes = lanes;
-    this.#random = ctx.random("nodes");
-    this.#tasks = new TaskSet(ctx.signal);
   }
 
   /** Follows the chain while `main` runs. Calls `moved` after each change of the canonical chain. */
   during(main: () => Promise<void>, moved?: (change: HeadChange) => void): Promise<void> {
-    return followChain(this.#ctx, this.#tasks, main, (change) => {
+    return this.followChain(main, (change) => {
       for (const transfer of this.#lanes.follow(change)) this.send(transfer);
-      for (const transfer of this.#lanes.overdue(this.#ctx.feed.head().height)) this.send(transfer);
+      for (const transfer of this.#lanes.overdue(this.ctx.feed.head().height)) this.send(transfer);
       moved?.(change);
     });
   }
@@ -40,17 +31,17 @@ export class Sender {
   send(transfer: Transfer): void {
     if (transfer.offering) return;
     transfer.offering = true;
-    this.#tasks.add(this.#offer(transfer));
+    this.tasks.add(this.#offer(transfer));
   }
 
   /** Submits an invalid transaction to every running node, in the background. */
   sendInvalid(start: PlannedStart, forgery: Forgery): void {
-    this.#tasks.add(this.#submitToAll(start, forgery));
+    this.tasks.add(this.#submitToAll(start, forgery));
   }
 
   async #offer(transfer: Transfer): Promise<void> {
-    const { events, feed, signal } = this.#ctx;
-    const workload = this.#workload;
+    const { events, feed, signal } = this.ctx;
+    const { workload } = this;
     const { tx, n, intended } = transfer;
     let asked = 0;
     const submitting = (node: string) => {
@@ -61,7 +52,7 @@ export class Sender {
       events.emit("tx.refused", { tx, node, reason, final });
     try {
       const offer = { tx: transfer.signed, avoid: transfer.node, submitting, refused };
-      const taken = await offerTx(this.#ctx, this.#random, offer, signal);
+      const taken = await offerTx(this.ctx, this.random, offer, signal);
       if (taken) {
         this.#recordAccepted(tx, taken.node, taken.answer.duplicate);
         transfer.node = taken.node;
@@ -76,8 +67,8 @@ export class Sender {
   }
 
   async #submitToAll({ n, intended }: PlannedStart, { kind, signed, refusedFrom }: Forgery): Promise<void> {
-    const { cluster, events, signal } = this.#ctx;
-    const workload = this.#workload;
+    const { cluster, events, signal } = this.ctx;
+    const { workload } = this;
     const tx = txHash(signed.tx);
     const nodes = cluster.running();
     events.emit("tx.invalid", { workload, n, tx, kind, ...(refusedFrom !== null && { refusedFrom }) });
@@ -93,6 +84,6 @@ export class Sender {
   }
 
   #recordAccepted(tx: TxHash, node: string, duplicate: boolean): void {
-    this.#ctx.events.emit("tx.accepted", duplicate ? { tx, node, duplicate } : { tx, node });
+    this.ctx.events.emit("tx.accepted", duplicate ? { tx, node, duplicate } : { tx, node });
   }
 }

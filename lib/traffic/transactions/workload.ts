@@ -1,9 +1,9 @@
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { allIncluded } from "../follow-chain.ts";
 import { type Stretch, steady, transactionLoop } from "../open-loop.ts";
 import { Senders } from "../senders.ts";
+import { allIncluded } from "../stage.ts";
 import { Content } from "./content.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
@@ -53,9 +53,9 @@ export class TransactionsWorkload implements Workload {
             watch?.forget(start.n);
             return null;
           }
-          const free = lanes.take(ctx.feed.head().height);
-          if (!free) return `no wallet is free: all ${wallets.length} have a transaction that isn't in the chain yet`;
-          sender.send(lanes.open(free.lane, start, content.recipient(free.lane)));
+          const lane = lanes.take(ctx.feed.head().height);
+          if (!lane) return `no wallet is free: all ${wallets.length} have a transaction that isn't in the chain yet`;
+          sender.send(lanes.open(lane, start, content.recipient(lane)));
           return null;
         },
       });

@@ -17,37 +17,40 @@ const block = (height: number, transfers: readonly Transfer[], id = `b${height}`
   messages: [],
 });
 
-function begin(lanes: Lanes, n: number, height: number): { transfer: Transfer; early: boolean } | null {
-  const free = lanes.take(height);
-  return free ? { transfer: lanes.open(free.lane, { n, intended: n }), early: free.early } : null;
-}
-
 function begun(lanes: Lanes, n: number, height: number): Transfer {
-  const start = begin(lanes, n, height);
-  assert.ok(start, `start ${n} found no wallet`);
-  return start.transfer;
+  const lane = lanes.take(height);
+  assert.ok(lane, `transaction ${n} found no wallet`);
+  return lanes.open(lane, { n, intended: n });
 }
 
-test("a wallet is free again once its transaction is two blocks deep", () => {
+test("a wallet is preferred again once its transaction is two blocks deep", () => {
+  const nextWalletAt = (height: number) => {
+    const lanes = new Lanes(wallets(2), 10);
+    const [older, newer] = [begun(lanes, 0, 5), begun(lanes, 1, 5)];
+    lanes.follow({ removed: [], added: [block(6, [newer]), block(7, [older])] });
+    return lanes.take(height) === older.lane ? "least recently used" : "deepest";
+  };
+  assert.equal(nextWalletAt(8), "deepest");
+  assert.equal(nextWalletAt(9), "least recently used");
+});
+
+test("a wallet waits until its transaction is in a block, and then spends the new note", () => {
   const lanes = new Lanes(wallets(1), 10);
   const first = begun(lanes, 0, 5);
-  assert.equal(begin(lanes, 1, 5), null);
+  assert.equal(lanes.take(5), undefined);
   lanes.follow({ removed: [], added: [block(6, [first]), block(7, []), block(8, [])] });
-  const second = begin(lanes, 1, 8);
-  assert.equal(second?.early, false);
+  const second = begun(lanes, 1, 8);
   const note = outputNotes(first.signed.tx.ledger)[0];
-  assert.deepEqual(second?.transfer.signed.tx.ledger.inputs, [note?.id]);
+  assert.deepEqual(second.signed.tx.ledger.inputs, [note?.id]);
 });
 
 test("without a free wallet, the one whose transaction is deepest in the chain is used early", () => {
   const lanes = new Lanes(wallets(3), 10);
   const transfers = [0, 1, 2].map((n) => begun(lanes, n, 5));
   lanes.follow({ removed: [], added: [block(6, [transfers[1] as Transfer]), block(7, [transfers[0] as Transfer])] });
-  const third = begin(lanes, 3, 7);
-  assert.equal(third?.early, true);
-  assert.equal(third?.transfer.lane, transfers[1]?.lane);
+  assert.equal(begun(lanes, 3, 7).lane, transfers[1]?.lane);
   assert.equal(begun(lanes, 4, 7).lane, transfers[0]?.lane);
-  assert.equal(begin(lanes, 5, 7), null);
+  assert.equal(lanes.take(7), undefined);
 });
 
 test("wallets take turns", () => {
@@ -55,8 +58,8 @@ test("wallets take turns", () => {
   const first = [0, 1, 2].map((n) => begun(lanes, n, 0));
   lanes.follow({ removed: [], added: [block(1, first), block(2, []), block(3, [])] });
   assert.deepEqual(
-    [3, 4, 5].map((n) => begun(lanes, n, 3).lane.label),
-    first.map(({ lane }) => lane.label),
+    [3, 4, 5].map((n) => begun(lanes, n, 3).lane.wallet.pk),
+    first.map(({ lane }) => lane.wallet.pk),
   );
 });
 

@@ -23,7 +23,7 @@ test("each group of users pays others as often as configured, and users in no gr
   const received = new Set<string>();
   for (let n = 0; n < 10_000; n++) {
     // Nothing is sent, so every wallet still owns its first note.
-    const { lane } = lanes.take(0) ?? {};
+    const lane = lanes.take(0);
     assert.ok(lane);
     const index = wallets.findIndex(({ pk }) => pk === lane.wallet.pk);
     const recipient = content.recipient(lane);
