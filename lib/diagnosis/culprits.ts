@@ -55,7 +55,7 @@ function refusals(history: History): readonly string[] {
   });
 }
 
-/** Names the culprits of these margins, in their order. @param history called only if a margin has a topic */
+/** Describes what caused each of these margins. @param history called only if a margin has a topic */
 export function culpritsOf(margins: readonly Margin[], history: () => History): readonly string[] {
   return [...new Set(margins.flatMap(({ topic }) => topic ?? []))].flatMap((topic) => CULPRITS[topic](history()));
 }

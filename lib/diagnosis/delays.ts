@@ -34,7 +34,7 @@ export function txDelays(tx: TxHistory, history: History): readonly string[] {
     { ms: asking.to - asking.from, text: answer + during(faultsDuring(asking, history.faults, askedOf)) },
   ];
   if (!first) return longestFirst(tx, delays, history);
-  // If a later node accepts it as new, the earlier nodes never forwarded it.
+  // If a later node accepts the transaction as new, the earlier nodes never forwarded it.
   const until = blockOf(tx, history)?.seenAt ?? history.end;
   const last = acceptances.findLast(({ duplicate, t }) => !duplicate && t < until) ?? first;
   if (last !== first) {

@@ -13,9 +13,9 @@ export type Recorded = Omit<Evidence, "judgementOf">;
 type Known = Pick<History, "nodes" | "blocks" | "faults">;
 type Slots = Omit<Gap, "cause" | "text">;
 
-/** A gap is put down to chance if at least this fraction of similar runs would have one. */
+/** A gap is attributed to chance if at least this fraction of similar runs would have one. */
 const PLAUSIBLE = 0.001;
-/** A gap is put down to missing stake if that made it at least this many times as likely. */
+/** A gap is attributed to missing stake if the missing stake made the gap at least this many times as likely. */
 const DECISIVE = 2;
 
 /** Finds the gaps between blocks in the judged window, and the cause of each. */
@@ -60,8 +60,8 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
     // Compute the chance of such a gap anywhere in the run: one can begin after any block.
     const inSomeRun = -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1));
     if (inSomeRun < PLAUSIBLE) {
-      if (faults.length > 0) return ["fault", `that is too long for chance, and happened${during(faults)}`];
-      return ["unknown", `that is too long for chance, and no fault was active${idleText(gap, known)}`];
+      if (faults.length > 0) return ["fault", `that is too long to be chance, and it happened${during(faults)}`];
+      return ["unknown", `that is too long to be chance, and no fault was active${idleText(gap, known)}`];
     }
     const missing = slots.map(missingIn).filter(({ size }) => size > 0);
     if (missing.reduce((times, absent) => (times * (1 - occupancyWithout(absent))) / (1 - whole), 1) < DECISIVE) {

@@ -56,15 +56,15 @@ export interface BlockHistory {
 
 /** A transaction or a blob that a workload scheduled. */
 export interface Scheduled {
-  /** Its workload and number, such as `transactions 78`. */
+  /** The workload and sequence number, such as `transactions 78`. */
   readonly name: string;
   readonly id: string | null;
   readonly intended: number;
   readonly sentAt: number | null;
-  /** The reason why it was never sent. */
+  /** Why the send was skipped; null if it was not. */
   readonly missed: string | null;
   readonly askedOf: readonly string[];
-  /** Index of the canonical block that contains it. */
+  /** Index of the canonical block that contains the transaction or blob. */
   readonly block: number | null;
 }
 
@@ -73,7 +73,7 @@ export interface TxHistory extends Scheduled {
   readonly invalid: string | null;
   readonly acceptances: readonly { readonly t: number; readonly node: string; readonly duplicate: boolean }[];
   readonly refusals: readonly { readonly t: number; readonly node: string; readonly reason: string }[];
-  /** Indexes of the orphaned blocks that contain it. */
+  /** Indexes of the orphaned blocks that contain the transaction. */
   readonly abandonedIn: readonly number[];
 }
 
@@ -95,7 +95,7 @@ export interface FaultHistory {
   readonly target: string;
   readonly intended: number;
   readonly state: FaultState;
-  /** The last observation, or the reason for skipping it. */
+  /** The last observation, or the reason why the fault was skipped. */
   readonly seen: string;
   /** The period from the fault's start until the network recovered; null if it never started. */
   readonly inForce: Span | null;
@@ -116,7 +116,7 @@ export function blockOf({ block }: Scheduled, { blocks }: Pick<History, "blocks"
   return block === null ? undefined : blocks[block];
 }
 
-/** Returns the time from the scheduled start until the block was seen; null without a block. */
+/** Returns the time from the scheduled send until the block was seen; null without a block. */
 export function latencyOf(one: Scheduled, history: Pick<History, "blocks">): number | null {
   const block = blockOf(one, history);
   return block ? block.seenAt - one.intended : null;

@@ -96,7 +96,7 @@ function naturalConflictOf(evidence: Evidence, window: Window): number {
   return naturalConflict({ ...network, slots: slotsOf(window).length }, consensus.k);
 }
 
-/** Shorter silences are ignored: on a busy machine, a healthy node may miss one or two requests in a row. */
+/** A node may be unresponsive for this long: on a busy machine, a healthy node can miss one or two requests. */
 const ALLOWANCE_MS = 2 * NOTICE_MS;
 
 /**

@@ -20,7 +20,7 @@ export type Phase = EventData<"bench.measured">["phase"];
 /** Each phase spreads its requests over this many rounds, so that they hit different points in a slot. */
 export const ROUNDS = 10;
 
-/** Measures one round of requests, one at a time. A failure ends the round for its endpoint. */
+/** Measures one round of requests, one at a time. A failed request ends the round for that endpoint. */
 export async function measureRound(
   ctx: RunContext,
   phase: Phase,

@@ -2,7 +2,7 @@ import type { BlobLife, ChannelLife } from "../evidence/folds/blobs.ts";
 import { foldWipes, type Wipe } from "../evidence/folds/faults.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import type { Window } from "../evidence/folds/window.ts";
-import { atTime, names } from "../evidence/text.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Figure } from "../model/verdict.ts";
@@ -53,9 +53,12 @@ export function explainBadShares(blobs: readonly BlobLife[]): readonly string[] 
       .filter(({ outcome }) => outcome !== "good")
       .map((holder) => ({ ...holder, blob: read?.blob })),
   );
-  return [...Map.groupBy(bad, ({ node, outcome }) => `${node}: ${outcome}`)]
-    .sort((a, b) => b[1].length - a[1].length)
-    .map(([holder, all]) => `${holder}, ${all.length} of its shares, first ${all[0]?.blob} share ${all[0]?.share}`);
+  return [...Map.groupBy(bad, ({ node, outcome }) => `${node}: ${outcome}`).values()]
+    .sort((a, b) => b.length - a.length)
+    .map((all) => {
+      const { node, outcome, blob, share } = all[0] as (typeof bad)[number];
+      return `${node}: ${counted(all.length, "share")} ${outcome}, starting with blob ${blob}, share ${share}`;
+    });
 }
 
 const OUTCOMES = ["good", "missing", "corrupt", "unreachable"] as const;
@@ -88,14 +91,14 @@ const LISTED_SETS = 8;
 /**
  * Judges the blobs that were read back during the drive. A holder is excused if it was unreachable, or if a fault
  * blocked or deleted its share. If the remaining holders cover enough subnetworks, they must return the original data;
- * each failure to do so is a finding. Otherwise the sample counts as out of reach.
+ * each failure to do so is a finding. Otherwise the blob counts as unreachable.
  */
 export function judgeSamples({ events, plan }: Evidence, blobs: readonly BlobLife[], excused: Excuses) {
   const needed = plan.da?.needed ?? 1;
   const sent = new Map(blobs.flatMap((blob) => (blob.dispersed ? [[blob.dispersed.blob, blob]] : [])));
   const samples = events.filter((event) => event.type === "blob.sampled").filter(({ blob }) => sent.has(blob));
   const isIntact = ({ ok, data, blob }: Sample) => ok && data === sent.get(blob)?.dispersed?.data;
-  /** Counts the subnetworks that have a reachable holder that should have had its share. */
+  /** Counts the subnetworks in which at least one holder was reachable and has no excuse for lacking its share. */
   const sharesInReach = ({ blob, holders, t }: Sample) => {
     const life = sent.get(blob);
     const bound = holders.filter(

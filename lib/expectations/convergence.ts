@@ -93,7 +93,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     }
     if (late.length > 0) {
       const who = late.flatMap(({ fault, apart }) => (apart.length > 0 ? apart.map(({ node }) => node) : fault.target));
-      const summary = `after ${late.length} of ${faults} nodes did not share a chain in time: ${names(who)}; ${limit}`;
+      const summary = `after ${late.length} of ${faults}, nodes did not converge in time: ${names(who)}; ${limit}`;
       return result("failed", summary);
     }
     if (all.length === 0 && !makesFaults(evidence.plan)) return result("passed", `no node was more than ${behind}`);

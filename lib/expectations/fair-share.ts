@@ -40,7 +40,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   describe({ falseAlarm }, plan, forecast) {
     const slots = fairShareSlots(plan, forecast, falseAlarm);
     return [
-      `each of ${counted(plan.topology.nodes.length, "node")} leads a share of the blocks that matches its stake; false alarm ${falseAlarm} in total`,
+      `each of ${counted(plan.topology.nodes.length, "node")} leads a share of the blocks that matches its stake (overall false-alarm probability ${falseAlarm})`,
       `a node that never leads is detected after about ${slots} slots; the run judges ${forecast.windowSlots}`,
     ];
   },
@@ -93,7 +93,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
     const summary = `the window is too short to tell whether ${who} ever ${undecidable.length === 1 ? "leads" : "lead"}; ${all}`;
     return { outcome: "inconclusive", summary, figures, limits, findings: listed(led.map(ledText)) };
   }
-  const summary = `${all}, each with a share that matches its stake, false alarm ${falseAlarm} in total`;
+  const summary = `${all}, each with a share that matches its stake (overall false-alarm probability ${falseAlarm})`;
   return { outcome: "passed", summary, figures, limits, findings: [] };
 }
 
@@ -153,7 +153,7 @@ export function shares(win: readonly number[]): readonly number[] {
   return win.map((own, i) => getOrMake(known, own, () => own * meanPart(win.toSpliced(i, 1))));
 }
 
-/** Returns E[1 / (1 + N)], where N is the number of winners among these. */
+/** Returns E[1 / (1 + N)], where N is the number of winners, given each leader's probability to win. */
 function meanPart(win: readonly number[]): number {
   let mass = [1];
   for (const p of win) {
@@ -168,7 +168,7 @@ function meanPart(win: readonly number[]): number {
 }
 
 /**
- * Returns the range that a fair leader's block count leaves with a probability of at most `alpha` on each side.
+ * Returns the bounds of a fair leader's block count. It crosses each bound with a probability of at most `alpha`.
  * @param certain its chance to make the canonical block, for each slot in which all leaders took part
  * @param possible its chance to win, for each other slot; such a block may or may not become canonical
  */

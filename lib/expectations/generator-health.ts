@@ -8,7 +8,7 @@ import { percentOf, percentText } from "./findings.ts";
 const BUSY_PERCENT = 90;
 const STOLEN_PERCENT = 5;
 
-/** Returns a finding for each load generator that missed or delayed more than `maxPercent` of its starts. */
+/** Returns a finding for each load generator that missed or delayed more than `maxPercent` of its sends. */
 export function unhealthyGenerators(
   starts: readonly Start[],
   slotMs: number,
@@ -24,7 +24,7 @@ export function unhealthyGenerators(
     const [commonest] = [...Map.groupBy(reasons, (reason) => reason)].sort(([, a], [, b]) => b.length - a.length);
     const why = commonest ? `; mostly: ${commonest[0]}` : "";
     return (
-      `workload ${workload} could not sustain its rate: of ${own.length} starts, ${reasons.length} were missed and ${late} were over a slot late ` +
+      `workload ${workload} could not sustain its rate: of ${own.length} scheduled sends, ${reasons.length} were missed and ${late} were over a slot late ` +
       `(worst ${formatDuration(largest(delays, 0))}), which is ${percentText(percent)} (at most ${maxPercent} % allowed)${why}${machineText(events)}`
     );
   });

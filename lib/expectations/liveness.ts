@@ -43,8 +43,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   describe({ falseAlarm, power }, _plan, forecast) {
     return [
       `at least ${forecast.minimumBlocks} of about ${Math.round(forecast.expectedBlocks)} expected blocks in ${forecast.windowSlots} slots, ` +
-        `and no gap that is too long for chance; false alarm ${falseAlarm}`,
-      `the window catches ${percentText(100 * forecast.powerAtHalfSpeed)} of chains at half speed; ${forecast.shortestWindowSlots} slots catch ${100 * power} %`,
+        `and no gap that is too long for chance (false-alarm probability ${falseAlarm})`,
+      `a chain at half speed is detected in ${percentText(100 * forecast.powerAtHalfSpeed)} of runs; ${100 * power} % needs ${forecast.shortestWindowSlots} slots`,
     ];
   },
 

@@ -46,7 +46,7 @@ export const logs: BuiltInExpectation<typeof schema> = {
       if (unknown.length === 0) return [];
       const message = `logs of ${names(unknown)} can't be read: the plan has no such ${unknown.length === 1 ? "node" : "nodes"}`;
       return [
-        { code: "NR-PLAN-VALUE", path: `options.rules.${i}.nodes`, message, hint: `There are ${known.join(", ")}.` },
+        { code: "NR-PLAN-VALUE", path: `options.rules.${i}.nodes`, message, hint: `Available: ${known.join(", ")}.` },
       ];
     });
   },

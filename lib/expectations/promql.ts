@@ -84,7 +84,7 @@ async function answerTo(query: string, prometheus: Prometheus): Promise<EventDat
   try {
     const samples = (await prometheus.query(query)).filter(({ value }) => !Number.isNaN(value));
     if (samples.length > MAX_SERIES)
-      return { query, values: {}, error: `it has ${samples.length} values, but at most ${MAX_SERIES} are recorded` };
+      return { query, values: {}, error: `it returned ${samples.length} series; the limit is ${MAX_SERIES}` };
     const values = samples.map(({ labels: { __name__: name = "", ...labels }, value }) => [
       `${name}{${Object.entries(labels)
         .map(([label, text]) => `${label}=${JSON.stringify(text)}`)
@@ -121,7 +121,7 @@ function check(
   if (broken.size > 0) return { outcome: "failed", worst, texts: [...broken.values()] };
   if (2 * useful.length <= answers.length) {
     const why = answers.findLast(({ error }) => error !== null)?.error ?? "no series matched";
-    return inconclusive(`only ${useful.length} of ${answers.length} answers had a value: ${why}`);
+    return inconclusive(`only ${useful.length} of ${answers.length} queries returned a value: ${why}`);
   }
   const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
   if (seenMs < forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);

@@ -115,7 +115,7 @@ async function readBlob(
 }
 
 function codeOf({ nodeKind }: RunContext): BlobCode {
-  return must(nodeKind.blobCode?.(), `the code of blobs of ${nodeKind.name} nodes`);
+  return must(nodeKind.blobCode?.(), `the blob encoding of ${nodeKind.name} nodes`);
 }
 
 async function askHolder(

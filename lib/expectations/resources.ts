@@ -48,7 +48,7 @@ export const resources: BuiltInExpectation<typeof schema> = {
 
   object(options) {
     if (limited(options).length > 0) return [];
-    const hint = `Give at least one of ${MEASURES.map(({ option }) => option).join(", ")}.`;
+    const hint = `Set at least one of ${MEASURES.map(({ option }) => option).join(", ")}.`;
     return [{ code: "NR-PLAN-VALUE", path: "options", message: "resources has no limits", hint }];
   },
 

@@ -96,7 +96,7 @@ function foldState(events: readonly RunEvent[], { state: kind, least }: Asked, w
       for (const [node, height] of heights) saw(highest - height, event.t, `${node} at height ${height} of ${highest}`);
     }
     if (event.type === "node.mempool" && judged && kind === "mempool") {
-      saw(event.pending, event.t, `${event.pending} waiting on ${event.node}`);
+      saw(event.pending, event.t, `${event.pending} pending in the mempool of ${event.node}`);
     }
   }
   return { most, first };

@@ -133,7 +133,7 @@ const TOPICS = [
   ["convergence.", "lag"],
 ] as const;
 
-/** A limit for one node has no topic, because the run's culprits may be on other nodes. */
+/** Returns the topic that explains a violation. Limits on one node have none, because the cause may be elsewhere. */
 function topicOf(subject: string): Topic | undefined {
   return nodeOf(subject) === undefined ? TOPICS.find(([start]) => subject.startsWith(start))?.[1] : undefined;
 }

@@ -61,8 +61,8 @@ interface Dropper {
  *
  * A due transaction counts as dropped only if two observations confirm it: the node's block doesn't contain it, and
  * later another node accepts it as new, or no block ever contains it. No fault may have affected the node in that
- * time, and no other block may contain the transaction. A node is reported when chance hardly explains the number of
- * dropped transactions, given the allowed percentage.
+ * time, and no other block may contain the transaction. A node is reported if its drop rate is significantly above the
+ * allowed percentage.
  */
 export function droppersOf(
   evidence: Evidence,
@@ -91,7 +91,7 @@ export function droppersOf(
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
-      // Another block had it, so the node did forward it.
+      // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
       getOrMake(dropped, node, () => []).push(explainDrop(life, node, block, again?.node));
     }

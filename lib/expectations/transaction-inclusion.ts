@@ -17,7 +17,7 @@ import { minSamples } from "./percentiles.ts";
 import { droppersOf, explainLoss, explainRefusal } from "./transaction-fate.ts";
 import { judgeInvalid } from "./transaction-invalid.ts";
 
-/** A limit in ms, or none. */
+/** An optional latency limit in ms. */
 const latencyLimit = v.optional(v.nullable(positive), null);
 
 /** Limits on lost, refused, dropped and slow transactions. */

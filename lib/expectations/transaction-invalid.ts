@@ -96,8 +96,8 @@ function notRefused(life: TxLife, { node, t }: EventOf<"tx.accepted">, libHeight
 }
 
 /**
- * Returns whether the node itself refused. A reason that starts with one of our error codes means that it didn't
- * respond.
+ * Returns whether a refusal came from the node. A reason that starts with one of our error codes means that the node
+ * didn't respond.
  */
 function isAnswer({ reason }: { readonly reason: string }): boolean {
   return !reason.startsWith("NR-");

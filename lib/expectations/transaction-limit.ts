@@ -65,7 +65,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
     const { per, atLeast } = search;
     if (atLeast === null || atLeast <= search.to) return [];
     const message = `the search tries ${figure(search.to)} transactions per ${per} at most, so it can't show that ${figure(atLeast)} are sustained`;
-    const hint = `Search up to ${figure(atLeast)} or more, or use an atLeast of ${figure(search.to)} at most.`;
+    const hint = `Extend the search to ${figure(atLeast)} or more, or lower atLeast to ${figure(search.to)}.`;
     return [{ code: "NR-PLAN-EXPECTATION", path: "options.atLeast", message, hint }];
   },
 
@@ -135,7 +135,7 @@ function whyInconclusive(
   const late = probes.find(
     ({ generatorPercent, outcome }) => outcome === "undecided" && generatorPercent > MAX_UNHEALTHY_PERCENT,
   );
-  if (probes.length === 0) return "the run ended during the first rate";
+  if (probes.length === 0) return "the run ended while the first rate was being tried";
   if (late) return `the generator could not sustain ${figure(late.rate)} per ${per}`;
   const stuck = probes.find(({ event }) => !event.drained);
   if (stuck) return `the network did not recover from ${figure(stuck.rate)} per ${per}, so no other rate was tried`;
@@ -149,12 +149,14 @@ function whyInconclusive(
 
 function finding({ event, rate, of, inTime, generatorPercent, outcome }: ProbeEvidence, per: RateUnit): string {
   const late =
-    generatorPercent === 0 ? "" : `, the generator itself was late with ${percentText(generatorPercent)} of the starts`;
+    generatorPercent === 0
+      ? ""
+      : `, the generator itself was late with ${percentText(generatorPercent)} of the transactions`;
   const drained = event.drained ? "" : ", and the network did not recover";
   return `${figure(rate)} per ${per}: ${outcome}, ${inTime} of ${of} in time${late}${drained}`;
 }
 
-/** One rate of a search, and the results of its counted transactions. */
+/** The result of trying one rate during a search. */
 interface ProbeEvidence {
   readonly event: EventOf<"limit.probe">;
   readonly rate: number;
@@ -162,7 +164,7 @@ interface ProbeEvidence {
   readonly of: number;
   /** Number of judged transactions that were included in time. */
   readonly inTime: number;
-  /** Percentage of the counted transactions that the generator itself missed or started more than a slot late. */
+  /** Percentage of the counted transactions that the generator itself skipped or sent more than a slot late. */
   readonly generatorPercent: number;
   readonly outcome: ProbeOutcome;
 }

@@ -49,7 +49,14 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
     const sent = (intendedWithin(stages, plan.durationMs, blockIntervalMs) * unitMs) / plan.durationMs;
     if (sent >= atLeast) return [];
     const message = `the plan sends only ${figure(sent)} transactions per ${per} on average, so ${figure(atLeast)} can't be included`;
-    return [{ code, path: "options.atLeast", message, hint: `Send more, or use an atLeast below ${figure(sent)}.` }];
+    return [
+      {
+        code,
+        path: "options.atLeast",
+        message,
+        hint: `Raise the transaction rate, or set atLeast below ${figure(sent)}.`,
+      },
+    ];
   },
 
   judge: inWindow(judge),

@@ -2,13 +2,13 @@ import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import type { RunContext } from "../model/run-context.ts";
 
-/** A loop that is behind schedule yields after this many starts, so that responses and blocks get processed. */
+/** A loop that is behind schedule yields after this many sends, so that responses and blocks get processed. */
 const MAX_IN_A_ROW = 32;
 
-/** Returns the offset of start `n` (counted from 0) in ms, or infinity if there is no such start. */
+/** Returns the offset of send `n` (counted from 0) in ms, or infinity if the schedule ends before it. */
 export type Schedule = (n: number) => number;
 
-/** Spaces starts evenly, with the first at time 0. */
+/** Spaces sends evenly, with the first at time 0. */
 export function steady(intervalMs: number): Schedule {
   return (n) => n * intervalMs;
 }
@@ -23,39 +23,39 @@ export interface PlannedStart {
 
 /** A part of a workload's schedule. */
 export interface Stretch {
-  /** Time of start 0. */
+  /** Time at which the schedule begins. */
   readonly from: number;
-  /** Number of the first start if the count continues an earlier schedule; 0 by default. */
+  /** Sequence number of the first send, to continue an earlier schedule; 0 by default. */
   readonly first?: number;
-  /** No start is scheduled at this time or later. */
+  /** Nothing is scheduled at this time or later. */
   readonly until: number;
-  /** Times of the starts, relative to `from`. */
+  /** Times of the sends, relative to `from`. */
   readonly schedule: Schedule;
 }
 
 export interface OpenLoopOptions extends Stretch {
   readonly clock: Clock;
-  /** A start that is delayed for longer than this is skipped. */
+  /** A send that is delayed for longer than this is skipped. */
   readonly patienceMs: number;
-  /** Called for each start at its scheduled time. */
+  /** Called for each send at its scheduled time. */
   plan(start: PlannedStart): void;
-  /** Tries to send. @returns null on success, otherwise the reason why the start has to wait */
+  /** Tries to send. @returns null on success, otherwise the reason why the send has to wait */
   begin(start: PlannedStart): string | null;
   /**
-   * Called for each skipped start. `byGenerator` is true if the generator itself fell behind, with nothing blocking it.
+   * Called for each skipped send. `byGenerator` is true if nothing blocked it, but the generator fell behind.
    */
   miss(start: PlannedStart, why: string, byGenerator: boolean): void;
 }
 
 /**
- * An open-loop load generator: it keeps its schedule whatever the system under test does. A blocked start waits for at
+ * An open-loop load generator: it keeps its schedule whatever the system under test does. A blocked send waits for at
  * most `patienceMs`, and a slow one never postpones the next. A closed loop would slow down with the system and hide
  * its worst latencies.
  */
 export class OpenLoop {
   readonly #options: OpenLoopOptions;
   readonly #waiting: PlannedStart[] = [];
-  /** Why the queue of waiting starts is blocked; null if it is not. */
+  /** Why the queue of waiting sends is blocked; null if it is not. */
   #blockedBy: string | null = null;
   #intended = 0;
 
@@ -63,12 +63,12 @@ export class OpenLoop {
     this.#options = options;
   }
 
-  /** Number of starts scheduled so far. */
+  /** Number of sends scheduled so far. */
   get intended(): number {
     return this.#intended;
   }
 
-  /** Runs the schedule to its end, then skips the starts that are still waiting. Rejects if the signal aborts first. */
+  /** Runs the schedule to its end, then skips the sends that are still waiting. Rejects if the signal aborts first. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, from, until, schedule, plan, first = 0 } = this.#options;
     try {
@@ -92,7 +92,7 @@ export class OpenLoop {
     }
   }
 
-  /** Retries the waiting starts, oldest first. Call it whenever a wallet or channel becomes free. */
+  /** Retries the waiting sends, oldest first. Call it whenever a wallet or channel becomes free. */
   dispatch(): void {
     const { clock, patienceMs, begin } = this.#options;
     for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
@@ -108,13 +108,13 @@ export class OpenLoop {
     this.#blockedBy = null;
   }
 
-  /** @param otherwise the reason to report if nothing blocked the start */
+  /** @param otherwise the reason to report if nothing blocked the send */
   #miss(start: PlannedStart, otherwise: string): void {
     this.#options.miss(start, this.#blockedBy ?? otherwise, this.#blockedBy === null);
   }
 }
 
-/** Creates a loop for transactions, which records each start that it schedules or skips. */
+/** Creates a loop for transactions, which records each send that it schedules or skips. */
 export function transactionLoop(
   { clock, events, plan }: RunContext,
   workload: string,

@@ -16,7 +16,7 @@ export type SentAnswer = { readonly tx: TxHash } | Refusal;
 
 /** A wallet or a channel. Each of its transactions depends on the previous one, so only one can be pending. */
 export interface TxSender {
-  /** Builds a start's transaction and submits it to a node. It is called again if the transaction gets lost. */
+  /** Builds a scheduled transaction and submits it to a node. It is called again if the transaction gets lost. */
   send(node: RunningNode, start: PlannedStart, signal: AbortSignal): Promise<SentAnswer>;
 }
 
@@ -39,7 +39,7 @@ export class Senders {
   readonly #pending = new Set<Sent>();
   readonly #byTx = new Map<TxHash, Sent>();
   /**
-   * Start number of each accepted transaction. Final ones are kept too, because a restarted node may be back at
+   * Sequence number of each accepted transaction. Final ones are kept too, because a restarted node may be back at
    * genesis.
    */
   readonly #numbers = new Map<TxHash, number>();
@@ -81,7 +81,7 @@ export class Senders {
     const stage = new WorkloadStage(this.#workload, ctx);
     for (const sent of new Set([...this.#pending, ...this.#byTx.values()])) {
       this.#place(sent, ctx.feed);
-      // The end of the drive may have interrupted its last offer.
+      // A submission may have been aborted when the drive ended.
       sent.offering = false;
       if (sent.txs.size === 0) stage.tasks.add(this.#offer(stage, sent));
     }
@@ -126,7 +126,7 @@ export class Senders {
     else this.#pending.add(sent);
   }
 
-  /** Offers each sender's oldest transaction again if it has waited too long: the later ones depend on it. */
+  /** Resends each sender's oldest transaction if it is overdue, because the later ones depend on it. */
   #offerOverdue(stage: WorkloadStage): void {
     const { height } = stage.ctx.feed.head();
     const asked = new Set<TxSender>();
@@ -162,7 +162,7 @@ export class Senders {
       sent.txs.add(tx);
       this.#byTx.set(tx, sent);
       this.#numbers.set(tx, n);
-      // Its block may have arrived before the node's response.
+      // The transaction may have reached a block before the node's response.
       this.#place(sent, feed);
     } else if (sent.txs.size === 0) {
       if (attempt === "") events.emit("tx.missed", { workload, n, intended, why: "no node was running to accept it" });

@@ -19,7 +19,7 @@ export class WorkloadStage {
     this.tasks = new TaskSet(ctx.signal);
   }
 
-  /** Runs `main` and waits for the background tasks. Meanwhile, calls `onChange` whenever the canonical chain changes. */
+  /** Runs `main` and waits for the background tasks. Meanwhile, calls `onChange` for each change of the chain. */
   async followChain(main: () => Promise<void>, onChange: (change: HeadChange) => void): Promise<void> {
     const unsubscribe = this.ctx.feed.subscribe(onChange);
     try {

@@ -3,7 +3,7 @@ import { duration } from "../evidence/text.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Objection } from "../model/workload.ts";
 
-/** Refuses a rate so low that the run ends before its second start. @param rate the rate in words, for the message */
+/** Refuses a rate so low that the run ends before the second send. @param rate the rate in words, for the message */
 export function tooRare(path: string, rate: string, distanceMs: number, { durationMs }: Plan): Objection[] {
   if (durationMs >= distanceMs) return [];
   const message = `at ${rate}, the second one is due after ${duration(distanceMs)}, but the run duration is only ${formatDuration(durationMs)}`;

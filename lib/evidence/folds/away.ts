@@ -78,7 +78,7 @@ function blindTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans: { from: number; to: number }[] = [];
   for (const event of events) {
     if (event.type !== "backend.away") continue;
-    // A node's silence is backdated, and its first request may fail just before the server's outage is noticed.
+    // Start early: a node's downtime is backdated, and its requests may fail before the outage is noticed.
     const span = { from: event.t - event.ms - 2 * NOTICE_MS, to: event.t + RETURN_MS };
     const last = spans.at(-1);
     if (last && span.from <= last.to) last.to = span.to;

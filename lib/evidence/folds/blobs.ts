@@ -9,9 +9,9 @@ export interface ChannelLife {
   readonly channel: ChannelId;
   readonly message: MessageId | null;
   readonly accepted: boolean;
-  /** The reason why the workload gave up on it, if it did. */
+  /** Why the workload gave up sending; null if it did not. */
   readonly failed: string | null;
-  /** The canonical block that contains it when the window closes. */
+  /** The canonical block that contains the inscription when the window closes. */
   readonly block: SeenEvent | null;
 }
 
@@ -20,9 +20,9 @@ export interface BlobLife extends Start {
   readonly channel: ChannelId;
   /** The dispersal, with the blob's id and the digest of its data; null if no executor dispersed it. */
   readonly dispersed: EventOf<"blob.dispersed"> | null;
-  /** The reason why the workload gave up on it, if it did. */
+  /** Why the workload gave up sending; null if it did not. */
   readonly failed: string | null;
-  /** Result of reading it back; null when that was never tried. */
+  /** Result of reading the blob back; null when that was never tried. */
   readonly read: EventOf<"blob.read"> | null;
 }
 

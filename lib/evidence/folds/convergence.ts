@@ -80,7 +80,7 @@ interface Aftermath {
   apart: readonly Apart[];
 }
 
-/** Finds when the nodes first converged after each of these events, and which of them last lagged within the limit. */
+/** Finds when the nodes first converged after each of these events, and which nodes still lagged at the time limit. */
 function firstShared(
   events: readonly RunEvent[],
   ends: ReadonlySet<RunEvent>,
@@ -161,7 +161,7 @@ class Ancestry {
 }
 
 /**
- * Returns the height of the ancestor that a block remembers besides its parent. It follows Bitcoin Core's
+ * Returns the height of the ancestor that a block's skip pointer refers to. It follows Bitcoin Core's
  * `CBlockIndex::BuildSkip` (src/chain.cpp): the number of steps to any ancestor is about the number of binary digits of
  * its distance.
  */

@@ -16,7 +16,7 @@ export interface FaultLife {
   readonly effectiveAt: number | null;
   readonly healedAt: number | null;
   readonly state: FaultState;
-  /** The last observation, or the reason for skipping it. */
+  /** The last observation, or the reason why the fault was skipped. */
   readonly seen: string;
 }
 

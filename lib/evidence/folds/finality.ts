@@ -7,7 +7,7 @@ import { foldChain, type SeenEvent } from "./chain.ts";
 /** Blocks that were seen to become final. */
 export interface FinalityEvidence {
   /**
-   * One chain per node, plus another each time that a node reverted final blocks, since it then disagrees with itself.
+   * One chain per node. A node that reverts final blocks gets another chain, so that it conflicts with itself.
    */
   readonly chains: readonly FinalChain[];
   /** Returns when a height was first at or below some node's LIB, in ms; undefined when it never was. */

@@ -2,15 +2,15 @@ import { largest } from "../../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import { seconds } from "../text.ts";
 
-/** A stall of this length always counts. Shorter ones are added up. */
+/** A stall of this length is always reported. Shorter ones are added up. */
 const LONG_STALL_MS = 1_000;
-/** Short stalls count once they add up to this fraction of the run. */
+/** Short stalls are reported once they add up to this fraction of the run. */
 const MAX_STALLED = 0.01;
-/** A wall clock jump of this many slots counts, because it makes nodes skip or repeat slots. */
+/** A wall clock jump of this many slots is reported, because it makes nodes skip or repeat slots. */
 const MAX_STEP_SLOTS = 0.5;
 /** Nodes are starved, and can miss their slots, when they wait for a processor for this percentage of the time. */
 export const STARVED_PERCENT = 50;
-/** Starvation counts once its total reaches both limits. Any program that starts on the machine causes a little. */
+/** CPU starvation is reported once its total reaches both limits, because any program launch causes a little. */
 const MAX_STARVED_SLOTS = 4;
 const MAX_STARVED_MS = 2_000;
 /** Older builds didn't record waiting times, so their runs count as overloaded at this processor load. */

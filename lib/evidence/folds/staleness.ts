@@ -22,12 +22,12 @@ export function stalenessLimitMs(slots: number, slotMs: number): number {
 /** A node that reached a height long after others did. */
 export interface Stale {
   readonly node: string;
-  /** The height at which its lag was greatest, and the time in ms at which the network reached that height. */
+  /** The height at which the lag was greatest, and the time in ms at which the network reached that height. */
   readonly height: number;
   readonly seenAt: number;
-  /** Time when it reached that height; null if it had not by the end of the window. */
+  /** Time when the node reached the height; null if it had not by the end of the window. */
   readonly reachedAt: number | null;
-  /** Its lag at that height, in ms. A lower bound when it never reached the height. */
+  /** The node's lag in ms. This is a lower bound if the node never reached the height. */
   readonly lagMs: number;
 }
 

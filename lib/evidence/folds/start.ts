@@ -5,25 +5,25 @@ export interface Start {
   readonly workload: string;
   /** Position in the workload's schedule, from 0. */
   readonly n: number;
-  /** The time at which it was due. */
+  /** The time at which the send was due. */
   readonly intended: number;
-  /** The time at which it was first sent; null if it never was. */
+  /** Time of the first attempt to send; null if there was none. */
   readonly startedAt: number | null;
-  /** The reason why the generator skipped it, if it did. */
+  /** Why the generator skipped the send; null if it did not. */
   readonly missed: string | null;
-  /** The nodes that it was submitted to, in order. */
+  /** The nodes that were tried, in order. */
   readonly askedOf: readonly string[];
-  /** The canonical block that contains it when the window closes. */
+  /** The canonical block that contains the transaction or blob when the window closes. */
   readonly block: SeenEvent | null;
 }
 
 /** A history that a fold is still filling in. */
 export type Draft<Life> = { -readonly [K in keyof Life]: Life[K] };
 
-/** By default, a run is inconclusive if a generator missed or delayed more than this percentage of its starts. */
+/** By default, a run is inconclusive if a generator missed or delayed more than this percentage of its sends. */
 export const MAX_UNHEALTHY_PERCENT = 1;
 
-/** Returns the time from the scheduled start until an observer first saw its block. */
+/** Returns the time from the scheduled send until the including block was first seen. */
 export function latencyOf({ block, intended }: Start): number {
   return (block?.t ?? intended) - intended;
 }

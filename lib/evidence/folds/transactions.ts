@@ -23,19 +23,19 @@ export interface TxRefusal {
 
 /** The history of one scheduled transaction, from its schedule to the chain. */
 export interface TxLife extends Start {
-  /** True if it was missed because the generator itself was late. */
+  /** True if the transaction was skipped because the generator itself was late. */
   readonly missedByGenerator: boolean;
   /** The transaction's hash; null if it was never sent. */
   readonly tx: TxHash | null;
   /** The defect of a deliberately invalid transaction; null for valid ones. */
   readonly invalid: string | null;
-  /** Nodes must refuse it once their LIB reaches this height; null if they may accept it. */
+  /** Nodes must refuse the transaction once their LIB reaches this height; null if they may accept it. */
   readonly refusedFrom: number | null;
   readonly acceptances: readonly Acceptance[];
   readonly refusals: readonly TxRefusal[];
-  /** Blocks outside the canonical chain that contain it. */
+  /** Orphaned blocks that contain the transaction. */
   readonly orphanedIn: readonly HeaderId[];
-  /** Time when its block was first at or below a node's LIB; null if it was not by the end of the window. */
+  /** Time when the transaction's block first became final on any node; null if it wasn't final in the window. */
   readonly finalAt: number | null;
 }
 

@@ -60,7 +60,7 @@ function errorOfOne(search: LimitSearch): number {
   return (1 - search.confidence) / mostProbes(search);
 }
 
-/** Returns how many transactions a probe needs to show that a rate is sustained even if one of them is late. */
+/** Returns the sample size at which a rate still counts as sustained if one transaction is late. */
 export function samplesNeeded(search: LimitSearch): number {
   const share = search.percentile / 100;
   const error = errorOfOne(search);

@@ -11,7 +11,7 @@ export interface Split {
   readonly k: number;
 }
 
-/** When the partition begins, each side may already have one block of its own: that of the current slot. */
+/** Each side may already have its own block for the slot in which the partition begins. */
 const HEAD_START_BLOCKS = 1;
 /** After a partition ends, the sides need one slot to reconnect and one more to exchange their blocks. */
 export const HEALING_SLOTS = 2;

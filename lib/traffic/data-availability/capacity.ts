@@ -27,20 +27,20 @@ export const SERIAL_MESSAGES_PER_BLOCK = 0.15;
 const CERTAINTY = 0.95;
 /** Longest time until the run sees a new block, in slots: it polls nodes five times a slot. */
 const SIGHT_SLOTS = 0.2;
-/** A blob counts as missed if it starts more than this many slots late. */
+/** A blob counts as missed if it is sent more than this many slots late. */
 const PATIENCE_SLOTS = 1;
-/** Resolution of the backlog: steps per slot of arrivals. */
+/** The backlog is modelled in steps. One slot's worth of blobs equals this many steps. */
 const STEPS = 16;
 /** Capacity is computed for up to this many messages in flight, and extrapolated linearly beyond that. */
 const WIDEST_WINDOW = 512;
 /** Above these counts, the total of missed blobs is approximated by a normal distribution. */
 const MANY_GAPS = 500;
 const MANY_MISSED = 5_000;
-/** A normal variable stays within this many standard deviations above its mean with {@link CERTAINTY}. */
+/** The one-sided z-score for the probability {@link CERTAINTY}. */
 const CERTAIN_DEVIATIONS = 1.645;
 /** Gaps between blocks that are less likely than this are ignored. */
 const NEGLIGIBLE = 1e-12;
-/** Ratio between the lengths of long gaps. Gaps in between count as the longer one, which errs on the safe side. */
+/** Ratio between the lengths of long gaps. Other lengths are rounded up, which errs on the safe side. */
 const GAP_GROWTH = 1.02;
 
 /** The properties of the chain that limit the throughput of channels. */

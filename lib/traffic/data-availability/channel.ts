@@ -32,11 +32,11 @@ export interface Message {
   id: MessageId | null;
   /** Id of the blob; null for an inscription, or until it is known. */
   blob: BlobId | null;
-  /** The last node that was asked to accept it; null if none was. */
+  /** The last node that the message was sent to; null if it was never sent. */
   askedOf: string | null;
-  /** True while it is being delivered. */
+  /** True while the message is being delivered. */
   sending: boolean;
-  /** Canonical height when a node last accepted it; null if none has. */
+  /** Height of the chain when a node last accepted the message; null if none has. */
   deliveredAt: number | null;
   /** The error of the last failed delivery. */
   lastError: string | null;

@@ -11,12 +11,12 @@ import { groupedShares, type InvalidKind, paysOthers, type TransactionsOptions }
 /** An invalid transaction, which must never enter the chain. */
 export interface Forgery {
   readonly kind: InvalidKind;
-  /** LIB height from which every node must refuse it, as in the event `tx.invalid`; null if nodes may accept it. */
+  /** LIB height from which nodes must refuse it, as in the event `tx.invalid`; null if nodes may accept it. */
   readonly refusedFrom: number | null;
   readonly signed: SignedTx;
 }
 
-/** Chooses what each start sends. Which starts are invalid depends only on the seed. */
+/** Chooses the content of each transaction. The seed alone decides which transactions are invalid. */
 export class Content {
   readonly #options: TransactionsOptions;
   readonly #lanes: Lanes;
@@ -36,7 +36,7 @@ export class Content {
     this.#grouped = new Map(wallets.map(({ pk }, i) => [pk, shares[i] as number]));
   }
 
-  /** Returns the invalid transaction that start `n` sends; null if it sends a normal transfer. */
+  /** Returns an invalid transaction to send as number `n`, or null if a normal transfer is due. */
   invalid(n: number): Forgery | null {
     const { percent, kinds } = this.#options.invalid;
     if (percent === 0) return null;
@@ -70,7 +70,7 @@ export interface Material extends OwnedNote {
   readonly spent: (OwnedNote & { readonly height: number }) | null;
 }
 
-/** Returns the LIB height from which a node must refuse it: 0 if always; null if that depends on the node's state. */
+/** Returns the LIB height from which nodes must refuse the transaction: 0 if always, null if they never have to. */
 function refusedFrom(kind: InvalidKind, { spent }: Material): number | null {
   if (kind === "wrong-signature") return 0;
   return kind === "double-spend" ? (spent?.height ?? 0) : null;

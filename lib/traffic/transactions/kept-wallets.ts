@@ -12,7 +12,7 @@ import { groupedShares, type TransactionsOptions } from "./options.ts";
 const AMOUNT = 10_000n;
 
 /**
- * Returns a function that picks a different amount for each retry of a start. The December 2025 nodes never accept a
+ * Returns a function that picks a different amount for each retry of a transfer. The December 2025 nodes never accept a
  * transaction again once it was in an orphaned block.
  */
 export function amounts(): (start: number) => bigint {

@@ -8,12 +8,12 @@ import type { Material, OwnedNote } from "./content.ts";
 /** A lane's transaction that isn't final: it has yet to enter the chain, or a reorganisation can still remove it. */
 export interface Transfer extends PlannedStart, Offered {
   readonly lane: Lane;
-  /** The note that it creates. Cached, because computing the id costs as much as signing. */
+  /** The note that the transfer creates. Cached, because computing the id costs as much as signing. */
   readonly note: NoteId;
   readonly owner: KeyedWallet;
   readonly signed: SignedTx;
   readonly tx: TxHash;
-  /** Height of the canonical block that holds it; null if none does. */
+  /** Height of the canonical block that contains the transfer; null while it is pending. */
   height: number | null;
 }
 

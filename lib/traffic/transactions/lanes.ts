@@ -16,9 +16,9 @@ const PATIENCE_BLOCKS = 3;
 export class Lanes {
   readonly #lanes: readonly Lane[];
   readonly #finalityDepth: number;
-  /** Transfers that a reorganisation can still reach, by id. */
+  /** Transfers that are not final yet, by id. */
   readonly #transfers = new Map<TxHash, Transfer>();
-  /** Transfers that no canonical block holds. */
+  /** Transfers that are not in the canonical chain. */
   readonly #pending = new Set<Transfer>();
   /** Lanes with a transfer in the canonical block at each height, to be updated when that block becomes final. */
   readonly #byHeight = new Map<number, Lane[]>();
@@ -37,7 +37,7 @@ export class Lanes {
 
   /**
    * Chooses a lane for the next transfer: the least recently used one whose last transfer is two blocks deep. Failing
-   * that, it takes the lane whose last transfer is deepest, so that late blocks don't cause missed starts. Returns
+   * that, it takes the lane whose last transfer is deepest, so that late blocks don't cause skipped sends. Returns
    * undefined if every lane has a pending transfer.
    */
   take(headHeight: number): Lane | undefined {
@@ -120,7 +120,7 @@ export class Lanes {
     getOrMake(this.#byHeight, height, () => []).push(transfer.lane);
   }
 
-  /** Drops final transfers. It visits only the affected lanes, because it delays the next starts while it runs. */
+  /** Drops final transfers. It visits only the affected lanes, because a slow pass would delay the next sends. */
   #forget(height: number): void {
     for (const [at, lanes] of this.#byHeight) {
       if (at > height) continue;
@@ -129,7 +129,7 @@ export class Lanes {
     }
   }
 
-  /** Returns the transfers that no canonical block holds, oldest first. */
+  /** Returns the transfers that are not in the canonical chain, oldest first. */
   underWay(): readonly Transfer[] {
     return [...this.#pending].sort((a, b) => a.n - b.n);
   }

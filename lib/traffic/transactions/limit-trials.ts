@@ -24,7 +24,7 @@ export interface LimitTrialsOptions {
   readonly limit: LimitOptions;
   readonly per: RateUnit;
   readonly lanes: Lanes;
-  /** Creates the loop that sends one rate, and reports its starts to the watch. */
+  /** Creates the loop that sends one rate, and reports each transaction to `watch`. */
   loopOver(stretch: Stretch, watch: ProbeWatch): OpenLoop;
 }
 
@@ -92,7 +92,7 @@ export class LimitTrials {
       if (!signal.aborted) throw thrown;
     }
     ctx.signal.throwIfAborted();
-    // After an early stop, count only the starts whose time limit expired while the load was still running.
+    // After an early stop, count only the transactions whose time limit expired while the load was still on.
     const countUntil = stop.signal.aborted ? ctx.clock.now() - limit.withinMs : until;
     const drained = await this.#drained();
     ctx.events.emit("limit.probe", { workload, probe, rate, per, from, countFrom, countUntil, drained });
@@ -122,14 +122,14 @@ interface Watched {
   includedAt: number | null;
 }
 
-/** Tracks the starts that count for one rate. The final judgement recounts them from the recorded events. */
+/** Tracks the transactions that count for one rate. The final judgement recounts them from the recorded events. */
 export class ProbeWatch {
   readonly #search: LimitOptions;
   readonly #chain: SlotClock;
   readonly #countFrom: number;
   readonly #starts = new Map<number, Watched>();
 
-  /** @param countFrom earlier starts don't count */
+  /** @param countFrom transactions scheduled before this time don't count */
   constructor(search: LimitOptions, chain: SlotClock, countFrom: number) {
     this.#search = search;
     this.#chain = chain;
@@ -140,7 +140,7 @@ export class ProbeWatch {
     if (intended >= this.#countFrom) this.#starts.set(n, { intended, includedAt: null });
   }
 
-  /** Excludes a start that sent a deliberately invalid transaction. */
+  /** Excludes a deliberately invalid transaction. */
   forget(n: number): void {
     this.#starts.delete(n);
   }
@@ -150,7 +150,7 @@ export class ProbeWatch {
     if (start) start.includedAt ??= at;
   }
 
-  /** Returns true if so many of `samples` starts were late that the rest can't make up for it. */
+  /** Returns true if so many transactions were late that the rate fails even if all others are in time. */
   isLost(now: number, samples: number): boolean {
     const { withinMs } = this.#search;
     const { slotMs } = this.#chain;
@@ -158,7 +158,7 @@ export class ProbeWatch {
     return isLost(this.#search, decided.filter((start) => !this.#isInTime(start)).length, samples);
   }
 
-  /** Returns the outcome of the starts scheduled before `until`. */
+  /** Returns the outcome of the transactions scheduled before `until`. */
   outcome(until: number): ProbeOutcome {
     const asked = this.#asked(until);
     return probeOutcome(this.#search, asked.filter((start) => this.#isInTime(start)).length, asked.length);

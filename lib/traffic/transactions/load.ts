@@ -50,8 +50,8 @@ export function intendedWithin(stages: readonly LoadStage[], ms: number, blockIn
 }
 
 /**
- * Schedules starts in stages. Start n is due when the integral of the rate over time reaches n. Stages therefore join
- * without a gap, and the spacing follows a changing rate smoothly.
+ * Returns the schedule of a staged load. Transaction n is due when the integral of the rate over time reaches n, so
+ * there are no gaps between stages and the spacing follows a changing rate smoothly.
  */
 export function staged(stages: readonly LoadStage[], blockIntervalMs: number): Schedule {
   return (n) => {
@@ -61,7 +61,7 @@ export function staged(stages: readonly LoadStage[], blockIntervalMs: number): S
       const first = ratePerMs(rate, per, blockIntervalMs);
       const last = ratePerMs(to, per, blockIntervalMs);
       const within = Number.isFinite(forMs) ? ((first + last) / 2) * forMs : Number.POSITIVE_INFINITY;
-      // A start on a boundary belongs to the next stage. The tolerance keeps rounding from dropping or repeating it.
+      // A send on a boundary belongs to the next stage. The tolerance keeps rounding from dropping or repeating it.
       if (n - before < within - 1e-9) return from + reaches(Math.max(0, n - before), first, (last - first) / forMs);
       from += forMs;
       before += within;
@@ -76,7 +76,7 @@ function reaches(count: number, rate: number, slope: number): number {
   return (2 * count) / (rate + Math.sqrt(Math.max(0, rate * rate + 2 * slope * count)));
 }
 
-/** Mean number of blocks until a transaction is included: it waits for the next one. */
+/** Mean number of blocks until a transaction is included. It normally lands in the next block. */
 export const MEAN_INCLUSION_BLOCKS = 1;
 /** A wallet sends again once its last transaction is this many blocks deep. Deeper reorganisations are very rare. */
 export const REUSE_DEPTH_BLOCKS = 2;
@@ -86,7 +86,7 @@ export const BUSY_BLOCKS = MEAN_INCLUSION_BLOCKS + REUSE_DEPTH_BLOCKS;
 
 /**
  * The number of wallets or channels that each transaction per block requires, if each can have only one pending. Blocks
- * arrive at random: with 6, one start in 400 finds none free.
+ * arrive at random: with 6, one send in 400 finds none free.
  */
 export const SENDERS_PER_TX = 6;
 
@@ -108,12 +108,12 @@ export function warmUpOf({ warmUpMs, withinMs, precision }: LimitOptions): numbe
   return warmUpMs ?? withinMs / precision;
 }
 
-/** Returns the time that a probe needs for its samples: one per slot, or each transaction if they are rarer. */
+/** Returns how long it takes to collect the samples for one rate. At most one transaction per slot is sampled. */
 export function countedMs(search: LimitSearch, rateMs: number, slotMs: number): number {
   return samplesNeeded(search) * Math.max(slotMs, 1 / rateMs);
 }
 
-/** Returns the longest time until all transactions of a probe are in the chain. */
+/** Returns the timeout for the chain to include all pending transactions after a rate was tried. */
 export function drainMs({ withinMs }: LimitOptions, slotMs: number): number {
   return withinMs + DRAIN_SLOTS * slotMs;
 }

@@ -32,7 +32,7 @@ test("64 channels share more than a thousand blobs evenly", async () => {
   assert.ok(Math.max(...counts) - Math.min(...counts) <= 4, `${counts}`);
 });
 
-test("disperses and reads back blobs of one byte and of the largest size", async () => {
+test("blobs of one byte and of the maximum size are dispersed and read back", async () => {
   for (const size of [1, MAX_BLOB_BYTES]) {
     const run = await simulate(
       scenario("size")
@@ -48,7 +48,7 @@ test("disperses and reads back blobs of one byte and of the largest size", async
   }
 });
 
-test("reads old and new blobs back from the holders that survive each fault", async () => {
+test("old and new blobs are read back from the holders that survive each fault", async () => {
   const run = await simulate(
     scenario("survivors")
       .topologyWith((t) => t.networkFull().validators(4).executors(1))

@@ -129,7 +129,7 @@ for (const [cause, written, fails, named] of PLANTED) {
   });
 }
 
-test("blames a fault only for those empty slots during which its nodes were down", async () => {
+test("a fault is blamed only for the empty slots in which its nodes were down", async () => {
   const written = scenario("pay")
     .topologyWith((t) => t.networkFull().validators(5))
     .wallets(30)

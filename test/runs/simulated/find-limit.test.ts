@@ -62,7 +62,7 @@ function limitOf(run: ConductedRun) {
 const probesOf = (run: ConductedRun) =>
   run.events.filter((event): event is EventOf<"limit.probe"> => event.type === "limit.probe");
 
-test("finds a network's highest transaction rate to the requested precision, and a recheck agrees", async () => {
+test("findLimit finds a network's highest transaction rate to the requested precision, and a recheck agrees", async () => {
   const plan = searching("limit", SEARCH);
   const perSlot = 3;
   const run = await runVirtually(plan, { seed: "limit", profile: "fast", tampering: taking(perSlot) });
@@ -100,7 +100,7 @@ test("finds a network's highest transaction rate to the requested precision, and
   assert.equal(again({ withinMs: 1 }).outcome, "inconclusive", "no rate is sustained if every transaction is late");
 });
 
-test("reports no limit for a network that sustains the highest rate tried", async () => {
+test("findLimit reports no limit for a network that sustains the highest rate tried", async () => {
   const plan = searching("no-limit", { ...SEARCH, to: 3 });
   const run = await runVirtually(plan, { seed: "no-limit", profile: "fast" });
   const { outcome, summary, figures } = limitOf(run);
@@ -112,7 +112,7 @@ test("reports no limit for a network that sustains the highest rate tried", asyn
   assert.deepEqual([figures.low, figures.high, figures.probes], [3, null, 2]);
 });
 
-test("the result is inconclusive if the generator itself can't sustain the rate", () => {
+test("findLimit is inconclusive if the load generator itself can't sustain the rate", () => {
   const window = [
     { type: "chain.scheduled", chainStart: 0, slotMs: 1_000 },
     { type: "window.opened", slot: 0, height: 0 },

@@ -3,7 +3,7 @@ import test from "node:test";
 import { one, scenario } from "../../../lib/index.ts";
 import { simulate } from "../../support/simulate.ts";
 
-test("delivers every inscription although nodes restart and get killed", async () => {
+test("every inscription is delivered even though nodes are restarted and killed", async () => {
   const plan = scenario("inscriptions")
     .topologyWith((t) => t.networkFull().validators(3))
     .inscriptionsWith((messages) => messages.rate(3).size(200))

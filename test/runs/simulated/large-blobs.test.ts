@@ -3,7 +3,7 @@ import test from "node:test";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { runVirtually } from "../../support/virtual-run.ts";
 
-test("reads large blobs back sequentially, and small ones concurrently", async () => {
+test("large blobs are read back sequentially, and small ones concurrently", async () => {
   const moments = async (blobSize: number) => {
     const plan = scenario("blobs")
       .topologyWith((t) => t.networkFull().validators(2).executors(1))

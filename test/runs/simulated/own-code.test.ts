@@ -54,7 +54,7 @@ test("an expectation that mutates its evidence doesn't affect other expectations
   assert.deepEqual(meddled.expectations, calm.expectations);
 });
 
-test("refuses events that custom code may not emit, and data that can't be read back", async () => {
+test("custom code can't emit reserved events, or data that can't be read back", async () => {
   const circle: Record<string, unknown> = {};
   circle["round"] = circle;
   const said = (data: unknown) => ["observation", { by: "own", data }] as const;
@@ -138,7 +138,7 @@ test("a run and its recheck are inconclusive if a workload's settle() throws or 
   assert.match(await settled((ctx) => ctx.clock.sleep(3_600_000, ctx.signal)), late);
 });
 
-test("ends a run whose custom code keeps sleeping for 0 ms, and names the code", async () => {
+test("a run ends with an error that names the custom code if that code sleeps for 0 ms in a loop", async () => {
   const heeds = async (ctx: RunContext) => {
     while (!ctx.signal.aborted) await ctx.clock.sleep(0, ctx.signal);
   };
@@ -162,7 +162,7 @@ test("ends a run whose custom code keeps sleeping for 0 ms, and names the code",
   }
 });
 
-test("doesn't record events that a workload emits after the run has ended", async () => {
+test("events that a workload emits after the run has ended are not recorded", async () => {
   let say: () => void = () => assert.fail("the workload was not started");
   const plan = own()
     .withWorkload({
@@ -181,7 +181,7 @@ test("doesn't record events that a workload emits after the run has ended", asyn
   assert.equal(reader.end("").ended.seq, run.events.length - 1);
 });
 
-test("abandons a workload that ignores its abort signal", async () => {
+test("the runner abandons a workload that ignores its abort signal", async () => {
   const start = async (ctx: RunContext) => {
     for (;;) await ctx.clock.sleep(500, ctx.signal).catch(() => undefined);
   };

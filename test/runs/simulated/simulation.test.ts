@@ -79,7 +79,7 @@ test("a workload that sleeps with ctx.clock runs unchanged in virtual time", asy
   );
 });
 
-test("reports a workload that waits for a real timer, file or socket", async (t) => {
+test("a simulation reports a workload that waits for a real timer, file or socket", async (t) => {
   const server = createServer((_, response) => response.end()).listen(0, "127.0.0.1");
   t.after(() => server.close());
   await once(server, "listening");
@@ -106,7 +106,7 @@ test("reports a workload that waits for a real timer, file or socket", async (t)
   }
 });
 
-test("reports an expectation that waits for a real timer, but not one that writes events or logs", async () => {
+test("a simulation reports an expectation that waits for a real timer, but not one that writes events or logs", async () => {
   const written = scenario("own-expectation")
     .topologyWith((t) => t.networkStar().validators(2))
     .without("agreement")
@@ -126,7 +126,7 @@ test("reports an expectation that waits for a real timer, but not one that write
   assert.match(run.report.why, /the expectation patient waits for a real timer/);
 });
 
-test("with no events left, the clock allows real work a grace period and then reports it as stuck", async () => {
+test("an idle virtual clock gives real I/O a grace period and then reports it as stuck", async () => {
   const { VirtualClock } = await import("../../../lib/deployers/simulation/virtual-clock.ts");
   const clock = new VirtualClock();
   assert.equal(await clock.drive(realSleep(20, "late")), "late");
@@ -218,7 +218,7 @@ test("a node behind a delayed link falls behind its neighbour", async () => {
   assert.ok((times[0] ?? 0) >= 1, `${times}`);
 });
 
-test("writes one log per node, across restarts", async (t) => {
+test("a simulation writes one log per node, across restarts", async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-sim-"));
   t.after(() => rmSync(folder, { recursive: true }));
   await simulate(

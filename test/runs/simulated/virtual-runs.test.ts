@@ -57,7 +57,7 @@ test("a healthy network passes every expectation while nodes restart under load"
   assert.ok(offered.length > 0, "no blob's transaction got lost and was offered again");
 });
 
-test("resends transactions and blobs after a partition's losing side drops them", async () => {
+test("transactions and blobs are resent after a partition's losing side drops them", async () => {
   const plan = scenario("partition")
     .topologyWith((t) => t.networkStar().validators(3).executors(1))
     .wallets(40)
@@ -88,7 +88,7 @@ test("resends transactions and blobs after a partition's losing side drops them"
   assert.equal(blobs.includedPercent, 100);
 });
 
-test("retries a refused transaction on another node", async () => {
+test("a refused transaction is retried on another node", async () => {
   const seen = new Set<unknown>();
   const run = await runVirtually(transfers("refusals").build(), {
     seed: "refusals",
@@ -139,7 +139,7 @@ test("a run fails if a node crashes, and that node's transactions are resubmitte
   assert.equal(judged(run, "transaction-inclusion").outcome, "passed", judged(run, "transaction-inclusion").summary);
 });
 
-test("names the holder of corrupt shares and recovers the blobs from the others", async () => {
+test("a run names the holder of corrupt shares and recovers the blobs from the other holders", async () => {
   const plan = scenario("shares")
     .topologyWith((t) => t.networkStar().validators(3).executors(1))
     .daWith((da) => da.channelRate(2).blobRate(2))
@@ -156,10 +156,10 @@ test("names the holder of corrupt shares and recovers the blobs from the others"
   assert.equal(outcome, "failed");
   assert.match(summary, /shares lost or corrupted by validator-1 \(at most 0 % allowed\)/);
   assert.equal(figures.readBack, figures.included);
-  assert.match(findings[0] ?? "", /^validator-1: corrupt, \d+ of its shares/);
+  assert.match(findings[0] ?? "", /^validator-1: \d+ shares? corrupt/);
 });
 
-test("detects a dispersed blob on the chain even if the executor's response is lost", async () => {
+test("a dispersed blob is found in the chain even if the executor's response is lost", async () => {
   const plan = scenario("unanswered")
     .topologyWith((t) => t.networkStar().validators(2).executors(1))
     .daWith((da) => da.channelRate(2).blobRate(2))

@@ -3,7 +3,7 @@ import test from "node:test";
 import { tight } from "../../../lib/diagnosis/margin.ts";
 import type { Margin } from "../../../lib/model/verdict.ts";
 
-test("lists limits that are violated or nearly violated, worst first", () => {
+test("violated and nearly violated limits are listed worst first", () => {
   const rows = [
     ["farMs", 89, "at most", 100],
     ["nearMs", 91, "at most", 100],

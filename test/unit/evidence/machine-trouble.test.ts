@@ -62,7 +62,7 @@ const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
 ];
 
 for (const [what, events, says] of TROUBLE) {
-  test(`${what} is reported as a problem of the machine`, () => {
+  test(`${what} is reported as a machine problem`, () => {
     const [first = "", ...others] = foldMachineTrouble(events);
     assert.match(first, says);
     assert.deepEqual(others, []);
@@ -82,10 +82,10 @@ const NONE: readonly [string, RunEvent[]][] = [
 ];
 
 for (const [what, events] of NONE) {
-  test(`${what} is not reported as a problem of the machine`, () => assert.deepEqual(foldMachineTrouble(events), []));
+  test(`${what} is not reported as a machine problem`, () => assert.deepEqual(foldMachineTrouble(events), []));
 }
 
-test("ignores stalls before the chain is scheduled and after the window closes", () => {
+test("machine stalls are ignored before the chain is scheduled and after the window closes", () => {
   const events = run(250, stalled(20_000, 5_000));
   const [scheduled, freeze, closed] = events as [RunEvent, RunEvent, RunEvent];
   const reordered = (list: RunEvent[]) => list.map((event, seq) => ({ ...event, seq }));

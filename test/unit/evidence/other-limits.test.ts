@@ -29,7 +29,7 @@ test("a recheck can change whether a log pattern must match, but not the pattern
   assert.deepEqual(logs?.options["rules"], [{ ...rules[0], must: true }]);
 });
 
-test("finds a limit by its expectation's name or position", () => {
+test("a recheck finds a limit by its expectation's name or position", () => {
   assert.equal(judgedBy("expectations.liveness.power", "0.5")[1]?.options["power"], 0.5);
   assert.equal(judgedBy("expectations.1.options.power", "0.5")[1]?.options["power"], 0.5);
 });

@@ -19,14 +19,14 @@ const counts = (write: (recording: Recording) => void, slots: readonly number[])
   return slots.map((slot) => fold.stakes(slot).length);
 };
 
-test("counts the stake of every node when no node is down", () => {
+test("all stake counts as online while no node is down", () => {
   assert.deepEqual(
     counts(() => undefined, [2, 3, 40]),
     [5, 5, 5],
   );
 });
 
-test("counts a restarted node's stake again after it has been up for a full slot", () => {
+test("a restarted node's stake counts as online again once the node has been up for a full slot", () => {
   const restart = (recording: Recording) => {
     recording.at(10_100, "node.ended", { node: "validator-1", start: 1, expected: true, why: "" });
     recording.at(10_200, "node.started", { node: "validator-1", start: 2, handle: "", by: "fault" });
@@ -37,7 +37,7 @@ test("counts a restarted node's stake again after it has been up for a full slot
   assert.equal(alive(restart).slotsWithout("validator-1"), 3);
 });
 
-test("backdates the time at which a node stopped responding", () => {
+test("an unresponsive node counts as offline from before its timeout was noticed", () => {
   const silence = (recording: Recording) => {
     recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });
     recording.at(24_500, "node.reachable", { node: "executor-0", reachable: true, why: "answers" });
@@ -45,7 +45,7 @@ test("backdates the time at which a node stopped responding", () => {
   assert.deepEqual(counts(silence, [8, 9, 12, 13, 14]), [5, 4, 4, 4, 5]);
 });
 
-test("never counts a node that never answered", () => {
+test("a node that never answered never counts as online", () => {
   const recording = new Recording(plan);
   recording.at(0, "chain.scheduled", { chainStart: 0, slotMs: 2_000 });
   for (const { name } of plan.topology.nodes.slice(1)) recording.at(100, "node.answered", { node: name, start: 1 });
@@ -56,14 +56,14 @@ test("never counts a node that never answered", () => {
   assert.equal(fold.slotsWithout("validator-0"), 9);
 });
 
-test("counts only one node's stake when the hub of a star is down", () => {
+test("only one node's stake counts as online when the hub of a star is down", () => {
   const ended = (recording: Recording) => {
     recording.at(10_100, "node.ended", { node: "validator-0", start: 1, expected: true, why: "" });
   };
   assert.deepEqual(counts(ended, [3, 5, 40]), [5, 1, 1]);
 });
 
-test("counts a node again only when all of its overlapping faults have ended", () => {
+test("a node counts as online again only when all of its overlapping faults have ended", () => {
   const node = "validator-1";
   const clock = (recording: Recording, t: number, offsetMs: number) =>
     recording.at(t, "node.clock", { node, offsetMs });
@@ -100,7 +100,7 @@ test("counts a node again only when all of its overlapping faults have ended", (
   );
 });
 
-test("treats an unresponsive node as up only if an API server outage covers its entire silence", () => {
+test("an unresponsive node counts as online only if an API server outage explains all of its downtime", () => {
   const silentUntil = (t: number) => (recording: Recording) => {
     recording.at(20_000, "backend.away", { ms: 1_500 });
     recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });

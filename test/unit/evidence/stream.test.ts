@@ -15,7 +15,7 @@ const edit = (n: number, change: object) => JSON.stringify({ ...JSON.parse(seale
 const resealed = (altered: readonly string[]) => [...altered, seal(altered)];
 const last = sealed.length;
 
-test("reads back the recorded events, even if the file spans several chunks", (t) => {
+test("the event reader returns all recorded events, even if the file spans several chunks", (t) => {
   const path = join(scratch(t), "events.ndjson");
   writeLines(path, sealed);
   const { events, ended } = readEventFile(path);
@@ -171,7 +171,7 @@ function text(all: readonly string[]): string {
 }
 
 for (const [what, content, code, says] of DAMAGES) {
-  test(`rejects a damaged event stream: ${what}`, (t) => {
+  test(`the event reader rejects a damaged stream: ${what}`, (t) => {
     const path = join(scratch(t), "events.ndjson");
     writeFileSync(path, content);
     assert.throws(
@@ -186,7 +186,7 @@ for (const [what, content, code, says] of DAMAGES) {
   });
 }
 
-test("rejects an event stream path that is a folder", (t) => {
+test("the event reader rejects a path that is a folder", (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "events.ndjson"));
   assert.throws(

@@ -6,7 +6,7 @@ import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 const plan = planOf({ validators: 3, executors: 0 });
 const judge = (recording: Recording) => agreement.judge(recording.evidence(), optionsOf(agreement));
 
-test("passes when nodes finalise the same blocks", () => {
+test("the agreement check passes when nodes finalise the same blocks", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 30; height++) recording.block(height);
   const judgement = judge(recording.closed(30, 30));
@@ -14,14 +14,14 @@ test("passes when nodes finalise the same blocks", () => {
   assert.equal(judgement.figures.highestFinal, 20);
 });
 
-test("accepts a short fork above the LIB", () => {
+test("the agreement check accepts a short fork above the LIB", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.block(2, { branch: "x", parent: "b1", on: ["validator-2"] });
   for (let height = 2; height <= 30; height++) recording.block(height);
   assert.equal(judge(recording.closed(30, 30)).outcome, "passed");
 });
 
-test("fails on a conflict below the LIB, and names its height, blocks and nodes", () => {
+test("the agreement check fails on a conflict below the LIB, and names its height, blocks and nodes", () => {
   const recording = new Recording(plan).boot().block(1).block(2).opened(3, 2);
   for (let height = 3; height <= 30; height++) {
     recording.block(height, { on: ["validator-0", "validator-1"] });
@@ -38,7 +38,7 @@ test("fails on a conflict below the LIB, and names its height, blocks and nodes"
   assert.match(judgement.findings[1] ?? "", /block x3 .* is final at height 3 for validator-2/);
 });
 
-test("fails when a node reverts a final block", () => {
+test("the agreement check fails when a node reverts a final block", () => {
   const recording = new Recording(plan).boot().block(1).block(2).opened(3, 2);
   for (let height = 3; height <= 20; height++)
     recording.block(height, { branch: "x", parent: height === 3 ? "b2" : `x${height - 1}`, on: ["validator-2"] });
@@ -48,7 +48,7 @@ test("fails when a node reverts a final block", () => {
   assert.match(judgement.summary, /first at height 3: b3 on validator-2, x3 on validator-2/);
 });
 
-test("is inconclusive when fewer than two nodes finalise a block", () => {
+test("the agreement check is inconclusive when fewer than two nodes finalise a block", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 8; height++) recording.block(height);
   const judgement = judge(recording.closed(8, 8));
@@ -56,7 +56,7 @@ test("is inconclusive when fewer than two nodes finalise a block", () => {
   assert.match(judgement.summary, /finality takes 10 blocks/);
 });
 
-test("is inconclusive when a node no longer answers at the end", () => {
+test("the agreement check is inconclusive when a node no longer answers at the end", () => {
   const judged = (silentAt: number, answersAgainAt: number | null = null) => {
     const recording = new Recording(plan).boot().block(1).opened(2, 1);
     for (let height = 2; height <= 30; height++) recording.block(height, { on: ["validator-1", "validator-2"] });
@@ -75,7 +75,7 @@ test("is inconclusive when a node no longer answers at the end", () => {
   assert.equal(judged(60_000).outcome, "passed");
 });
 
-test("ignores events after the window has closed", () => {
+test("the agreement check ignores events after the window has closed", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 30; height++) recording.block(height);
   recording.closed(30, 30);

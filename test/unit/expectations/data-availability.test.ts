@@ -74,14 +74,14 @@ function run(
   return recording.closed(30, 30);
 }
 
-test("passes when inscriptions and blobs are included and recovered", () => {
+test("the data-availability check passes when inscriptions and blobs are included and recovered", () => {
   const judgement = judge(run(100, { without: [7, 8, 9, 10, 11] }));
   assert.equal(judgement.outcome, "passed", judgement.summary);
   assert.equal(judgement.figures.included, 95);
   assert.equal(judgement.figures.readBack, 95);
 });
 
-test("fails when fewer than 95 % of the blobs are included, and names the missing ones", () => {
+test("the data-availability check fails when fewer than 95 % of the blobs are included, and names the missing ones", () => {
   const judgement = judge(run(100, { without: [7, 8, 9, 10, 11, 12] }));
   assert.equal(judgement.outcome, "failed");
   assert.match(
@@ -90,7 +90,7 @@ test("fails when fewer than 95 % of the blobs are included, and names the missin
   );
 });
 
-test("fails when an inscription is not included", () => {
+test("the data-availability check fails when an inscription is not included", () => {
   const judgement = judge(run(10, { inscribed: false }));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.findings[0] ?? "", /channel c: its inscription m was accepted but is in no canonical block/);
@@ -109,7 +109,7 @@ test("a wipe excuses missing shares only of blobs that were sent before it", () 
   assert.equal(judge(wiped(lost(), "f0", "validator-0, validator-1", 10_000)).outcome, "failed");
 });
 
-test("counts blobs as sent when no executor was running", () => {
+test("the data-availability check counts blobs as sent when no executor was running", () => {
   const recording = run(100);
   const events = recording.events.filter(
     (event) =>
@@ -127,7 +127,7 @@ test("counts blobs as sent when no executor was running", () => {
   assert.match(judgement.summary, /5 of 100 blobs included/);
 });
 
-test("fails when a blob can't be recovered, and names the holders of bad shares", () => {
+test("the data-availability check fails when a blob can't be recovered, and names the holders of bad shares", () => {
   const holders: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "missing" },
     { node: "validator-1", share: 1, outcome: "corrupt" },
@@ -141,7 +141,7 @@ test("fails when a blob can't be recovered, and names the holders of bad shares"
   );
 });
 
-test("attributes a missing share to the disk wipe that deleted it", () => {
+test("the data-availability check attributes a missing share to the disk wipe that deleted it", () => {
   const holders: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "missing" },
     { node: "validator-1", share: 1, outcome: "missing" },
@@ -156,21 +156,21 @@ test("attributes a missing share to the disk wipe that deleted it", () => {
   );
 });
 
-test("fails when a recovered blob differs from the original", () => {
+test("the data-availability check fails when a recovered blob differs from the original", () => {
   const judgement = judge(run(10, { read: (n) => (n === 3 ? { data: "other" } : {}) }));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.findings[0] ?? "", /blob blob3 came back as other, but digest3 was sent/);
 });
 
-test("fails on corrupt shares even if the blobs can be recovered without them", () => {
+test("the data-availability check fails on corrupt shares even if the blobs can be recovered without them", () => {
   const holders: EventData<"blob.read">["holders"] = [{ node: "validator-1", share: 1, outcome: "corrupt" }];
   const judgement = judge(run(10, { read: () => ({ holders }) }));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.summary, /; 10 of 10 shares lost or corrupted by validator-1 \(at most 0 % allowed\)$/);
-  assert.deepEqual(judgement.findings, ["validator-1: corrupt, 10 of its shares, first blob0 share 1"]);
+  assert.deepEqual(judgement.findings, ["validator-1: 10 shares corrupt, starting with blob blob0, share 1"]);
 });
 
-test("blames a holder for a missing share only if it was up during dispersal", () => {
+test("the data-availability check blames a holder for a missing share only if it was up during dispersal", () => {
   const holders: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "good" },
     { node: "validator-1", share: 1, outcome: "missing" },
@@ -198,19 +198,19 @@ test("blames a holder for a missing share only if it was up during dispersal", (
   assert.equal(judge(run(10, { read: () => ({ holders }) })).outcome, "passed", "just after the start");
 });
 
-test("is inconclusive when blobs were not read back", () => {
+test("the data-availability check is inconclusive when blobs were not read back", () => {
   const judgement = judge(run(10, { read: () => null }));
   assert.equal(judgement.outcome, "inconclusive");
   assert.match(judgement.summary, /^10 included blobs not read back/);
 });
 
-test("is inconclusive without channels or blobs", () => {
+test("the data-availability check is inconclusive without channels or blobs", () => {
   const empty = new Recording(plan).boot().block(1).opened(2, 1).block(2).closed(2, 2);
   assert.match(judge(empty).summary, /^no channel was opened/);
   assert.match(judge(run(0)).summary, /^no blob was sent/);
 });
 
-test("counts each holder's shares by result", () => {
+test("the data-availability check counts each holder's shares by result", () => {
   const holders = (n: number) => [
     { node: "validator-0", share: 0, outcome: "good" as const },
     { node: "validator-1", share: 1, outcome: n < 3 ? ("corrupt" as const) : ("good" as const) },
@@ -235,7 +235,7 @@ function sampled(
   return judge(recording);
 }
 
-test("fails when surviving holders don't return a sampled blob, and names those that lost shares", () => {
+test("the data-availability check fails when surviving holders don't return a sampled blob, and names those that lost shares", () => {
   const lost: EventData<"blob.read">["holders"] = [
     { node: "validator-0", share: 0, outcome: "missing" },
     { node: "validator-1", share: 1, outcome: "corrupt" },
@@ -250,14 +250,14 @@ test("fails when surviving holders don't return a sampled blob, and names those 
   assert.equal(judgement.figures["from validator-0 validator-1"], "0 of 1 whole");
 });
 
-test("judges the samples when the run ended before blobs were read back", () => {
+test("the data-availability check judges the samples when the run ended before blobs were read back", () => {
   const corrupt = { node: "validator-1", share: 1, outcome: "corrupt" as const };
   const judgement = sampled([...GOOD.slice(0, 1), corrupt], {}, { read: () => null });
   assert.match(judgement.summary, /; 1 of 2 shares lost or corrupted by validator-1 /);
   assert.equal(sampled(GOOD, { data: "other" }).outcome, "failed");
 });
 
-test("passes when faults make the holders of a sampled blob unreachable", () => {
+test("the data-availability check passes when faults make the holders of a sampled blob unreachable", () => {
   const away: EventData<"blob.read">["holders"] = GOOD.map((holder) => ({ ...holder, outcome: "unreachable" }));
   const judgement = sampled(away, { ok: false, why: "2 shares needed, 0 are there", data: null });
   assert.equal(judgement.outcome, "passed", judgement.summary);
@@ -265,7 +265,7 @@ test("passes when faults make the holders of a sampled blob unreachable", () => 
   assert.deepEqual([all, sampledWhole, sampledOutOfReach], [1, 0, 1]);
 });
 
-test("excuses holders whose disks were wiped before the sample", () => {
+test("the data-availability check excuses holders whose disks were wiped before the sample", () => {
   const lost: EventData<"blob.read">["holders"] = GOOD.map((holder) => ({ ...holder, outcome: "missing" }));
   const read = { ok: false, why: "1 share needed, 0 are there", data: null };
   const judged = (t: number) => {

@@ -3,7 +3,7 @@ import test from "node:test";
 import { divergence } from "../../../lib/expectations/divergence.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
 
-test("finds nodes with different final blocks even in a long run", () => {
+test("the divergence check finds nodes with different final blocks even in a long run", () => {
   const nodes = 30;
   const heights = 5_000;
   const plan = planOf({ validators: nodes, executors: 0 });

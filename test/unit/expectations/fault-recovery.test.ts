@@ -19,7 +19,7 @@ function begun(): Recording {
   return recording.at(9_000, "fault.started", { fault: "chaos 1", kind: "restart", target: "validator-1" });
 }
 
-test("passes when the network recovers from every fault", () => {
+test("the fault-recovery check passes when the network recovers from every fault", () => {
   const recording = planned();
   recording.at(9_500, "fault.effective", { fault: "chaos 1", seen: "pid 2 in place of pid 1" });
   recording.at(12_000, "fault.healed", { fault: "chaos 1", seen: "height 7" });
@@ -28,7 +28,7 @@ test("passes when the network recovers from every fault", () => {
   assert.deepEqual(judgement.findings, ["chaos 2 (restart of validator-1) skipped: validator-1 is not back yet"]);
 });
 
-test("fails when a node doesn't recover, and shows its last state", () => {
+test("the fault-recovery check fails when a node doesn't recover, and shows its last state", () => {
   const recording = planned();
   recording.at(9_500, "fault.effective", { fault: "chaos 1", seen: "pid 2 in place of pid 1" });
   recording.at(49_000, "fault.unhealed", { fault: "chaos 1", seen: "it is at height 3" });
@@ -37,7 +37,7 @@ test("fails when a node doesn't recover, and shows its last state", () => {
   assert.match(judgement.findings[0] ?? "", /chaos 1 \(restart of validator-1\) unhealed: it is at height 3/);
 });
 
-test("is inconclusive when no fault of a planned kind was started", () => {
+test("the fault-recovery check is inconclusive when no fault of a planned kind was started", () => {
   const recording = begun();
   recording.at(9_000, "fault.planned", { fault: "chaos 3", kind: "partition", target: "validator-2", at: 12_000 });
   recording.at(9_500, "fault.effective", { fault: "chaos 1", seen: "pid 2 in place of pid 1" });
@@ -51,12 +51,12 @@ test("is inconclusive when no fault of a planned kind was started", () => {
   );
 });
 
-test("is inconclusive when a fault had no visible effect", () => {
+test("the fault-recovery check is inconclusive when a fault had no visible effect", () => {
   const recording = planned().at(20_000, "fault.ineffective", { fault: "chaos 1", seen: "the process is the old one" });
   assert.equal(judge(recording).outcome, "inconclusive");
 });
 
-test("is inconclusive when no fault was started", () => {
+test("the fault-recovery check is inconclusive when no fault was started", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   assert.match(judge(recording).summary, /^no fault was started/);
 });

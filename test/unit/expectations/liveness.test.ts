@@ -16,7 +16,7 @@ function chain(slots: readonly number[], to: number): Recording {
 const slotsTo = (to: number, keep: (slot: number) => boolean) =>
   Array.from({ length: to - 1 }, (_, i) => i + 2).filter(keep);
 
-test("passes when the chain grows as fast as its stake allows", () => {
+test("the liveness check passes when the chain grows as fast as its stake allows", () => {
   const judgement = judge(
     chain(
       slotsTo(60, (slot) => slot % 10 !== 0),
@@ -28,7 +28,7 @@ test("passes when the chain grows as fast as its stake allows", () => {
   assert.equal(judgement.figures.slots, 59);
 });
 
-test("fails a chain at half speed", () => {
+test("the liveness check fails a chain at half speed", () => {
   const judgement = judge(
     chain(
       slotsTo(60, (slot) => slot % 2 === 0),
@@ -39,7 +39,7 @@ test("fails a chain at half speed", () => {
   assert.match(judgement.summary, /^30 blocks in 59 slots, at least \d+ needed/);
 });
 
-test("fails on a stall, and names its slots", () => {
+test("the liveness check fails on a stall, and names its slots", () => {
   const judgement = judge(
     chain(
       slotsTo(300, (slot) => slot < 200 || slot > 215),
@@ -50,7 +50,7 @@ test("fails on a stall, and names its slots", () => {
   assert.match(judgement.findings[0] ?? "", /no block in slots 200 to 215/);
 });
 
-test("is inconclusive in a window that is too short", () => {
+test("the liveness check is inconclusive in a window that is too short", () => {
   const judgement = judge(
     chain(
       slotsTo(10, () => true),
@@ -61,7 +61,7 @@ test("is inconclusive in a window that is too short", () => {
   assert.match(judgement.summary, /too short to tell/);
 });
 
-test("expects fewer blocks while nodes are down, and names those nodes", () => {
+test("the liveness check expects fewer blocks while nodes are down, and names those nodes", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (const node of ["validator-1", "validator-2", "executor-0"]) {
     recording.at(4_100, "node.ended", { node, start: 1, expected: true, why: "SIGTERM, as asked" });
@@ -79,7 +79,7 @@ test("expects fewer blocks while nodes are down, and names those nodes", () => {
   );
 });
 
-test("ignores blocks of abandoned branches", () => {
+test("the liveness check ignores blocks of abandoned branches", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 2; height <= 30; height++) {
     recording.block(height, { branch: "a", parent: height === 2 ? "b1" : `a${height - 1}` });
@@ -89,7 +89,7 @@ test("ignores blocks of abandoned branches", () => {
   assert.equal(judgement.figures.blocks, 30);
 });
 
-test("is inconclusive without a judged window, and says why", () => {
+test("the liveness check is inconclusive without a judged window, and says why", () => {
   const cases: readonly [Recording, RegExp][] = [
     [new Recording(plan), /the event stream is empty/],
     [new Recording(plan).boot(), /before its judged window was opened/],
@@ -102,7 +102,7 @@ test("is inconclusive without a judged window, and says why", () => {
   }
 });
 
-test("is inconclusive when the lower blocks of the chain were not recorded", () => {
+test("the liveness check is inconclusive when the lower blocks of the chain were not recorded", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   for (let height = 20; height <= 60; height++) recording.block(height);
   const judgement = judge(recording.closed(60, 60));

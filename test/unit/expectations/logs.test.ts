@@ -23,22 +23,22 @@ function judge(panics: number, online: number, lines = 100) {
   return logs.judge(recording.evidence(), optionsOf(logs, piece.options));
 }
 
-test("passes when logs match all rules", () => {
+test("the logs check passes when logs match all rules", () => {
   assert.equal(judge(0, 1).outcome, "passed");
 });
 
-test("names the node with a forbidden line, and quotes the line", () => {
+test("the logs check names the node with a forbidden line, and quotes the line", () => {
   const judgement = judge(2, 1);
   assert.equal(judgement.outcome, "failed");
   assert.equal(judgement.summary, "the log of validator-1 matches /panic/i");
   assert.deepEqual(judgement.findings, ["validator-1, line 7: thread PANICked"]);
 });
 
-test("names the node whose log lacks a required line", () => {
+test("the logs check names the node whose log lacks a required line", () => {
   assert.equal(judge(0, 0).summary, "the log of validator-0 never matches /Online/");
 });
 
-test("is inconclusive when a log was not read", () => {
+test("the logs check is inconclusive when a log was not read", () => {
   assert.match(judge(0, 0, 0).summary, /the log of validator-0 is empty or could not be read/);
   assert.equal(
     logs.judge(new Recording(plan).boot().evidence(), optionsOf(logs, piece.options)).outcome,
@@ -46,7 +46,7 @@ test("is inconclusive when a log was not read", () => {
   );
 });
 
-test("refuses rules for nodes that don't exist", () => {
+test("the logs check refuses rules for nodes that don't exist", () => {
   const other = pieceOf("logs", { rules: [{ pattern: "x", flags: "", must: true, nodes: ["validator-7"] }] });
   assert.match(
     logs.object?.(optionsOf(logs, other.options), plan, {} as never)[0]?.message ?? "",
@@ -54,7 +54,7 @@ test("refuses rules for nodes that don't exist", () => {
   );
 });
 
-test("reads long files line by line, even without a final newline", (t) => {
+test("long log files are read line by line, even without a final newline", (t) => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-log-"));
   t.after(() => rmSync(folder, { recursive: true }));
   const lines = Array.from({ length: 30_000 }, (_, i) => `line ${i} ${"ä".repeat(i % 40)}`);

@@ -13,7 +13,7 @@ function run(): Recording {
   return recording;
 }
 
-test("accepts two leaders in one slot, and one leader in two slots", () => {
+test("the no-contradiction check allows two leaders in one slot, and one leader in two slots", () => {
   const recording = run().block(11, { slot: 11, leader: "validator-0" });
   recording.block(11, { slot: 11, branch: "x", parent: "b10", leader: "validator-1", on: ["validator-1"] });
   const judgement = judge(recording);
@@ -21,7 +21,7 @@ test("accepts two leaders in one slot, and one leader in two slots", () => {
   assert.match(judgement.summary, /^12 signed blocks and 34 status reports were checked, with no contradiction$/);
 });
 
-test("fails when a leader signs two blocks for one slot, and names both", () => {
+test("the no-contradiction check fails when a leader signs two blocks for one slot, and names both", () => {
   const recording = run().block(11, { slot: 11, leader: "validator-1" });
   recording.block(11, { slot: 11, branch: "x", parent: "b10", leader: "validator-1", on: ["validator-2"] });
   const judgement = judge(recording);
@@ -32,7 +32,7 @@ test("fails when a leader signs two blocks for one slot, and names both", () => 
   ]);
 });
 
-test("fails when a node's blocks contradict its reported height, and names both heights", () => {
+test("the no-contradiction check fails when a node's blocks contradict its reported height, and names both heights", () => {
   const recording = run().at(21_000, "node.contradiction", {
     node: "validator-2",
     about: "height",
@@ -48,11 +48,11 @@ test("fails when a node's blocks contradict its reported height, and names both 
   ]);
 });
 
-test("is inconclusive when no node reported its chain", () => {
+test("the no-contradiction check is inconclusive when no node reported its chain", () => {
   assert.equal(judge(new Recording(plan).boot()).outcome, "inconclusive");
 });
 
-test("excuses two blocks for one slot only after both a clock fault and a wipe", () => {
+test("the no-contradiction check excuses two blocks for one slot only after both a clock fault and a wipe", () => {
   const twice = (recording: Recording) =>
     recording
       .block(11, { slot: 11, leader: "validator-1" })

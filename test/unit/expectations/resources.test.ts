@@ -30,13 +30,13 @@ function recorded(nodes = ["validator-0", "validator-1"]): Recording {
   return recording.block(2, { slot: 11 }).closed(12, 2);
 }
 
-test("passes when nodes stay within their limits", () => {
+test("the resources check passes when nodes stay within their limits", () => {
   const judgement = judge(recorded(), { maxCpuPercent: 51, maxResidentMiB: 201, maxPrivateMiB: 51 });
   assert.equal(judgement.outcome, "passed", judgement.summary);
   assert.deepEqual(judgement.figures, { cpuPercent: 50, residentMiB: 200, privateMiB: 50 });
 });
 
-test("names the node that exceeds a limit, and its usage", () => {
+test("the resources check names the node that exceeds a limit, and its usage", () => {
   const judgement = judge(recorded(), { maxCpuPercent: 40, maxResidentMiB: 150 });
   assert.equal(judgement.outcome, "failed");
   assert.deepEqual(judgement.findings, [
@@ -45,14 +45,14 @@ test("names the node that exceeds a limit, and its usage", () => {
   ]);
 });
 
-test("is inconclusive when a node was not measured", () => {
+test("the resources check is inconclusive when a node was not measured", () => {
   const some = judge(recorded(["validator-0"]), { maxCpuPercent: 40 });
   assert.equal(some.outcome, "inconclusive");
   assert.match(some.summary, /^1 node was not measured: validator-1/);
   assert.match(judge(recorded([]), { maxCpuPercent: 40 }).summary, /the backend doesn't report/);
 });
 
-test("refuses options that set no resource limit", () => {
+test("the resources check refuses options that set no limit", () => {
   assert.equal(resources.object?.(optionsOf(resources, NONE), plan, {} as never)[0]?.code, "NR-PLAN-VALUE");
 });
 

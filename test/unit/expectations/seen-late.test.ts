@@ -20,7 +20,7 @@ function seenLate(): BlockTree {
   return tree;
 }
 
-test("finds no contradiction when attaching to a chain whose older blocks were never seen", () => {
+test("attaching to a chain whose older blocks were never seen reports no contradiction", () => {
   const tree = seenLate();
   for (const height of [126, 127, 140, 167]) assert.equal(tree.ancestorAt("b167", height), `b${height}`);
   tree.add(block(166, "b165", "fork"));
@@ -30,7 +30,7 @@ test("finds no contradiction when attaching to a chain whose older blocks were n
   assert.deepEqual(contradictions(info, tree), []);
 });
 
-test("finds a contradiction if the last final block is on another branch", () => {
+test("a node contradicts itself if its last final block is on another branch than its tip", () => {
   const tree = seenLate();
   tree.add(block(128, "b127", "beside"));
   const info = { tip: "b167", height: 167, slot: 167, lib: "beside", mode: "Online" } as const;

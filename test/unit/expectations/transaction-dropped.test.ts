@@ -10,9 +10,9 @@ const judge = (recording: Recording) =>
 interface Story {
   /** Number of transactions that validator-1 accepts in slot 5. */
   readonly taken: number;
-  /** Number of those that are submitted to validator-2 in slot 9, because no block has them. */
+  /** Number of transactions that are resubmitted to validator-2 in slot 9, because no block has them. */
   readonly again: number;
-  /** True if validator-2 knows them already. */
+  /** True if validator-2 already has the transactions. */
   readonly duplicate?: boolean;
   /** Leader of the blocks in slots 6 to 8, which contain none of these transactions. */
   readonly leader?: string;
@@ -43,7 +43,7 @@ function run({ taken, again, duplicate = false, leader = "validator-1", paused =
   return recording.closed(30, 30);
 }
 
-test("names a node that drops accepted transactions, even if another node includes them", () => {
+test("the transaction-inclusion check names a node that drops accepted transactions, even if another node includes them", () => {
   const judgement = judge(run({ taken: 25, again: 8 }));
   assert.equal(judgement.outcome, "failed");
   assert.match(
@@ -57,12 +57,12 @@ test("names a node that drops accepted transactions, even if another node includ
   );
 });
 
-test("blames no node when the number of dropped transactions could be due to chance", () => {
+test("the transaction-inclusion check blames no node when the number of dropped transactions could be due to chance", () => {
   assert.equal(judge(run({ taken: 25, again: 2 })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 4 })).outcome, "failed");
 });
 
-test("excuses a node that forwarded the transactions, led no block or was paused", () => {
+test("the transaction-inclusion check excuses a node that forwarded the transactions, led no block or was paused", () => {
   assert.equal(judge(run({ taken: 25, again: 8, duplicate: true })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 8, leader: "validator-0" })).outcome, "passed");
   assert.equal(judge(run({ taken: 25, again: 8, paused: true })).outcome, "passed");
@@ -88,7 +88,7 @@ function doubleSpend(libHeight: number, refusedFrom?: number): Recording {
   return recording.closed(40, 40);
 }
 
-test("names a node that accepts a double spend of a note that was spent in a final block", () => {
+test("the transaction-inclusion check names a node that accepts a double spend of a note that was spent in a final block", () => {
   const judgement = judge(doubleSpend(5, 3));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.summary, /; 1 wrongly accepted by validator-1 \(none allowed\)/);
@@ -99,7 +99,7 @@ test("names a node that accepts a double spend of a note that was spent in a fin
   assert.match(judge(doubleSpend(1, 0)).findings[0] ?? "", /which is invalid in every state of the ledger$/);
 });
 
-test("lets a node accept a double spend while the first spend isn't final", () => {
+test("the transaction-inclusion check lets a node accept a double spend while the first spend isn't final", () => {
   assert.equal(judge(doubleSpend(2, 3)).outcome, "passed");
   assert.equal(judge(doubleSpend(5)).outcome, "passed");
 });

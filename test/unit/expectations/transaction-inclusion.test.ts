@@ -9,7 +9,7 @@ const judge = (recording: Recording, options = {}) =>
 
 const intendedOf = (n: number) => 4_000 + 100 * n;
 
-/** Schedules and submits transactions `from` to `to`. Each is accepted at once, except those in `except`. */
+/** Schedules and submits transactions `from` to `to`. Each is accepted immediately, except those in `except`. */
 function send(recording: Recording, from: number, to: number, except: readonly number[] = []): Recording {
   for (let n = from; n <= to; n++) {
     const intended = intendedOf(n);
@@ -38,7 +38,7 @@ function closed(recording: Recording, from: number, height: number): Recording {
   return recording.closed(height, height);
 }
 
-test("passes when the chain has all accepted transactions, and measures latency from the scheduled time", () => {
+test("the transaction-inclusion check passes when all transactions are included, and times them from their schedule", () => {
   const recording = send(opened(), 0, 99).block(2, { slot: 8, txs: numbered(0, 99) });
   const judgement = judge(closed(recording, 3, 30));
   assert.equal(judgement.outcome, "passed", judgement.summary);
@@ -49,7 +49,7 @@ test("passes when the chain has all accepted transactions, and measures latency 
   assert.ok(Math.abs(Number(judgement.figures.inclusionP50Ms) - 7_550) < 60);
 });
 
-test("fails when an accepted transaction is in no block, and names the node that accepted it", () => {
+test("the transaction-inclusion check fails when an accepted transaction is in no block, and names the node that accepted it", () => {
   const recording = send(opened(), 0, 99).block(2, { slot: 8, txs: numbered(1, 99) });
   const judgement = judge(closed(recording, 3, 30));
   assert.equal(judgement.outcome, "failed");
@@ -59,7 +59,7 @@ test("fails when an accepted transaction is in no block, and names the node that
   );
 });
 
-test("names the abandoned block that had a lost transaction", () => {
+test("the transaction-inclusion check names the abandoned block that had a lost transaction", () => {
   const recording = send(opened(), 0, 9);
   recording.block(2, { branch: "x", parent: "b1", on: ["validator-1"], txs: ["tx4"] });
   recording.block(2, { txs: numbered(0, 9).filter((tx) => tx !== "tx4") });
@@ -68,7 +68,7 @@ test("names the abandoned block that had a lost transaction", () => {
   assert.match(judgement.findings[0] ?? "", /tx4 .* included in x2 at height 2, which left the chain/);
 });
 
-test("names the node that exited with a lost transaction in its mempool", () => {
+test("the transaction-inclusion check names the node that exited with a lost transaction in its mempool", () => {
   const recording = send(opened(), 0, 9);
   recording.at(5_000, "node.ended", { node: "validator-0", start: 1, expected: true, why: "SIGTERM, as asked" });
   recording.block(3, { parent: "b1", txs: numbered(1, 9), on: ["validator-1", "validator-2"] });
@@ -78,7 +78,7 @@ test("names the node that exited with a lost transaction in its mempool", () => 
   assert.match(judgement.findings[0] ?? "", /tx0 .* lost from memory: validator-0 ended at 5s/);
 });
 
-test("counts a transaction as refused only if every node refused it", () => {
+test("the transaction-inclusion check counts a transaction as refused only if every node refused it", () => {
   const recording = send(opened(), 0, 199, [0, 1, 2, 3, 4]);
   for (const [n, final] of [
     [0, false],
@@ -103,7 +103,7 @@ test("counts a transaction as refused only if every node refused it", () => {
   assert.equal(judge(closed(recording, 14, 40), { maxRefusedPercent: 2 }).outcome, "passed");
 });
 
-test("is inconclusive when the generator missed more than 1 % of its starts", () => {
+test("the transaction-inclusion check is inconclusive when the generator missed more than 1 % of its sends", () => {
   const recording = send(opened(), 0, 97);
   for (const n of [98, 99]) {
     const intended = intendedOf(n);
@@ -113,10 +113,10 @@ test("is inconclusive when the generator missed more than 1 % of its starts", ()
   recording.block(8, { parent: "b1", txs: numbered(0, 97) });
   const judgement = judge(closed(recording, 9, 30));
   assert.equal(judgement.outcome, "inconclusive");
-  assert.match(judgement.findings[0] ?? "", /of 100 starts, 2 were missed .* mostly: no wallet is free/);
+  assert.match(judgement.findings[0] ?? "", /of 100 scheduled sends, 2 were missed .* mostly: no wallet is free/);
 });
 
-test("names a busy machine or host as the cause of a missed rate", () => {
+test("the transaction-inclusion check names a busy machine or host as the cause of a missed rate", () => {
   const findingAt = (busyPercent: number, stolenPercent: number) => {
     const recording = send(opened(), 0, 97);
     for (const n of [98, 99]) {
@@ -136,7 +136,7 @@ test("names a busy machine or host as the cause of a missed rate", () => {
   assert.match(findingAt(60, 4.9), /mostly: no wallet is free$/);
 });
 
-test("tolerates one missed start in a hundred", () => {
+test("the transaction-inclusion check tolerates one missed send in a hundred", () => {
   const recording = send(opened(), 0, 98);
   recording.at(intendedOf(99), "tx.planned", { workload: "transactions", n: 99, intended: intendedOf(99) });
   recording.at(16_000, "tx.missed", {
@@ -149,14 +149,14 @@ test("tolerates one missed start in a hundred", () => {
   assert.equal(judge(closed(recording, 9, 30)).outcome, "passed");
 });
 
-test("is inconclusive when no transaction was sent or accepted", () => {
+test("the transaction-inclusion check is inconclusive when no transaction was sent or accepted", () => {
   assert.match(judge(closed(opened(), 2, 30)).summary, /^no transaction was sent/);
   const refused = judge(closed(send(opened(), 0, 0, [0]), 2, 30), { maxRefusedPercent: 100 });
   assert.equal(refused.outcome, "inconclusive");
   assert.match(refused.summary, /^no transaction was accepted/);
 });
 
-test("fails when a block has an invalid transaction, and names its kind, block and node", () => {
+test("the transaction-inclusion check fails when a block has an invalid transaction, and names its kind, block and node", () => {
   const recording = send(opened(), 0, 99);
   const forge = (n: number, tx: string, kind: string) => {
     const intended = intendedOf(n);
@@ -179,7 +179,7 @@ test("fails when a block has an invalid transaction, and names its kind, block a
   assert.deepEqual([invalid, invalidRefused, invalidTaken, invalidIncluded, included], [2, 1, 1, 1, 100]);
 });
 
-test("is inconclusive when no node answers an invalid transaction, and passes when one refuses it", () => {
+test("the transaction-inclusion check is inconclusive when no node answers an invalid transaction, and passes when one refuses it", () => {
   for (const [reason, outcome] of [
     ["NR-NODE-TIMEOUT: validator-1 gave no answer", "inconclusive"],
     ["500: no such note", "passed"],
@@ -195,7 +195,7 @@ test("is inconclusive when no node answers an invalid transaction, and passes wh
   }
 });
 
-test("a percentile passes at its limit and fails above it", () => {
+test("a latency percentile passes at its limit and fails above it", () => {
   const run = () => closed(send(opened(), 0, 99).block(2, { slot: 8, txs: numbered(0, 99) }), 3, 30);
   const { figures } = judge(run());
   const p90 = Number(figures.inclusionP90Ms);
@@ -206,7 +206,7 @@ test("a percentile passes at its limit and fails above it", () => {
   assert.equal(slow.limits.p90Ms, p90 - 1);
 });
 
-test("the limit on the generator's missed starts is configurable", () => {
+test("the limit on the generator's missed sends is configurable", () => {
   const missing = () => {
     const recording = send(opened(), 0, 99);
     for (const n of [100, 101, 102]) {

@@ -53,7 +53,7 @@ test("without a free wallet, the one whose transaction is deepest in the chain i
   assert.equal(lanes.take(7), undefined);
 });
 
-test("wallets take turns", () => {
+test("wallets send in round-robin order", () => {
   const lanes = new Lanes(wallets(3), 10);
   const first = [0, 1, 2].map((n) => begun(lanes, n, 0));
   lanes.follow({ removed: [], added: [block(1, first), block(2, []), block(3, [])] });
@@ -63,7 +63,7 @@ test("wallets take turns", () => {
   );
 });
 
-test("returns the transactions that a reorganisation removed, in the order in which they were sent", () => {
+test("transactions that a reorganisation removed are resent in their original order", () => {
   const lanes = new Lanes(wallets(2), 10);
   const a = begun(lanes, 0, 0);
   const b = begun(lanes, 1, 0);

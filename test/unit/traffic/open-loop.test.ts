@@ -30,7 +30,7 @@ function loopOn(clock: VirtualClock, changes: Partial<OpenLoopOptions> = {}): { 
 
 const never = new AbortController().signal;
 
-test("starts every request at its scheduled time", async () => {
+test("the load generator sends every request at its scheduled time", async () => {
   const clock = new VirtualClock();
   const { loop, log } = loopOn(clock);
   await clock.drive(loop.run(never), 10_000);
@@ -41,7 +41,7 @@ test("starts every request at its scheduled time", async () => {
   assert.equal(clock.now(), 2_000);
 });
 
-test("a blocked start doesn't delay the schedule, and is skipped after a timeout", async () => {
+test("a blocked request doesn't delay the schedule, and is skipped after a timeout", async () => {
   const clock = new VirtualClock();
   let free = 3;
   const { loop, log } = loopOn(clock, {
@@ -58,7 +58,7 @@ test("a blocked start doesn't delay the schedule, and is skipped after a timeout
   });
   await clock.drive(loop.run(never), 10_000);
   assert.equal(log.planned.length, 10);
-  // Starts 0 to 2 are on time. Start 3 (at 1,300) is skipped at 1,600. Starts 4 and 5 are sent at 1,620.
+  // Requests 0 to 2 are on time. Request 3 (at 1,300) is skipped at 1,600. Requests 4 and 5 are sent at 1,620.
   assert.deepEqual(
     log.begun.map(({ n, at }) => [n, at]),
     [
@@ -82,7 +82,7 @@ test("a blocked start doesn't delay the schedule, and is skipped after a timeout
   );
 });
 
-test("missed starts are attributed to the generator when it falls behind", async () => {
+test("missed requests are attributed to the generator when it falls behind", async () => {
   const clock = new VirtualClock(1_500);
   const { loop, log } = loopOn(clock);
   await clock.drive(loop.run(never), 10_000);
@@ -100,7 +100,7 @@ test("missed starts are attributed to the generator when it falls behind", async
   );
 });
 
-test("rejects with the signal's reason when aborted", async () => {
+test("the load generator rejects with the signal's reason when aborted", async () => {
   const clock = new VirtualClock();
   const abort = new AbortController();
   const { loop, log } = loopOn(clock);

@@ -76,7 +76,7 @@ test("a cooldown delays only restarts of the same node", () => {
   assert.ok(Math.max(...gaps) < 60_000, "with five targets, one is always ready");
 });
 
-test("restarts only nodes that the network can do without", () => {
+test("random restarts pick only nodes that the network can do without", () => {
   const targets = (counts: Parameters<typeof planOf>[0], changes = {}) =>
     new Set(
       restartSchedule("a", "chaos", planOf(counts).topology.nodes, { ...options, ...changes }, 3_600_000).map(

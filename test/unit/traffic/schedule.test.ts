@@ -12,7 +12,7 @@ const stage = (forMs: number, rate: number, to = rate, per: LoadStage["per"] = "
   per,
 });
 
-/** Returns the times of all starts in a schedule. */
+/** Returns the times of all sends in a schedule. */
 function all(stages: readonly LoadStage[]): number[] {
   const schedule = staged(stages, INTERVAL);
   const times: number[] = [];
@@ -20,7 +20,7 @@ function all(stages: readonly LoadStage[]): number[] {
   return times;
 }
 
-/** Returns the stages' rate at a given time, in starts per ms. */
+/** Returns the stages' rate at a given time, in sends per ms. */
 function rateAt(stages: readonly LoadStage[], t: number): number {
   let from = 0;
   for (const { forMs, rate, to, per } of stages) {
@@ -30,12 +30,12 @@ function rateAt(stages: readonly LoadStage[], t: number): number {
   return 0;
 }
 
-test("spaces the starts of each constant-rate stage evenly", () => {
+test("transactions are spaced evenly within each constant-rate stage", () => {
   assert.deepEqual(all([stage(4_000, 1), stage(2_000, 2, 2, "second")]), [0, 2_000, 4_000, 4_500, 5_000, 5_500]);
 });
 
-test("with a linear ramp from zero, start times grow with the square root of their number", () => {
-  // From 0 to 2 per block over 8 s, t² / 16,000,000 starts are due by time t.
+test("with a linear ramp from zero, send times grow with the square root of the transaction number", () => {
+  // From 0 to 2 per block over 8 s, t² / 16,000,000 sends are due by time t.
   const climb = all([stage(8_000, 0, 2)]);
   assert.deepEqual(
     climb.map(Math.round),
@@ -52,7 +52,7 @@ test("a stage with rate zero sends nothing, and later stages don't catch up", ()
   assert.deepEqual(all([stage(2_000, 1), stage(6_000, 0), stage(4_000, 1)]), [0, 8_000, 10_000]);
 });
 
-test("for any stages, the rate integrates to one between consecutive starts", () => {
+test("for any stages, the rate integrates to one between consecutive transactions", () => {
   const one = fc.record({
     forMs: fc.integer({ min: 100, max: 20_000 }),
     rate: fc.double({ min: 0, max: 20, noNaN: true }),

@@ -13,7 +13,7 @@ import { runVirtually } from "../../support/virtual-run.ts";
 /** Drops the events of built-in workloads, which custom ones may not record. */
 const silent = (ctx: RunContext): RunContext => Object.create(ctx, { events: { value: { emit: () => undefined } } });
 
-test("resends a transaction if the drive ended before the node responded", async () => {
+test("a transaction is resent if the drive ended before the node responded", async () => {
   let asked = 0;
   const senders = new Senders("slow", [
     {
@@ -82,3 +82,31 @@ for (const [age, everyMs] of [
     );
     assert.deepEqual(reasons, ["the node lags behind the chain and rebuilt transaction 0"]);
   });
+
+test("a transaction that every node refuses is dropped after five rounds, which frees its wallet", async () => {
+  const tried: string[][] = [[], []];
+  const finals: boolean[] = [];
+  const refused: TxSender = {
+    send({ planned }, { n }) {
+      tried[n]?.push(planned.name);
+      return Promise.resolve({ refused: "the mempool is full" });
+    },
+  };
+  const plan = scenario("refused")
+    .topologyWith((t) => t.validators(2))
+    .withWorkload({
+      name: "refused",
+      start(ctx) {
+        const emit = (_type: EventType, data: EventData<EventType>) => "final" in data && finals.push(!!data.final);
+        const recorded: RunContext = Object.create(ctx, { events: { value: { emit } } });
+        return new Senders("refused", [refused]).drive(recorded, steady(20_000), "wallet");
+      },
+    })
+    .withRunDuration("40s")
+    .build();
+  await runVirtually(plan, { seed: "refused" });
+  const fiveEach = ["validator-0", "validator-1"].flatMap((node) => Array<string>(5).fill(node));
+  for (const nodes of tried) assert.deepEqual(nodes.toSorted(), fiveEach);
+  const onlyLast = [...Array<boolean>(9).fill(false), true];
+  assert.deepEqual(finals, [...onlyLast, ...onlyLast]);
+});

@@ -10,13 +10,13 @@ test("healthy networks of all sizes pass, and make as many blocks as forecast", 
   assert.ok(Math.abs(blocks - expected) < 3 * sigma, `${blocks} blocks, ${expected} expected, sigma ${sigma}`);
 });
 
-test("detects a chain at half speed as often as the stated statistical power promises", async () => {
+test("the liveness check detects a chain at half speed as often as its stated power predicts", async () => {
   const runs = 10;
   const { caught, power } = await caughtOf(runs, "half", HALF_SPEED);
   assert.ok(power >= 0.95, `stated power ${power}`);
   assert.ok(binomialAtMost(runs, power, caught) > 1e-3, `${caught} of ${runs} caught at a power of ${power}`);
 });
 
-test("always detects a stalled chain", async () => {
+test("the liveness check always detects a stalled chain", async () => {
   assert.equal((await caughtOf(5, "stalled", STALLED)).caught, 5);
 });

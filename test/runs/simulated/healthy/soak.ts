@@ -1,6 +1,6 @@
 /**
- * Makes healthy runs in virtual time (200 by default), then runs at half speed and with a stall. Usage: node
- * test/runs/simulated/healthy/soak.ts [RUNS]
+ * Simulates healthy networks (200 by default), and then chains that run at half speed or stall.
+ * Usage: node test/runs/simulated/healthy/soak.ts [RUNS]
  */
 import { argv } from "node:process";
 import { caughtOf, HALF_SPEED, healthySeries, STALLED } from "./series.ts";

@@ -1,7 +1,7 @@
 import { one, scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A node that had not joined yet counted as one that faults keep down, so no other node could be killed. It could also
+// A node that had not joined yet counted as down because of a fault, so no other node could be killed. It could also
 // be drawn as a target itself.
 export const expected: Expected = { verdict: "passed", ledger: { kill: "healed", restart: "healed", join: "healed" } };
 

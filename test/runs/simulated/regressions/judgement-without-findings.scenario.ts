@@ -1,7 +1,7 @@
 import { scenario } from "nomos-run";
 import type { Expected } from "./regressions.test.ts";
 
-// A malformed judgement ended the run with an error of the stage, which didn't name the expectation.
+// A malformed judgement ended the run with a generic stage error that didn't name the expectation.
 export const expected: Expected = { verdict: "inconclusive", ledger: {} };
 
 export default scenario("judgement-without-findings")

@@ -27,7 +27,7 @@ export interface SimulatedRun {
   readonly slots: number;
   /** Slots in which a node made a block. */
   readonly occupied: number;
-  /** Slots in which two or more nodes did. */
+  /** Slots in which two or more nodes made a block. */
   readonly contested: number;
   /** Slots of the longest chain's blocks, lowest first. */
   readonly chain: readonly number[];

@@ -54,7 +54,7 @@ test("the distribution of a count matches a brute-force enumeration", () => {
   }
 });
 
-test("the distribution for equal trials is binomial, even for a day of slots", () => {
+test("the count of identical trials is binomially distributed, even for a day's worth of slots", () => {
   for (const [n, p] of [
     [45, 0.9],
     [1_200, 0.45],
@@ -67,12 +67,12 @@ test("the distribution for equal trials is binomial, even for a day of slots", (
   }
 });
 
-test("computes minimum counts for one false alarm in a million", () => {
+test("minimum block counts are correct for a false-alarm rate of one in a million", () => {
   const minimum = (n: number) => new CountDistribution(Array.from({ length: n }, () => 0.9)).lowerQuantile(1e-6);
   assert.deepEqual([5, 10, 15, 45].map(minimum), [0, 3, 6, 29]);
 });
 
-test("handles trials with probability 0 or 1 exactly", () => {
+test("a count distribution is exact for trials with probability 0 or 1", () => {
   const distribution = new CountDistribution([1, 1, 0, 1, 0]);
   assert.equal(distribution.below(3), 0);
   assert.equal(distribution.atLeast(3), 1);
@@ -80,7 +80,7 @@ test("handles trials with probability 0 or 1 exactly", () => {
   assert.equal(new CountDistribution().lowerQuantile(1e-6), 0);
 });
 
-test("refuses values that are not probabilities", () => {
+test("the statistics functions reject values that are not probabilities", () => {
   for (const p of [Number.NaN, -0.1, 1.1]) {
     assert.throws(() => new CountDistribution([p]), { code: "NR-CORE-INTERNAL" });
     assert.throws(() => longestEmptyRun([p], 1e-6), { code: "NR-CORE-INTERNAL" });

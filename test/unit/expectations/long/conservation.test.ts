@@ -40,12 +40,12 @@ function recorded(options: { more?: ReturnType<typeof transfer>; a?: number; b?:
   return recording;
 }
 
-test("passes when balances match the transfers", () => {
+test("the conservation check passes when balances match the transfers", () => {
   const judgement = judge(recorded());
   assert.equal(judgement.outcome, "passed", judgement.summary);
 });
 
-test("names the node and the wallet of a wrong balance", () => {
+test("the conservation check names the node and the wallet of a wrong balance", () => {
   const judgement = judge(recorded({ b: 141 }));
   assert.equal(judgement.outcome, "failed");
   assert.match(
@@ -54,7 +54,7 @@ test("names the node and the wallet of a wrong balance", () => {
   );
 });
 
-test("names the block of a double spend or of newly created value", () => {
+test("the conservation check names the block of a double spend or of newly created value", () => {
   const twice = judge(recorded({ more: transfer("tx2", "n0", [["n4", "a", 100]]) }));
   assert.equal(twice.outcome, "failed");
   assert.match(twice.findings[0] ?? "", /transaction tx2 in block b2 .* spends note n0, which tx1 had already spent/);
@@ -63,7 +63,7 @@ test("names the block of a double spend or of newly created value", () => {
   assert.equal(made.figures.endTokens, "201");
 });
 
-test("names a node whose mempool never drains", () => {
+test("the conservation check names a node whose mempool never drains", () => {
   assert.deepEqual(judge(recorded({ pending: 3 })).findings, ["validator-1 still has 3 transactions in its mempool"]);
 });
 
@@ -86,7 +86,7 @@ test("only invalid transactions may remain in mempools at the end of a run", () 
   assert.deepEqual(withInvalid(2).findings, ["validator-1 still has 1 transaction in its mempool"]);
 });
 
-test("is inconclusive without balances or transfers", () => {
+test("the conservation check is inconclusive without balances or transfers", () => {
   assert.equal(judge(new Recording(plan).boot().block(1)).outcome, "inconclusive");
   const recording = recorded();
   recording.block(3, { txs: ["tx9"] });
@@ -94,12 +94,12 @@ test("is inconclusive without balances or transfers", () => {
   assert.match(judge(recording).summary, /transfers of the chain of validator-0 up to block b3 were not recorded/);
 });
 
-test("refuses a plan without wallets", () => {
+test("the conservation check refuses a plan without wallets", () => {
   const without = { ...plan, wallets: { count: 0, totalFunds: 0 } };
   assert.equal(conservation.object?.(optionsOf(conservation), without, {} as never)?.length, 1);
 });
 
-test("passes in a run with transfers and restarts", async () => {
+test("the conservation check passes in a run with transfers and restarts", async () => {
   const written = scenario("value")
     .topologyWith((t) => t.networkStar().validators(3))
     .wallets(20)
@@ -115,7 +115,7 @@ test("passes in a run with transfers and restarts", async () => {
   assert.ok(run.events.filter(({ type }) => type === "block.transfers").length > 10);
 });
 
-test("ignores mempool sizes that were sampled before the end of the run", () => {
+test("the conservation check ignores mempool sizes that were sampled before the end of the run", () => {
   const recording = new Recording(plan).boot().at(1_000, "node.mempool", { node: "executor-0", pending: 7 });
   recording.events.push(...recorded().events.slice(recording.events.length - 1));
   assert.equal(judge(recording).outcome, "passed", judge(recording).summary);

@@ -28,7 +28,7 @@ function restarted(recording = new Recording(plan)): Recording {
 
 const others = ["validator-0", "validator-1"];
 
-test("passes when nodes share a chain again in time", () => {
+test("the convergence check passes when nodes share a chain again in time", () => {
   const recording = restarted();
   recording.block(10, { slot: 13, on: others }).block(11, { slot: 14 });
   const judgement = judge(recording.closed(40, 11));
@@ -36,7 +36,7 @@ test("passes when nodes share a chain again in time", () => {
   assert.equal(judgement.figures.slowestMs, 4_500);
 });
 
-test("reports a node that catches up too late, and how long it took", () => {
+test("the convergence check reports a node that catches up too late, and how long it took", () => {
   const recording = restarted();
   for (let height = 10; height <= 19; height++) recording.block(height, { slot: height + 3, on: others });
   const judgement = judge(recording.block(20, { slot: 23 }).closed(40, 20));
@@ -59,7 +59,7 @@ test("a second fault excuses slow convergence only if it starts within the time 
   assert.match(judged(36_000).findings[0] ?? "", /^f0 \(restart of validator-2\).*14.5s later/);
 });
 
-test("names a node on a separate branch, and its block", () => {
+test("the convergence check names a node on a separate branch, and its block", () => {
   const recording = restarted();
   for (let height = 10; height <= 20; height++) {
     recording.block(height, { slot: height + 3, on: others });
@@ -72,14 +72,14 @@ test("names a node on a separate branch, and its block", () => {
   assert.match(judgement.findings[0] ?? "", /validator-2 had not converged: it was at height \d+ on block x\d+/);
 });
 
-test("fails when a node is on the common chain but far behind", () => {
+test("the convergence check fails when a node is on the common chain but far behind", () => {
   const recording = restarted();
   recording.block(3, { slot: 13, on: ["validator-2"] });
   for (let height = 10; height <= 20; height++) recording.block(height, { slot: height + 4, on: others });
   assert.equal(judge(recording.closed(40, 20)).outcome, "failed");
 });
 
-test("is inconclusive when no fault has ended, or when the window closes before the time limit", () => {
+test("the convergence check is inconclusive when no fault has ended, or when the window closes before the time limit", () => {
   const quiet = new Recording(plan).boot().block(1).opened(2, 1).block(2).closed(2, 2);
   assert.match(judge(quiet, 10_000, faulty).summary, /no fault took effect and ended/);
   assert.match(judge(quiet).summary, /^no node was more than 0 slots behind the others, at most 4.2 slots allowed/);
@@ -89,7 +89,7 @@ test("is inconclusive when no fault has ended, or when the window closes before 
   assert.match(judgement.summary, /before 1 fault had been over for 10s/);
 });
 
-test("refuses a time limit that is too short for healthy nodes", () => {
+test("the convergence check refuses a time limit that is too short for healthy nodes", () => {
   const piece = pieceOf("convergence", { withinMs: 3_000 });
   assert.match(
     convergence.object?.(optionsOf(convergence, piece.options), plan, {} as never)[0]?.message ?? "",
@@ -97,7 +97,7 @@ test("refuses a time limit that is too short for healthy nodes", () => {
   );
 });
 
-test("refuses a plan that has faults and breaks ties by first-seen", () => {
+test("the convergence check refuses a plan that has faults and breaks ties by first-seen", () => {
   const changed = (from: Plan) => ({ ...from, consensus: { ...from.consensus, tieBreak: "first-seen" as const } });
   const piece = pieceOf("convergence");
   assert.match(
@@ -127,7 +127,7 @@ function lagging(lag: number): Recording {
   return recording.closed(40, 40);
 }
 
-test("names a healthy node only when it lags by more than the limit", () => {
+test("the convergence check names a healthy node only when it lags by more than the limit", () => {
   const judgement = judge(lagging(8));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.summary, /^validator-2 fell behind without a fault: up to 8.7 slots behind/);
@@ -140,7 +140,7 @@ test("names a healthy node only when it lags by more than the limit", () => {
   assert.equal(judge(lagging(100)).figures["stale"], 1);
 });
 
-test("tolerates lag that is caused by a pause or by slow links", () => {
+test("the convergence check tolerates lag that is caused by a pause or by slow links", () => {
   const paused = lagging(8);
   paused.events.splice(20, 0, { ...event(paused), type: "node.paused", node: "validator-2", paused: true } as never);
   assert.equal(judge(paused).outcome, "passed");
@@ -150,7 +150,7 @@ test("tolerates lag that is caused by a pause or by slow links", () => {
   assert.equal(judge(slow).outcome, "passed");
 });
 
-test("doesn't blame other nodes for lacking a withheld block", () => {
+test("the convergence check doesn't blame other nodes for lacking a withheld block", () => {
   const recording = new Recording(plan).boot().opened(2, 1);
   for (let height = 1; height <= 10; height++) recording.block(height);
   recording.block(11, { slot: 12, branch: "x", parent: "b10", on: ["validator-0"] });
@@ -164,7 +164,7 @@ function event(recording: Recording) {
   return { v: 1 as const, t, seq };
 }
 
-test("skips a fault if the next one starts before the nodes have converged", () => {
+test("the convergence check skips a fault if the next one starts before the nodes have converged", () => {
   const recording = restarted();
   recording
     .at(26_000, "fault.planned", { fault: "f1", kind: "restart", target: "validator-1", at: 26_000 })
@@ -177,7 +177,7 @@ test("skips a fault if the next one starts before the nodes have converged", () 
   assert.deepEqual([judgement.figures.faults, judgement.figures.overtaken], [2, 1]);
 });
 
-test("passes in a run with restarts, and fails with a stricter limit", async () => {
+test("the convergence check passes in a run with restarts, and fails with a stricter limit", async () => {
   const written = scenario("restarts")
     .topologyWith((t) => t.networkStar().validators(4))
     .enableNodeControl()
@@ -194,7 +194,7 @@ test("passes in a run with restarts, and fails with a stricter limit", async () 
   assert.equal(tighter.outcome, "failed");
 });
 
-test("measures how long both sides need to share a chain after a partition", async () => {
+test("the convergence check measures how long both sides need to share a chain after a partition", async () => {
   const written = scenario("split")
     .topologyWith((t) => t.networkFull().validators(5))
     .enableNodeControl()

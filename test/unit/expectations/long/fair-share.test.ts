@@ -35,12 +35,12 @@ test("the computed share of blocks matches a Monte Carlo estimate", () => {
   }
 });
 
-test("passes when leaders take turns", () => {
+test("the fair-share check passes when leaders take turns", () => {
   const judgement = judge(chain(200, (slot) => `validator-${slot % 4}`));
   assert.equal(judgement.outcome, "passed", judgement.summary);
 });
 
-test("names nodes that never lead or lead too often", () => {
+test("the fair-share check names nodes that never lead or lead too often", () => {
   const judgement = judge(chain(200, (slot) => `validator-${slot % 3}`));
   assert.equal(judgement.outcome, "failed");
   assert.match(judgement.summary, /^validator-3 led 0 blocks, \d+ to \d+ would be fair/);
@@ -48,7 +48,7 @@ test("names nodes that never lead or lead too often", () => {
   assert.match(greedy.summary, /validator-2 led 149 blocks/);
 });
 
-test("is inconclusive in a short window, or when headers don't show the leader", () => {
+test("the fair-share check is inconclusive in a short window, or when headers don't show the leader", () => {
   const short = judge(chain(40, (slot) => `validator-${slot % 4}`));
   assert.equal(short.outcome, "inconclusive");
   assert.match(
@@ -59,19 +59,19 @@ test("is inconclusive in a short window, or when headers don't show the leader",
   assert.match(anonymous.summary, /199 of 199 blocks don't name their leader/);
 });
 
-test("widens the limits for slots in which nodes were down", () => {
+test("the fair-share check widens the limits for slots in which nodes were down", () => {
   const recording = new Recording(plan).boot().block(1, { leader: "validator-0" }).opened(2, 1);
   recording.at(4_000, "node.ended", { node: "validator-3", start: 1, expected: true, why: "SIGTERM, as asked" });
   for (let slot = 2; slot <= 200; slot++) recording.block(slot, { leader: `validator-${slot % 3}` });
   assert.equal(judge(recording.closed(200, 200)).outcome, "inconclusive");
 });
 
-test("refuses a plan that breaks ties by first-seen", () => {
+test("the fair-share check refuses a plan that breaks ties by first-seen", () => {
   const changed = { ...plan, consensus: { ...plan.consensus, tieBreak: "first-seen" as const } };
   assert.match(fairShare.object?.(optionsOf(fairShare), changed, {} as never)[0]?.message ?? "", /first-seen/);
 });
 
-test("passes in a run of embedded nodes with unequal stakes", async () => {
+test("the fair-share check passes in a run of embedded nodes with unequal stakes", async () => {
   const written = scenario("shares")
     .topologyWith((t) => t.networkStar().validators(4).stake(0, 2_000))
     .expectFairShare()

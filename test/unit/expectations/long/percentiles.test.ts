@@ -6,7 +6,7 @@ import { judgePercentile, percentileBounds, samplesFor } from "../../../../lib/e
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { simulate } from "../../../support/simulate.ts";
 
-test("requires enough samples that a percentile isn't simply the largest one", () => {
+test("a percentile needs enough samples that it isn't simply the maximum", () => {
   assert.deepEqual([50, 90, 95, 99, 99.9].map(samplesFor), [5, 10, 20, 100, 1_000]);
 });
 
@@ -25,7 +25,7 @@ test("a percentile's bounds hold whatever values the missing samples have", () =
   );
 });
 
-test("with too few samples, gives a verdict only if more samples couldn't change it", () => {
+test("a percentile with too few samples gets a verdict only if more samples couldn't change it", () => {
   const outcome = (samples: readonly number[], percent: number, limit: number, minSamples: number | null) => {
     const value = aggregate(`p${percent}`, samples) ?? 0;
     return judgePercentile(samples, percent, value, { of: "thresholds", op: "<", limit, minSamples }).outcome;

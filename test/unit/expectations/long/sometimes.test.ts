@@ -16,13 +16,13 @@ function judge(state: string, least: number) {
   return sometimes.judge(recording.block(9).closed(9, 9).evidence(), optionsOf(sometimes, piece.options));
 }
 
-test("reports where and when a state was first reached", () => {
+test("sometimes() reports where and when a state was first reached", () => {
   assert.equal(judge("fork", 2).summary, "asked: 2 blocks at height 3: x3, b3 at 6.5s");
   assert.equal(judge("node-behind", 4).summary, "asked: validator-2 at height 3 of 7 at 14.5s");
-  assert.equal(judge("mempool", 12).summary, "asked: 12 waiting on validator-1 at 17s");
+  assert.equal(judge("mempool", 12).summary, "asked: 12 pending in the mempool of validator-1 at 17s");
 });
 
-test("is inconclusive when a state is never reached, and reports the highest value seen", () => {
+test("sometimes() is inconclusive when a state is never reached, and reports the highest value seen", () => {
   for (const [state, least, most] of [
     ["fork", 3, 2],
     ["node-behind", 7, 6],
@@ -34,7 +34,7 @@ test("is inconclusive when a state is never reached, and reports the highest val
   }
 });
 
-test("a run is inconclusive when one of its states is never reached", async () => {
+test("a run is inconclusive if it never reaches a state that sometimes() requires", async () => {
   const written = scenario("states")
     .topologyWith((t) => t.networkStar().validators(3))
     .wallets(20)
@@ -47,10 +47,10 @@ test("a run is inconclusive when one of its states is never reached", async () =
   const judged = run.expectations.find(({ kind }) => kind === "sometimes");
   assert.equal(run.verdict, "inconclusive");
   assert.match(judged?.summary ?? "", /^buried: never 1000000 or more transactions/);
-  assert.match(judged?.findings[0] ?? "", /^busy: \d+ waiting on validator-/);
+  assert.match(judged?.findings[0] ?? "", /^busy: \d+ pending in the mempool of validator-/);
 });
 
-test("turns a custom predicate into a separate expectation", () => {
+test("sometimes() turns a custom predicate into a separate expectation", () => {
   const { customs } = scenario("own")
     .topologyWith((t) => t.validators(1))
     .sometimes("stopped", ({ events }) => events.some(({ type }) => type === "node.ended"))

@@ -40,7 +40,7 @@ function judge(subject: string, op: string, limit: number, silent: readonly stri
   return thresholds.judge(evidence, optionsOf(thresholds, pieceFor({ subject, op, limit }).options));
 }
 
-test("reads metrics with their labels", () => {
+test("node metrics are parsed together with their labels", () => {
   const text = renderExposition([
     { name: "a_total", type: "counter", help: "of all\nkinds", samples: [{ value: 3 }] },
     {
@@ -58,7 +58,7 @@ test("reads metrics with their labels", () => {
   assert.deepEqual(parseSelector('b{status="200"}'), { name: "b", labels: { status: "200" }, value: 0 });
 });
 
-test("checks thresholds on node metrics, and names the node that violates one", () => {
+test("a violated threshold on a node metric names the node", () => {
   assert.equal(judge("max(pending)", "<=", 9).outcome, "passed");
   const failed = judge("max(pending)", "<", 9);
   assert.equal(failed.outcome, "failed");
@@ -67,13 +67,13 @@ test("checks thresholds on node metrics, and names the node that violates one", 
   assert.equal(judge("min(pending)", ">=", 1).summary, "min(pending) >= 1: it was 0 on validator-0");
 });
 
-test("is inconclusive when a node lacks a metric", () => {
+test("the thresholds check is inconclusive when a node lacks a metric", () => {
   const judgement = judge("max(pending)", "<=", 9, ["validator-0"]);
   assert.equal(judgement.outcome, "inconclusive");
   assert.match(judgement.summary, /validator-0 did not report it/);
 });
 
-test("checks thresholds on another expectation's figures, and lists the valid names after a typo", () => {
+test("a threshold can limit another expectation's figure, and a misspelt name lists the valid ones", () => {
   assert.equal(judge("agreement.highestFinal", ">=", 20).outcome, "passed");
   assert.equal(judge("agreement.highestFinal", ">", 20).summary, "agreement.highestFinal > 20: it was 20");
   const unknown = judge("agreement.highest", ">", 1);
@@ -81,7 +81,7 @@ test("checks thresholds on another expectation's figures, and lists the valid na
   assert.match(unknown.summary, /the known figures are naturalConflict, nodes, highestFinal/);
 });
 
-test("refuses a figure of an expectation that the plan doesn't have", () => {
+test("the thresholds check refuses a figure of an expectation that the plan doesn't have", () => {
   const piece = pieceFor({ subject: "transaction-inclusion.inclusionP99Ms", op: "<", limitMs: 1 });
   assert.match(
     thresholds.object?.(optionsOf(thresholds, piece.options), plan, {} as never)[0]?.message ?? "",
@@ -89,7 +89,7 @@ test("refuses a figure of an expectation that the plan doesn't have", () => {
   );
 });
 
-test("aggregates samples, and counters across restarts", () => {
+test("threshold functions aggregate samples, and handle counters that reset on restart", () => {
   const hundred = Array.from({ length: 100 }, (_, i) => 100 - i);
   assert.deepEqual(
     ["p50", "p90", "p95", "p99", "min", "max", "mean", "sum", "count", "last"].map((over) => aggregate(over, hundred)),
@@ -144,7 +144,7 @@ async function outcomeOf(...limits: readonly string[]) {
   return { outcome: judged?.outcome, summary: judged?.summary, figures: judged?.figures, limits: judged?.limits };
 }
 
-test("checks thresholds on figures, percentiles, node metrics and custom metrics in a full run", async () => {
+test("thresholds on figures, percentiles, node metrics and custom metrics work in a full run", async () => {
   const judged = await outcomeOf(
     "transaction-inclusion.inclusionP90Ms < 30s",
     "last(consensus_tip_height) > 10",
@@ -159,13 +159,13 @@ test("checks thresholds on figures, percentiles, node metrics and custom metrics
   assert.equal(judged.figures?.["p50(looks.lookMs)"], 10);
 });
 
-test("reports every violated threshold, and the node if it is a node metric", async () => {
+test("the thresholds check reports every violated limit, and names the node for node metrics", async () => {
   const judged = await outcomeOf("p99(looks.lookMs) <= 100ms", "last(consensus_tip_height) < 5", "own.events > 100");
   assert.equal(judged.outcome, "failed");
   assert.match(judged.summary ?? "", /^p99\(looks\.lookMs\) <= 100ms: it was 300ms; last\(.*\d+ on validator-0, /);
 });
 
-test("is inconclusive when the run recorded no value for a threshold", async () => {
+test("the thresholds check is inconclusive when the run recorded no value for a threshold", async () => {
   const judged = await outcomeOf(
     "max(looks.failures) < 1",
     "own.word == 1",
@@ -184,7 +184,7 @@ test("is inconclusive when the run recorded no value for a threshold", async () 
   );
 });
 
-test("refuses undeclared metrics and samples that are not finite numbers", async () => {
+test("recording an undeclared metric or a non-finite value is an error", async () => {
   const recording = (name: string, value: number, metrics?: string[]) =>
     scenario("undeclared")
       .topologyWith((t) => t.networkStar().validators(1))

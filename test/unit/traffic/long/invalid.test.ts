@@ -8,7 +8,7 @@ import { runVirtually } from "../../../support/virtual-run.ts";
 const ofType = <T extends EventType>(events: readonly RunEvent[], type: T) =>
   events.filter((event): event is EventOf<T> => event.type === type);
 
-test("offers every kind of invalid transaction to every node, and no block includes one", async () => {
+test("every kind of invalid transaction is sent to every node, and no block includes one", async () => {
   const plan = scenario("invalid")
     .topologyWith((t) => t.networkStar().validators(3).executors(0))
     .wallets(40)

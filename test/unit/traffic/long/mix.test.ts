@@ -38,7 +38,7 @@ test("each group of users pays others as often as configured, and users in no gr
   assert.equal(received.size, wallets.length);
 });
 
-test("includes every transaction of two groups of users", async () => {
+test("the chain includes every transaction of two groups of users", async () => {
   const plan = scenario("groups")
     .topologyWith((t) => t.networkStar().validators(3))
     .wallets(30)

@@ -80,7 +80,7 @@ test("nodes with unequal stakes fork less often than two equal nodes", () => {
   }
 });
 
-test("computes natural conflicts for both tie rules, and a sufficient security parameter", () => {
+test("the chance of a natural conflict and the required security parameter are right for both tie-break rules", () => {
   const five = { nodes: 5, occupancy: F, slots: 45 } as const;
   assert.ok(naturalConflict({ ...five, tieBreak: "smaller-id" }, 10) < 1e-15);
   const first = naturalConflict({ ...five, tieBreak: "first-seen" }, 10);
@@ -95,7 +95,7 @@ test("computes natural conflicts for both tie rules, and a sufficient security p
   assert.equal(sufficientSecurityParam(always), Number.POSITIVE_INFINITY);
 });
 
-test("computes the longest safe partition for a 3:2 split", () => {
+test("the longest safe partition is computed correctly for a 3:2 split", () => {
   const safe = (k: number) => longestSafePartition({ sides: THREE_TWO, k });
   assert.deepEqual([safe(10), safe(40)], [6, 42]);
   for (const k of [1, 2, 5, 20, 30]) {
@@ -136,7 +136,7 @@ test("a partition of safe length never breaks agreement", () => {
   assert.equal(conflicts(network, 45, 2_000, "safe"), 0);
 });
 
-test("the same seed gives the same run", () => {
+test("the network simulator is deterministic for a given seed", () => {
   const network: Network = { shares: equal(5), f: F, k: 10, tieBreak: "first-seen", delaySlots: 1, lateness: 0.2 };
   assert.deepEqual(simulate(network, 200, "seed", 7), simulate(network, 200, "seed", 7));
   assert.notDeepEqual(simulate(network, 200, "seed", 7).chain, simulate(network, 200, "seed", 8).chain);

@@ -16,7 +16,7 @@ function judge(chain: readonly number[], slots: number, occupancy: (slot: number
   return judgeLiveness({ window: { fromSlot: 0, toSlot: slots - 1 }, blocks: asBlocks(chain), occupancy });
 }
 
-test("healthy chains of every size raise no false alarm", () => {
+test("healthy chains of every size pass the liveness check", () => {
   for (const nodes of [1, 2, 3, 5]) {
     const network = { ...FIVE, shares: Array.from({ length: nodes }, () => 1 / nodes) };
     for (let run = 0; run < 750; run++) {
@@ -26,7 +26,7 @@ test("healthy chains of every size raise no false alarm", () => {
   }
 });
 
-test("a healthy chain that loses stake for a while raises no false alarm", () => {
+test("a healthy chain that loses stake for a while passes the liveness check", () => {
   const alive = (slot: number) => (slot >= 10 && slot < 40 ? 0.6 : 1);
   const occupancy = (slot: number) => 1 - (1 - FIVE.f) ** alive(slot);
   const speed = (slot: number) => occupancy(slot) / 0.9;
@@ -55,7 +55,7 @@ test("a chain at half speed is detected as often as the stated power predicts", 
   }
 });
 
-test("catches every stall that is longer than the allowed gap", () => {
+test("the liveness check catches every stall that is longer than the allowed gap", () => {
   const { longestGap } = livenessLimits(Array.from({ length: 45 }, () => 0.9));
   for (let run = 0; run < 2_000; run++) {
     const from = run % (45 - longestGap);
@@ -66,7 +66,7 @@ test("catches every stall that is longer than the allowed gap", () => {
   }
 });
 
-test("a chain without blocks fails even in a window too short to pass", () => {
+test("a chain without blocks fails the liveness check, however short the window", () => {
   assert.equal(judge([], 10).outcome, "failed");
   assert.equal(
     judge([], 10).summary,
@@ -74,7 +74,7 @@ test("a chain without blocks fails even in a window too short to pass", () => {
   );
 });
 
-test("a window that is too short is inconclusive, and names a sufficient length", () => {
+test("liveness is inconclusive in a short window, and the summary names a sufficient length", () => {
   const judged = judge([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 14], 15);
   assert.equal(judged.outcome, "inconclusive");
   assert.equal(
@@ -86,14 +86,14 @@ test("a window that is too short is inconclusive, and names a sufficient length"
   assert.equal(none.outcome, "inconclusive");
 });
 
-test("blocks outside the window don't count", () => {
+test("the liveness check ignores blocks outside the judged window", () => {
   const blocks = asBlocks(Array.from({ length: 100 }, (_, i) => i));
   const judged = judgeLiveness({ window: { fromSlot: 20, toSlot: 64 }, blocks, occupancy: () => 0.9 });
   assert.equal(judged.outcome, "passed");
   assert.equal(judged.figures.blocks, 45);
 });
 
-test("a chain with unseen blocks is inconclusive", () => {
+test("liveness is inconclusive if some blocks of the chain were never seen", () => {
   const seen = asBlocks(Array.from({ length: 60 }, (_, i) => i)).filter(({ slot }) => slot < 20 || slot >= 30);
   const judged = judgeLiveness({ window: { fromSlot: 0, toSlot: 59 }, blocks: seen, occupancy: () => 0.9 });
   assert.equal(judged.outcome, "inconclusive");
@@ -125,7 +125,7 @@ test("the false-alarm bound also holds for a window that is extended until final
   }
 });
 
-test("accepts a custom false-alarm rate and power", () => {
+test("the liveness check accepts a custom false-alarm rate and power", () => {
   const strict = { falseAlarm: 1e-6, power: 0.999 };
   const chain = Array.from({ length: 45 }, (_, i) => i);
   const judged = judgeLiveness(
@@ -135,7 +135,7 @@ test("accepts a custom false-alarm rate and power", () => {
   assert.equal(judged.outcome, "inconclusive");
 });
 
-test("a window is conclusive if and only if it has the minimum length", () => {
+test("liveness can be decided exactly when the window has at least the minimum length", () => {
   for (const p of [0.999, 0.9, 0.85, 0.66, 0.3]) {
     const shortest = shortestWindow(p);
     assert.ok(!livenessLimits(Array.from({ length: shortest - 1 }, () => p)).conclusive);
