@@ -4,6 +4,7 @@ import type { BlobId, MessageId, SignedTx } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
+import type { Random } from "../../core/random.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { inscribe } from "../inscribe.ts";
