@@ -11,11 +11,8 @@ export interface Convergence {
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
-  /**
-   * The next fault, if it began before the nodes shared a chain and within the time limit. The later fault is then
-   * judged instead.
-   */
-  readonly overtakenBy: FaultLife | null;
+  /** True if another fault began within the time limit, before the nodes had converged. That one is judged instead. */
+  readonly isOvertaken: boolean;
   /** Nodes that had not converged when they were last observed. */
   readonly apart: readonly Apart[];
 }
@@ -53,13 +50,11 @@ export function foldConvergence(
   }
   const shared = firstShared(judged, new Set(ends.values()), withinMs);
   return [...ends].map(([fault, end]) => {
-    const next = faults
-      .filter((other) => other !== fault && (ends.get(other)?.t ?? Number.POSITIVE_INFINITY) > end.t)
-      .reduce<FaultLife | null>((a, b) => (a && (a.startedAt ?? 0) <= (b.startedAt ?? 0) ? a : b), null);
+    const later = faults.filter((other) => other !== fault && (ends.get(other)?.t ?? Number.POSITIVE_INFINITY) > end.t);
     const { sharedAt, apart } = shared.get(end) ?? { sharedAt: null, apart: [] };
     const inTime = Math.min(sharedAt ?? Number.POSITIVE_INFINITY, end.t + withinMs);
-    const overtaken = next !== null && (next.startedAt ?? 0) < inTime;
-    return { fault, endedAt: end.t, sharedAt, apart, overtakenBy: overtaken ? next : null };
+    const isOvertaken = later.some(({ startedAt }) => (startedAt ?? 0) < inTime);
+    return { fault, endedAt: end.t, sharedAt, apart, isOvertaken };
   });
 }
 
@@ -85,7 +80,7 @@ interface Aftermath {
   apart: readonly Apart[];
 }
 
-/** Finds when the nodes first converged after each of these events, and which of them last lagged within the limit. */
+/** Finds when the nodes first converged after each of these events, and which nodes still lagged at the time limit. */
 function firstShared(
   events: readonly RunEvent[],
   ends: ReadonlySet<RunEvent>,
@@ -166,7 +161,7 @@ class Ancestry {
 }
 
 /**
- * Returns the height of the ancestor that a block remembers besides its parent. It follows Bitcoin Core's
+ * Returns the height of the ancestor that a block's skip pointer refers to. It follows Bitcoin Core's
  * `CBlockIndex::BuildSkip` (src/chain.cpp): the number of steps to any ancestor is about the number of binary digits of
  * its distance.
  */

@@ -12,8 +12,8 @@ import {
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
-import { allIncluded } from "../follow-chain.ts";
 import { type OpenLoop, type PlannedStart, type Stretch, steady } from "../open-loop.ts";
+import { allIncluded } from "../stage.ts";
 import type { Lanes } from "./lanes.ts";
 import { countedMs, drainMs, ratePerMs, warmUpOf } from "./load.ts";
 import type { LimitOptions, RateUnit } from "./options.ts";
@@ -24,7 +24,7 @@ export interface LimitTrialsOptions {
   readonly limit: LimitOptions;
   readonly per: RateUnit;
   readonly lanes: Lanes;
-  /** Creates the loop that sends one rate, and reports its starts to the watch. */
+  /** Creates the loop that sends one rate, and reports each transaction to `watch`. */
   loopOver(stretch: Stretch, watch: ProbeWatch): OpenLoop;
 }
 
@@ -51,12 +51,7 @@ export class LimitTrials {
     const { watch, loop, stop } = this.#current;
     loop.dispatch();
     const now = ctx.clock.now();
-    for (const { txs } of added) {
-      for (const tx of txs) {
-        const n = lanes.transfer(tx)?.n;
-        if (n !== undefined) watch.included(n, now);
-      }
-    }
+    for (const { n } of added.flatMap((block) => lanes.transfersIn(block))) watch.included(n, now);
     if (!watch.isLost(now, this.#samples)) return;
     stop.abort(new CodedError("NR-CORE-INTERRUPTED", "the rate is known to be too high"));
   }
@@ -81,13 +76,12 @@ export class LimitTrials {
   async #try(probe: number, rate: number, first: number) {
     const { ctx, limit, per, workload } = this.#options;
     const { slotMs } = ctx.plan.consensus;
-    const { chainStart } = ctx;
     const from = ctx.clock.now();
     const countFrom = from + warmUpOf(limit);
     const distance = 1 / ratePerMs(rate, per, blockIntervalMs(ctx.plan, ctx.nodeKind));
     const until = countFrom + countedMs(limit, 1 / distance, slotMs);
     if (until + limit.withinMs > ctx.driveEnds) return null;
-    const watch = new ProbeWatch(limit, { chainStart, slotMs }, countFrom);
+    const watch = new ProbeWatch(limit, { chainStart: ctx.chainStart, slotMs }, countFrom);
     const loop = this.#options.loopOver({ first, from, until, schedule: steady(distance) }, watch);
     const stop = new AbortController();
     this.#current = { watch, loop, stop };
@@ -98,7 +92,7 @@ export class LimitTrials {
       if (!signal.aborted) throw thrown;
     }
     ctx.signal.throwIfAborted();
-    // After an early stop, count only the starts whose time limit expired while the load was still running.
+    // After an early stop, count only the transactions whose time limit expired while the load was still on.
     const countUntil = stop.signal.aborted ? ctx.clock.now() - limit.withinMs : until;
     const drained = await this.#drained();
     ctx.events.emit("limit.probe", { workload, probe, rate, per, from, countFrom, countUntil, drained });
@@ -128,14 +122,14 @@ interface Watched {
   includedAt: number | null;
 }
 
-/** Tracks the starts that count for one rate. The final judgement recounts them from the recorded events. */
+/** Tracks the transactions that count for one rate. The final judgement recounts them from the recorded events. */
 export class ProbeWatch {
   readonly #search: LimitOptions;
   readonly #chain: SlotClock;
   readonly #countFrom: number;
   readonly #starts = new Map<number, Watched>();
 
-  /** @param countFrom earlier starts don't count */
+  /** @param countFrom transactions scheduled before this time don't count */
   constructor(search: LimitOptions, chain: SlotClock, countFrom: number) {
     this.#search = search;
     this.#chain = chain;
@@ -146,7 +140,7 @@ export class ProbeWatch {
     if (intended >= this.#countFrom) this.#starts.set(n, { intended, includedAt: null });
   }
 
-  /** Excludes a start that sent a deliberately invalid transaction. */
+  /** Excludes a deliberately invalid transaction. */
   forget(n: number): void {
     this.#starts.delete(n);
   }
@@ -156,7 +150,7 @@ export class ProbeWatch {
     if (start) start.includedAt ??= at;
   }
 
-  /** Returns true if so many of `samples` starts were late that the rest can't make up for it. */
+  /** Returns true if so many transactions were late that the rate fails even if all others are in time. */
   isLost(now: number, samples: number): boolean {
     const { withinMs } = this.#search;
     const { slotMs } = this.#chain;
@@ -164,7 +158,7 @@ export class ProbeWatch {
     return isLost(this.#search, decided.filter((start) => !this.#isInTime(start)).length, samples);
   }
 
-  /** Returns the outcome of the starts scheduled before `until`. */
+  /** Returns the outcome of the transactions scheduled before `until`. */
   outcome(until: number): ProbeOutcome {
     const asked = this.#asked(until);
     return probeOutcome(this.#search, asked.filter((start) => this.#isInTime(start)).length, asked.length);

@@ -23,7 +23,7 @@ test("each group of users pays others as often as configured, and users in no gr
   const received = new Set<string>();
   for (let n = 0; n < 10_000; n++) {
     // Nothing is sent, so every wallet still owns its first note.
-    const { lane } = lanes.take(0) ?? {};
+    const lane = lanes.take(0);
     assert.ok(lane);
     const index = wallets.findIndex(({ pk }) => pk === lane.wallet.pk);
     const recipient = content.recipient(lane);
@@ -38,7 +38,7 @@ test("each group of users pays others as often as configured, and users in no gr
   assert.equal(received.size, wallets.length);
 });
 
-test("includes every transaction of two groups of users", async () => {
+test("the chain includes every transaction of two groups of users", async () => {
   const plan = scenario("groups")
     .topologyWith((t) => t.networkStar().validators(3))
     .wallets(30)
