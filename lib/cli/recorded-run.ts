@@ -1,13 +1,12 @@
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
-import { CodedError, systemCode } from "../core/errors.ts";
+import { CodedError } from "../core/errors.ts";
 import { listRuns } from "../host/processes/runs.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import { readEventFile } from "../host/run-folder/event-file.ts";
-import { readRegular } from "../host/run-folder/regular-file.ts";
 import type { RunEvent } from "../model/events.ts";
 import { type PlanLock, readLock } from "../plan/lock.ts";
-import { alteredError, type RunReport, readReport } from "../run/run-report.ts";
+import { alteredError, type RunReport, readReport, readRunFile } from "../run/run-report.ts";
 
 /** A run read from its folder, complete and consistent. */
 export interface RecordedRun {
@@ -94,24 +93,12 @@ export function readRunDocuments(folder: string): Pick<RecordedRun, "lock" | "re
  */
 export function readPlannedRun(folder: string): { readonly lock: PlanLock; readonly report: RunReport | null } {
   const lockPath = join(folder, "plan.lock.json");
-  const lock = readJson(lockPath);
+  const lock = readRunFile(lockPath);
   if (lock === undefined) {
     throw new CodedError("NR-EVIDENCE-CUT", "there is no such file: the run's plan is missing", {
       at: lockPath,
       hint: "The run was cut off before it began, or the folder was copied without this file. Run its scenario file again.",
     });
   }
-  const at = join(folder, "run.json");
-  const report = readJson(at);
-  return { lock: readLock(lock, lockPath), report: report === undefined ? null : readReport(report, at) };
-}
-
-/** Reads a JSON file; returns undefined if it doesn't exist. */
-function readJson(path: string): unknown {
-  try {
-    return JSON.parse(readRegular(path));
-  } catch (cause) {
-    if (systemCode(cause) === "ENOENT") return undefined;
-    throw cause instanceof SyntaxError ? alteredError("the file is not JSON", path, cause) : cause;
-  }
+  return { lock: readLock(lock, lockPath), report: readReport(folder) };
 }

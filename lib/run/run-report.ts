@@ -1,6 +1,8 @@
+import { join } from "node:path";
 import * as v from "valibot";
-import { CodedError, errorText } from "../core/errors.ts";
+import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { RESTORE } from "../evidence/stream/event-reader.ts";
+import { readRegular } from "../host/run-folder/regular-file.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { EVENT_SCHEMAS, type EventData } from "../model/events.ts";
 import type { InventorySummary } from "../model/inventory.ts";
@@ -107,16 +109,27 @@ export const RunReportSchema = v.object({
 }) satisfies v.GenericSchema<unknown, RunReport>;
 
 /**
- * Reads a `run.json` back.
- * @param value the parsed JSON
- * @param at the file, for messages
- * @throws CodedError NR-EVIDENCE-ALTERED when this version can't read it
+ * Reads the `run.json` of a run folder. Returns null if there is none, because the run is in progress or was killed.
+ * @throws CodedError NR-EVIDENCE-ALTERED if this version can't parse it
  */
-export function readReport(value: unknown, at: string): RunReport {
+export function readReport(folder: string): RunReport | null {
+  const at = join(folder, "run.json");
+  const value = readRunFile(at);
+  if (value === undefined) return null;
   const report = v.safeParse(RunReportSchema, value);
   if (report.success) return report.output;
   const [issue] = report.issues;
   throw alteredError(`${v.getDotPath(issue) ?? "it"} is ${issue.received}, not ${issue.expected}`, at);
+}
+
+/** Reads a JSON file of a run folder; returns undefined if it doesn't exist. */
+export function readRunFile(path: string): unknown {
+  try {
+    return JSON.parse(readRegular(path));
+  } catch (cause) {
+    if (systemCode(cause) === "ENOENT") return undefined;
+    throw cause instanceof SyntaxError ? alteredError("the file is not JSON", path, cause) : cause;
+  }
 }
 
 /** Creates the error for a file in a run folder that was changed after the run. */

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { CodedError, systemCode } from "../core/errors.ts";
+import { CodedError } from "../core/errors.ts";
 import { isListening } from "../deployers/local/listeners.ts";
 import type { Engine } from "../host/docker/engine/engine.ts";
 import { isGone as isGoneFrom, readItemId } from "../host/docker/runs/things.ts";
@@ -9,7 +9,6 @@ import { sweepCluster } from "../host/kubernetes/sweep.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { type Removal, removeRun } from "../host/processes/present-runs.ts";
 import { lookAt } from "../host/processes/processes.ts";
-import { readRegular } from "../host/run-folder/regular-file.ts";
 import type { InventoryItem } from "../model/inventory.ts";
 import { type RunReport, readReport } from "./run-report.ts";
 
@@ -24,26 +23,25 @@ export interface TakenDown {
 }
 
 /**
- * Removes what a run has on this machine and on its backend, checks what is left, and updates the inventory in
+ * Removes a run's resources from this machine and from its backend, checks what is left, and updates the inventory in
  * its `run.json`.
  * @param folder the run's folder; null when it isn't known
- * @param env names the engine if the run's report doesn't
+ * @param env locates the Docker Engine if the run folder doesn't record it
  * @throws CodedError NR-DOCKER-* when the run used an engine that can't be reached
  */
 export async function takeDown(runId: string, folder: string | null, env: Variables): Promise<TakenDown> {
-  const path = folder === null ? null : join(folder, "run.json");
-  const report = path === null ? null : recordedReport(path);
+  const report = folder === null ? null : readReport(folder);
   const { engine, unreachable } = await engineOf(report, folder, env);
   const place = folder === null ? null : readPlace(folder);
   const inCluster = place
     ? { remove: async () => sweepCluster(await connectToPlace(place, env, systemClock), place) }
     : undefined;
   const removal = await removeRun(runId, engine, systemClock, { isSettled: report?.kept, inCluster });
-  if (!report || path === null) return { removal, report, ...(unreachable && { unreachable }) };
+  if (!report || folder === null) return { removal, report, ...(unreachable && { unreachable }) };
   const left = new Set(removal.objects.left.map(({ what }) => what));
   const isRemoved = async (item: InventoryItem) =>
     item.kind === "kubernetes" ? place !== null && !left.has(item.id) : await isGone(item, engine);
-  return { removal, report: await recordRemoval(path, report, isRemoved) };
+  return { removal, report: await recordRemoval(join(folder, "run.json"), report, isRemoved) };
 }
 
 /** Returns the engine that the run used: the one that its folder names, else the default one. */
@@ -62,7 +60,7 @@ async function engineOf(
     const url = report?.inventory.items.map(({ id }) => readItemId(id)?.url).find((each) => each !== undefined);
     return { engine: await presentEngine(url === undefined ? env : { ...env, DOCKER_HOST: url }, systemClock) };
   } catch (thrown) {
-    // Most runs use no engine, so one that is not started must not prevent the removal of their processes.
+    // Most runs use no engine, so a stopped engine must not prevent the removal of their processes.
     if (report || !(thrown instanceof CodedError)) throw thrown;
     return { engine: null, unreachable: thrown };
   }
@@ -85,16 +83,6 @@ async function recordRemoval(
   };
   await writeFileAtomically(path, `${JSON.stringify(now, null, 2)}\n`);
   return now;
-}
-
-function recordedReport(path: string): RunReport | null {
-  try {
-    return readReport(JSON.parse(readRegular(path)), path);
-  } catch (thrown) {
-    // A run that was killed while it booted has no report.
-    if (systemCode(thrown) === "ENOENT") return null;
-    throw thrown;
-  }
 }
 
 /** Checks whether an item is gone; false if that can't be determined here. */

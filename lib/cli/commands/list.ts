@@ -16,7 +16,7 @@ import { OUT_OPTION, outFolder } from "../run-places.ts";
 export const listCommand: CommandDetail = {
   options: [OUT_OPTION, JSON_OPTION],
   examples: [
-    ["list", "verdict, scenario and seed of each run"],
+    ["list", "show the verdict, scenario and seed of each run"],
     ["list --json", "the same as JSON"],
   ],
   async run(args, world) {
@@ -55,7 +55,7 @@ function readRuns(folder: string): ListedRun[] {
   return namesIn(folder)
     .map((run) => ({ run, madeAt: statSync(join(folder, run)).birthtimeMs }))
     .sort((a, b) => b.madeAt - a.madeAt || (a.run < b.run ? 1 : -1))
-    .map(({ run }) => readRun(folder, run, alive));
+    .map(({ run }) => ({ run, ...readRun(join(folder, run), alive.has(run)) }));
 }
 
 function namesIn(folder: string): string[] {
@@ -71,25 +71,23 @@ function namesIn(folder: string): string[] {
   }
 }
 
-function readRun(folder: string, run: string, alive: ReadonlySet<string>): ListedRun {
-  const path = join(folder, run, "run.json");
+function readRun(folder: string, isAlive: boolean): Omit<ListedRun, "run"> {
   try {
-    const { verdict, name, startedAt, seed } = readReport(JSON.parse(readRegular(path)), path);
-    return { run, verdict, name, startedAt, seed };
+    const report = readReport(folder);
+    if (report) return { verdict: report.verdict, name: report.name, startedAt: report.startedAt, seed: report.seed };
   } catch (thrown) {
-    const isMissing = systemCode(thrown) === "ENOENT";
-    if (!isMissing && !(thrown instanceof SyntaxError || thrown instanceof CodedError)) throw thrown;
-    const verdict = isMissing ? (alive.has(run) ? "running" : "cut off") : "unreadable";
-    return { run, verdict, ...readBeginning(join(folder, run)) };
+    if (!(thrown instanceof CodedError)) throw thrown;
+    return { verdict: "unreadable", ...readBeginning(folder) };
   }
+  return { verdict: isAlive ? "running" : "cut off", ...readBeginning(folder) };
 }
 
-/** Longer than the first line of any event stream. */
+/** Enough bytes to hold the first line of any event stream. */
 const HEAD_BYTES = 4_096;
 const Planned = v.object({ plan: v.object({ name: v.string(), seed: v.string() }) });
 const Started = v.object({ type: v.literal("run.started"), wallTime: v.nullable(v.string()), seed: v.string() });
 
-/** Reads name, start and seed of a run without a report from its plan and its first event. */
+/** For a run without a report, recovers the name, start time and seed from its plan and first event. */
 function readBeginning(folder: string): Pick<ListedRun, "name" | "startedAt" | "seed"> {
   const planned = parsed(Planned, () => readRegular(join(folder, "plan.lock.json")))?.plan;
   const started = parsed(Started, () => firstLine(join(folder, "events.ndjson")));
