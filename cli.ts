@@ -1,9 +1,9 @@
 import { finishCompiling } from "./lib/host/runtime/before-exit.ts";
 
-/** Exit code for an internal error of a node or guardian (EX_SOFTWARE). A node uses 3 for a taken port. */
+/** Exit code for an internal error of a node or guardian (EX_SOFTWARE). A node exits with 3 if its port is in use. */
 const EXIT_INTERNAL_ERROR = 70;
 
-/** Runs the part of the program that the first argument names. Only that part is loaded. */
+/** Runs the entry point that the first argument selects, and loads only its code. */
 async function dispatch(argv: readonly string[]): Promise<number> {
   const [command, ...rest] = argv;
   switch (command) {
@@ -16,7 +16,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
         folder: process.cwd(),
         output: process.stdout,
         errors: process.stderr,
-        terminate: terminationOf(process, EXIT_INTERNAL_ERROR),
+        terminate: termination(),
       });
     }
     case "guardian": {
@@ -27,36 +27,32 @@ async function dispatch(argv: readonly string[]): Promise<number> {
         env: process.env,
         input: process.stdin,
         output: process.stdout,
-        terminate: terminationOf(process, EXIT_INTERNAL_ERROR),
+        terminate: termination(),
       });
       return 0;
     }
     case "keep-logs": {
       const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
-      await runKeptLogs(rest, terminationOf(process, EXIT_INTERNAL_ERROR), (line) => console.log(line));
+      await runKeptLogs(rest, termination(), print);
       return 0;
     }
     case "sweep-engine": {
       const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
-      return runSweep(rest, (line) => console.log(line));
+      return runSweep(rest, print);
     }
     case "supervise": {
       const { runSupervisor } = await import("./lib/host/supervisor/main.ts");
       await leanHeap();
-      return runSupervisor(
-        rest,
-        { env: process.env, folder: process.cwd(), output: process.stdout },
-        terminationOf(process, EXIT_INTERNAL_ERROR),
-      );
+      return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
     }
     case "keep-cluster": {
       const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
-      await runRelay(rest, process.env, terminationOf(process, EXIT_INTERNAL_ERROR), (line) => console.log(line));
+      await runRelay(rest, process.env, termination(), print);
       return 0;
     }
     case "sweep-cluster": {
       const { runClusterSweep } = await import("./lib/host/kubernetes/sweep.ts");
-      return runClusterSweep(rest, process.env, (line) => console.log(line));
+      return runClusterSweep(rest, process.env, print);
     }
     case "--version": {
       const { printVersion } = await import("./lib/cli/version.ts");
@@ -67,6 +63,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
   }
 }
 
+function print(line: string): void {
+  console.log(line);
+}
+
 async function runCommandLine(argv: readonly string[]): Promise<number> {
   const { main } = await import("./lib/cli/main.ts");
   const code = await main([...argv]);
@@ -75,26 +75,26 @@ async function runCommandLine(argv: readonly string[]): Promise<number> {
   return code;
 }
 
-/** Reduces the heap of a process that a run starts many times. */
+/** Limits memory use in the processes that a run starts many copies of. */
 async function leanHeap(): Promise<void> {
   const { keepHeapLean } = await import("./lib/host/runtime/lean-heap.ts");
   keepHeapLean();
 }
 
 /** Returns a signal that aborts on SIGTERM, SIGINT or an uncaught error. The guardian then still removes its run. */
-function terminationOf(self: typeof process, exitCode: number): AbortSignal {
+function termination(): AbortSignal {
   const controller = new AbortController();
-  for (const signal of ["SIGTERM", "SIGINT"] as const) self.on(signal, () => controller.abort(signal));
-  self.on("SIGHUP", () => undefined);
-  self.on("uncaughtException", (error) => {
+  for (const signal of ["SIGTERM", "SIGINT"] as const) process.on(signal, () => controller.abort(signal));
+  process.on("SIGHUP", () => undefined);
+  process.on("uncaughtException", (error) => {
     console.error(error);
-    self.exitCode = exitCode;
+    process.exitCode = EXIT_INTERNAL_ERROR;
     controller.abort(error);
   });
   return controller.signal;
 }
 
-/** These commands end long before their heap is full, and each millisecond counts for them. */
+/** These commands skip `finishCompiling` to exit faster. They end long before a garbage collection could deadlock. */
 const QUICK = ["--version", "--help", "plan"];
 
 function exit(code: number): never {

@@ -6,13 +6,13 @@ import type { OptionSpec } from "./command.ts";
 import { RUN_OPTIONS } from "./run-flags.ts";
 import type { World } from "./world.ts";
 
-/** Returns a flag with its value. A value that begins with a dash needs the equals sign. */
+/** Formats a flag as arguments. A value that begins with a dash must be joined to it with an equals sign. */
 export function flagWords(name: string, value: string): readonly string[] {
   if (value.startsWith("-")) return [`--${name}=${value}`];
   return value === "" ? [`--${name}`] : [`--${name}`, value];
 }
 
-/** Returns those of the given flags that affect what a run does, followed by the seed that it used. */
+/** Returns the user's flags that affect what a run does, followed by the seed that the run used. */
 export function decidingWords(args: Arguments, options: readonly OptionSpec[], seed: string): readonly string[] {
   const names = options.filter((option) => !RUN_OPTIONS.includes(option)).map((option) => readFlag(option).long);
   const given = names

@@ -19,7 +19,7 @@ export interface Arguments {
 /** A flag that the command doesn't know, such as an option of a task. */
 export interface OtherFlag {
   readonly name: string;
-  /** `yes` for a flag without a value. */
+  /** The value, or `yes` if the flag has none. */
   readonly value: string;
   /** Creates the error for an unknown flag. @param more names of flags that are valid besides the command's own */
   unknown(more: readonly string[]): CodedError;
@@ -28,7 +28,7 @@ export interface OtherFlag {
 export interface Flag extends OptionSpec {
   readonly long: string;
   readonly short: string | undefined;
-  /** The placeholder for its value; undefined if it takes none. */
+  /** The placeholder for the flag's value in the help; undefined if the flag takes no value. */
   readonly takes: string | undefined;
 }
 
@@ -111,9 +111,9 @@ function valueOf(
     );
   }
   const { value } = token;
-  const another = !token.inlineValue && value !== undefined && /^-./.test(value);
-  if (value === undefined || value === "" || another) {
-    const hint = another ? `, or ${token.rawName}=${value} if the value begins with a dash` : "";
+  const isNextFlag = !token.inlineValue && value !== undefined && /^-./.test(value);
+  if (value === undefined || value === "" || isNextFlag) {
+    const hint = isNextFlag ? `, or ${token.rawName}=${value} if the value begins with a dash` : "";
     throw optionError(`${token.rawName} needs a value`, `Write ${token.rawName} <${flag.takes}>${hint}.`);
   }
   return value;

@@ -12,8 +12,8 @@ const AMOUNT = /^[1-9]\d*$/;
 const MOST_AMOUNT = 2n ** 64n - 1n;
 
 /**
- * Reads wallets with their secret keys: `[{ "secret": ..., "note": ..., "value": ... }]`. Error messages quote nothing
- * from the file, except a value that is too large.
+ * Reads wallets with their secret keys: `[{ "secret": ..., "note": ..., "value": ... }]`. To protect the secrets, error
+ * messages never quote the file, except for an amount that is too large.
  * @throws CodedError NR-ATTACH-KEYS, NR-HOST-ENCODING
  */
 export function readKeys(path: string): readonly Wallet[] {

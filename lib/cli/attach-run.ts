@@ -10,6 +10,7 @@ import type { Plan } from "../model/plan.ts";
 import type { PlanLock } from "../plan/lock.ts";
 import { alteredError } from "../run/run-report.ts";
 import { readRunDocuments } from "./recorded-run.ts";
+import { attachError } from "./refusals.ts";
 import type { World } from "./world.ts";
 
 /** A run whose network is up on this machine. */
@@ -21,7 +22,7 @@ export interface UpRun {
 }
 
 /**
- * Reads the plan and addresses of a network that a run left up.
+ * Reads the plan and addresses of a network that an earlier run left running.
  * @throws CodedError NR-ATTACH-NETWORK when it isn't up, NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
 export async function readUpRun(folder: string, env: World["env"]): Promise<UpRun> {
@@ -32,32 +33,33 @@ export async function readUpRun(folder: string, env: World["env"]): Promise<UpRu
   const relays = up?.processes.filter(({ node }) => node === "relay") ?? [];
   const nodes = [...(up?.processes ?? []).filter(({ role }) => role === "node"), ...(up?.things ?? []), ...relays];
   if (nodes.length === 0) {
-    throw new CodedError("NR-ATTACH-NETWORK", `no node of run ${runId} is up`, {
-      hint: "Start a network with nomos-run up FILE; nomos-run ps lists the running ones.",
-    });
+    throw attachError(
+      `no node of run ${runId} is up`,
+      "Start a network with nomos-run up FILE; nomos-run ps lists the running ones.",
+    );
   }
   return { runId, folder, lock, binding: readBinding(join(folder, "binding.json")) };
 }
 
 /** @throws CodedError NR-ATTACH-NETWORK with every difference between the plan's network and the run's */
 export function checkSameNetwork(plan: Plan, { lock, runId }: UpRun): void {
-  const theirs = lock.plan;
   const names = (of: Plan) => of.topology.nodes.map(({ name, stake }) => `${name} (${stake})`).join(", ");
   const parts: readonly (readonly [what: string, of: (plan: Plan) => string])[] = [
-    ["nodes, by stake,", names],
-    ["node kind", ({ nodeKind }) => nodeKind],
-    ["slot", ({ consensus }) => `${consensus.slotMs} ms`],
-    ["security parameter", ({ consensus }) => String(consensus.k)],
-    ["active slot coefficient", ({ consensus }) => String(consensus.f)],
-    ["wallets", ({ wallets }) => `${wallets.count} with ${wallets.totalFunds}`],
+    ["Nodes and stakes", names],
+    ["Node kind", ({ nodeKind }) => nodeKind],
+    ["Slot length", ({ consensus }) => `${consensus.slotMs} ms`],
+    ["Security parameter", ({ consensus }) => String(consensus.k)],
+    ["Active slot coefficient", ({ consensus }) => String(consensus.f)],
+    ["Wallets", ({ wallets }) => `${wallets.count} with total funds of ${wallets.totalFunds}`],
   ];
   const differences = parts.flatMap(([what, of]) =>
-    of(plan) === of(theirs) ? [] : [`its ${what}: ${of(theirs)}; the plan's: ${of(plan)}`],
+    of(plan) === of(lock.plan) ? [] : [`${what}: ${of(lock.plan)} in the run, but ${of(plan)} in the plan`],
   );
   if (differences.length === 0) return;
-  throw new CodedError("NR-ATTACH-NETWORK", `run ${runId} deployed a different network. ${differences.join(". ")}`, {
-    hint: "Use the scenario and flags that the network was deployed with.",
-  });
+  throw attachError(
+    `run ${runId} deployed a different network. ${differences.join(". ")}`,
+    "Use the scenario and flags that the network was deployed with.",
+  );
 }
 
 /** Reads the `binding.json` of a run folder. @throws CodedError NR-EVIDENCE-ALTERED, NR-EVIDENCE-CUT */

@@ -1,8 +1,7 @@
-import { CodedError } from "../core/errors.ts";
 import type { BoundNode } from "../model/binding.ts";
 import type { Plan } from "../model/plan.ts";
 import { theNearest } from "../plan/nearest.ts";
-import { optionError, valueError } from "./refusals.ts";
+import { attachError, optionError, valueError } from "./refusals.ts";
 
 /** Node addresses from the command line. */
 export interface Targets {
@@ -46,17 +45,17 @@ export function checkTargets(targets: readonly BoundNode[], { topology }: Plan):
   const planned = topology.nodes.map(({ name }) => name);
   const unknown = targets.map(({ name }) => name).filter((name) => !planned.includes(name));
   const missing = planned.filter((name) => !targets.some((target) => target.name === name));
-  const [stranger] = unknown;
-  if (stranger !== undefined) {
-    throw new CodedError("NR-ATTACH-NETWORK", `the plan has no node ${unknown.join(", ")}`, {
-      hint: `${theNearest(stranger, planned)}It has ${planned.join(", ")}.`,
-    });
+  const [firstUnknown] = unknown;
+  if (firstUnknown !== undefined) {
+    throw attachError(
+      `the plan has no node named ${unknown.join(", ")}`,
+      `${theNearest(firstUnknown, planned)}Its nodes are ${planned.join(", ")}.`,
+    );
   }
   if (missing.length === 0) return;
-  throw new CodedError(
-    "NR-ATTACH-NETWORK",
+  throw attachError(
     `${missing.length} of the plan's ${planned.length} nodes have no address: ${missing.join(", ")}`,
-    { hint: `Give each one an address: --node ${missing[0]}=http://HOST:PORT.` },
+    `Give each one an address: --node ${missing[0]}=http://HOST:PORT.`,
   );
 }
 
@@ -65,7 +64,9 @@ function pairs(flag: string, written: readonly string[], example: string): Reado
   for (const text of written) {
     const equals = text.indexOf("=");
     const name = text.slice(0, Math.max(0, equals));
-    if (equals < 1 || equals === text.length - 1) throw malformed(`${flag} ${text}`, `Write ${flag} ${example}.`);
+    if (equals < 1 || equals === text.length - 1) {
+      throw valueError(`${flag} ${text} must have the form NAME=VALUE`, `Write ${flag} ${example}.`);
+    }
     if (found.has(name)) throw optionError(`${flag} names ${name} twice`, "Give each node once.");
     found.set(name, text.slice(equals + 1));
   }
@@ -74,12 +75,13 @@ function pairs(flag: string, written: readonly string[], example: string): Reado
 
 function readUrl(name: string, written: string): { host: string; port: number } {
   const example = `Write --node ${name}=http://HOST:PORT.`;
-  if (!URL.canParse(written)) throw malformed(`the address of ${name}`, example);
+  if (!URL.canParse(written)) throw valueError(`the address of ${name} is not a URL`, example);
   const url = new URL(written);
   if (url.username !== "" || url.password !== "")
-    throw malformed(`the address of ${name}, which has a password,`, example);
+    throw valueError(`the address of ${name} must not contain a user name or password`, example);
   const isPlain = url.protocol === "http:" && url.pathname === "/" && url.search === "" && url.hash === "";
-  if (!isPlain || url.hostname === "") throw malformed(`the address of ${name}, ${written},`, example);
+  if (!isPlain || url.hostname === "")
+    throw valueError(`the address of ${name} must be an http URL without a path, but is ${written}`, example);
   // URLs put IPv6 addresses in brackets, which aren't part of the address.
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port === "" ? 80 : Number(url.port) };
 }
@@ -88,9 +90,8 @@ function readPort(name: string, written: string | undefined): number | undefined
   if (written === undefined) return undefined;
   const port = /^\d{1,5}$/.test(written) ? Number(written) : 0;
   if (port >= 1 && port <= 65_535) return port;
-  throw malformed(`--testing ${name}=${written}`, "Give a port from 1 to 65535 on the host of --node.");
-}
-
-function malformed(what: string, hint: string): CodedError {
-  return valueError(`${what} can't be read`, hint);
+  throw valueError(
+    `--testing ${name}=${written} has an invalid port`,
+    "Give a port from 1 to 65535 on the host of --node.",
+  );
 }

@@ -28,7 +28,7 @@ export interface Batch {
   readonly jobs: number;
 }
 
-/** Anything larger is probably a typo. */
+/** A larger number of runs is probably a typo. */
 const MOST_RUNS = 100_000;
 
 /** @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
@@ -64,9 +64,12 @@ function readAxis(written: string): readonly SetField[] {
   if (values.some((each) => each === "")) {
     throw valueError(`--matrix ${written} has an empty value`, "Write --matrix path=value,value.");
   }
-  const double = values.find((each, i) => values.indexOf(each) < i);
-  if (double !== undefined) {
-    throw valueError(`--matrix ${written} has the value ${double} twice`, "To run a plan several times, use --repeat.");
+  const duplicate = values.find((each, i) => values.indexOf(each) < i);
+  if (duplicate !== undefined) {
+    throw valueError(
+      `--matrix ${written} has the value ${duplicate} twice`,
+      "To run a plan several times, use --repeat.",
+    );
   }
   return values.map((each) => ({ path, value: each, at: `--matrix ${path}=${each}` }));
 }

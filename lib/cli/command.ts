@@ -5,14 +5,14 @@ export interface OptionSpec {
   /** The flag as help shows it: `--seed <text>`, `-f, --follow`. Angle brackets mean that it takes a value. */
   readonly flags: string;
   readonly summary: string;
-  /** True if it may be given more than once. */
+  /** True if the flag may be repeated. */
   readonly repeatable?: boolean;
 }
 
 /** A command as the program's help lists it. */
-export interface CommandSummary {
+interface CommandSummary {
   readonly name: string;
-  /** Its arguments as help shows them: `<...files>`, `[run]`. */
+  /** The positional arguments as the help shows them: `<...files>`, `[run]`. */
   readonly parameters: string;
   readonly summary: string;
 }
@@ -20,12 +20,12 @@ export interface CommandSummary {
 /** The part of a command that its own file in `commands/` defines. */
 export interface CommandDetail {
   readonly options: readonly OptionSpec[];
-  /** True if it also accepts flags that it doesn't know, such as the options of a task. */
+  /** True if the command also accepts undeclared flags, such as the options of a task. */
   readonly takesOthers?: boolean;
   /** Example command lines, without the program's name, each with a description. */
   readonly examples: readonly (readonly [line: string, what: string])[];
   /**
-   * Resolves with the exit code, or with nothing for 0; throws coded errors.
+   * Resolves with the exit code; undefined means 0. Throws a CodedError on failure.
    * @param commands every command of the program
    */
   run(args: Arguments, world: World, commands: readonly ListedCommand[]): Promise<number | void>;

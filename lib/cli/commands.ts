@@ -1,179 +1,126 @@
 import type { ListedCommand } from "./command.ts";
 
-/** Every command, in the order that help lists them. To start fast, the program loads only the one that it runs. */
-export const COMMANDS: readonly ListedCommand[] = [
-  {
-    name: "run",
-    parameters: "[...files]",
-    summary: "Run scenarios: boot, drive, judge, take down (`run` is optional)",
+/** The commands by their usage, in the order that help lists them. To start fast, only the one that runs is loaded. */
+const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load">>> = {
+  "run [...files]": {
+    summary: "Boot, drive, judge and take down scenarios (the word `run` is optional)",
     load: async () => (await import("./commands/run.ts")).runCommand,
   },
-  {
-    name: "plan",
-    parameters: "<file>",
+  "plan <file>": {
     summary: "Show what a run would do, without starting anything",
     load: async () => (await import("./commands/plan.ts")).planCommand,
   },
-  {
-    name: "demo",
-    parameters: "[backend]",
+  "demo [backend]": {
     summary: "Run a network under traffic, without a scenario file",
     load: async () => (await import("./commands/demo.ts")).demoCommand,
   },
-  {
-    name: "up",
-    parameters: "<file>",
+  "up <file>": {
     summary: "Deploy a scenario's network and leave it up",
     load: async () => (await import("./commands/up.ts")).upCommand,
   },
-  {
-    name: "down",
-    parameters: "<run>",
+  "down <run>": {
     summary: "Take down a network that was left up",
     load: async () => (await import("./commands/down.ts")).downCommand,
   },
-  {
-    name: "attach",
-    parameters: "<file>",
+  "attach <file>": {
     summary: "Run a scenario against nodes that are already up",
     load: async () => (await import("./commands/attach.ts")).attachCommand,
   },
-  {
-    name: "ps",
-    parameters: "",
+  ps: {
     summary: "List the runs that have processes, containers or pods",
     load: async () => (await import("./commands/ps.ts")).psCommand,
   },
-  {
-    name: "clean",
-    parameters: "[run]",
-    summary: "Remove what ended runs left behind",
+  "clean [run]": {
+    summary: "Remove the processes, containers and pods that finished runs left behind",
     load: async () => (await import("./commands/clean.ts")).cleanCommand,
   },
-  {
-    name: "logs",
-    parameters: "<run> [node]",
+  "logs <run> [node]": {
     summary: "Show the logs of a run's nodes",
     load: async () => (await import("./commands/logs.ts")).logsCommand,
   },
-  {
-    name: "list",
-    parameters: "",
+  list: {
     summary: "List the recorded runs with their verdicts, newest first",
     load: async () => (await import("./commands/list.ts")).listCommand,
   },
-  {
-    name: "why",
-    parameters: "<run> [...id]",
+  "why <run> [...id]": {
     summary: "Explain a verdict, or show the history of a transaction, blob, block, node or fault",
     load: async () => (await import("./commands/why.ts")).whyCommand,
   },
-  {
-    name: "report",
-    parameters: "<run> [other]",
+  "report <run> [other]": {
     summary: "Create the HTML report of a recorded run, or compare two runs side by side",
     load: async () => (await import("./commands/report.ts")).reportCommand,
   },
-  {
-    name: "export",
-    parameters: "<run> [table]",
+  "export <run> [table]": {
     summary: "Export a run's tables as CSV or JSON, or a network as files for Helm, kubectl or Compose",
     load: async () => (await import("./commands/export.ts")).exportCommand,
   },
-  {
-    name: "recheck",
-    parameters: "<run>",
+  "recheck <run>": {
     summary: "Judge a recorded run again, offline, optionally with different limits",
     load: async () => (await import("./commands/recheck.ts")).recheckCommand,
   },
-  {
-    name: "replay",
-    parameters: "<run>",
+  "replay <run>": {
     summary: "Repeat a recorded run with the same seed, traffic and faults",
     load: async () => (await import("./commands/replay.ts")).replayCommand,
   },
-  {
-    name: "diff",
-    parameters: "<run> <run>",
+  "diff <run> <run>": {
     summary: "Show how the plans and figures of two recorded runs differ",
     load: async () => (await import("./commands/diff.ts")).diffCommand,
   },
-  {
-    name: "doctor",
-    parameters: "[backend]",
+  "doctor [backend]": {
     summary: "Check what each backend needs on this machine, and how to fix what is missing",
     load: async () => (await import("./commands/doctor.ts")).doctorCommand,
   },
-  {
-    name: "task",
-    parameters: "[name] [...options]",
+  "task [name] [...options]": {
     summary: "Run a built-in or custom task, such as fetching circuits or building a bundle",
     load: async () => (await import("./commands/task.ts")).taskCommand,
   },
-  {
-    name: "init",
-    parameters: "[folder]",
+  "init [folder]": {
     summary: "Create a folder with a first scenario and type declarations for editors",
     load: async () => (await import("./commands/init.ts")).initCommand,
   },
-  {
-    name: "types",
-    parameters: "[folder]",
+  "types [folder]": {
     summary: "Refresh the type declarations that init wrote",
     load: async () => (await import("./commands/types.ts")).typesCommand,
   },
-  {
-    name: "check",
-    parameters: "<file>",
+  "check <file>": {
     summary: "Check a scenario file's types; needs a TypeScript compiler",
     load: async () => (await import("./commands/check.ts")).checkCommand,
   },
-  {
-    name: "selftest",
-    parameters: "[...cases]",
+  "selftest [...cases]": {
     summary: "Check that expectations catch misbehaving nodes and pass healthy networks",
     load: async () => (await import("./commands/selftest.ts")).selftestCommand,
   },
-  {
-    name: "bundle",
-    parameters: "<file>",
+  "bundle <file>": {
     summary: "Pack a scenario and everything it imports into one file",
     load: async () => (await import("./commands/bundle.ts")).bundleCommand,
   },
-  {
-    name: "env",
-    parameters: "",
+  env: {
     summary: "Show every environment variable, its current value and where that comes from",
     load: async () => (await import("./commands/env.ts")).envCommand,
   },
-  {
-    name: "explain",
-    parameters: "[code]",
+  "explain [code]": {
     summary: "Explain an error code: what it means, what causes it, what to do",
     load: async () => (await import("./commands/explain.ts")).explainCommand,
   },
-  {
-    name: "completion",
-    parameters: "<shell>",
+  "completion <shell>": {
     summary: "Print a completion script: bash, zsh or fish",
     load: async () => (await import("./commands/completion.ts")).completionCommand,
   },
-  {
-    name: "about",
-    parameters: "",
+  about: {
     summary: "Show the version of this build",
     load: async () => (await import("./commands/about.ts")).aboutCommand,
   },
-  {
-    name: "upgrade",
-    parameters: "",
+  upgrade: {
     summary: "Verify another build of this program and show what it changes",
     load: async () => (await import("./commands/upgrade.ts")).upgradeCommand,
   },
-  {
-    name: "node",
-    parameters: "",
-    summary: "Run one embedded node, as a run would",
+  node: {
+    summary: "Start a single embedded node from a configuration file",
     load: async () => (await import("./commands/node.ts")).nodeCommand,
   },
-];
+};
+
+export const COMMANDS: readonly ListedCommand[] = Object.entries(BY_USAGE).map(([usage, command]) => {
+  const [name = "", ...parameters] = usage.split(" ");
+  return { name, parameters: parameters.join(" "), ...command };
+});

@@ -23,7 +23,6 @@ export function verdictExit(verdict: Verdict, signal: EndSignal | null): number 
 }
 
 /** Returns the exit code of an error that ended the program. */
-export function errorExit(thrown: unknown, signal: EndSignal | null): number {
-  if (signal) return SIGNAL_EXIT[signal];
+export function errorExit(thrown: unknown): number {
   return thrown instanceof CodedError ? EXIT[thrown.class] : EXIT.error;
 }

@@ -27,7 +27,7 @@ import type { World } from "./world.ts";
 
 const BUNDLE = "packed.scenario.tgz";
 /** Variables that only make sense on this machine, and so aren't passed to the runner's pod. */
-const OF_THIS_MACHINE = [
+const LOCAL_ONLY = [
   "out",
   "keep",
   "keepPods",
@@ -47,7 +47,7 @@ export function checkInCluster(
   { env }: World,
 ): void {
   const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
-  if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Leave out one of them.");
+  if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Omit one of the two flags.");
   const kinds = new Set(runs.map(({ resolved }) => resolved.plan.nodeKind));
   if (kinds.has("nomos")) {
     const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
@@ -124,7 +124,7 @@ export async function runInCluster(
   if (existsSync(join(folder, "run.json"))) return { report: readRunDocuments(folder).report, folder };
   const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
   throw new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
-    hint: "The Job has only the scenario and its imports. Pack other files with nomos-run bundle --asset.",
+    hint: "The Job receives only the scenario file and its imports. Pack other files with nomos-run bundle --asset.",
   });
 }
 
@@ -132,14 +132,14 @@ async function removeJob(tenancy: Tenancy | undefined, guardian: Guardian): Prom
   const left = (await tenancy?.sweep().finally(() => tenancy.leave())) ?? [];
   await endGuardian(guardian);
   if (left.length === 0) return;
-  throw new CodedError("NR-RUN-LEFTOVER", `still there after the teardown: ${left.map(({ id }) => id).join(", ")}`, {
-    hint: "Remove it with: nomos-run clean",
+  throw new CodedError("NR-RUN-LEFTOVER", `the teardown failed to remove ${left.map(({ id }) => id).join(", ")}`, {
+    hint: "Remove the leftovers with: nomos-run clean",
   });
 }
 
 function jobVariables(env: World["env"]): Record<string, string> {
   const { from } = readEnvironment(env);
-  const passed = ENVIRONMENT.filter(({ key }) => from[key] !== undefined && !OF_THIS_MACHINE.includes(key));
+  const passed = ENVIRONMENT.filter(({ key }) => from[key] !== undefined && !LOCAL_ONLY.includes(key));
   return Object.fromEntries(passed.map(({ key, name }) => [name, env[from[key] ?? name] ?? ""]));
 }
 

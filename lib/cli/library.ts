@@ -6,7 +6,7 @@ import type { RunReport } from "../run/run-report.ts";
 import type { Parts } from "../run/start.ts";
 
 /**
- * Boots a plan's network and returns it: nodes with clients, faults, the chain, wallets. Doesn't start the plan's
+ * Boots a plan's network and returns a handle to its nodes, faults, chain and wallets. Doesn't start the plan's
  * workloads. A guardian process removes the network when this process ends, however it ends.
  * @example
  * await using cluster = await deploy(plan, { profile: "fast" });
@@ -20,7 +20,7 @@ export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): P
 }
 
 /**
- * Runs a plan: boots, drives, judges, takes down. Failures during the run become the report's verdict.
+ * Boots a plan's network, drives and judges it, and takes it down. Failures during the run become the verdict.
  * @example
  * const { verdict, why } = await run(plan, { seed: "7" });
  * @throws CodedError NR-LIB-*, NR-PLAN-REFUSED, NR-HOST-NODE before anything starts

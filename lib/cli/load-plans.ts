@@ -44,7 +44,7 @@ export async function loadPlan(written: string, world: World): Promise<LoadedPla
   }
 }
 
-/** Names of archives, including those of second downloads: `chaos.scenario (1).tgz`, `chaos.scenario.tgz.1`. */
+/** Matches archive names, including duplicate downloads: `chaos.scenario (1).tgz`, `chaos.scenario.tgz.1`. */
 export const ARCHIVE = /\.(tgz|tar|tar\.gz)(\.\d+)?$/i;
 
 /** Unpacks a `FILE.scenario.tgz` and returns the path of its scenario; returns anything else unchanged. */

@@ -9,14 +9,14 @@ import { requireNode } from "../host/runtime/runtime.ts";
 import { theNearest } from "../plan/nearest.ts";
 import { renderError } from "../report/error-text.ts";
 import { readArguments } from "./arguments.ts";
-import { COMMON_OPTIONS, type Command, type CommandSummary, loadCommand } from "./command.ts";
+import { COMMON_OPTIONS, type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
 import { heedNohup } from "./interrupts.ts";
 import { VERSION_LINE } from "./version.ts";
 import { processWorld, type World } from "./world.ts";
 
-/** Characters to show of a path that is too long. */
+/** Paths in error messages are truncated to this many characters. */
 const MOST_SHOWN = 100;
 
 /** Runs a command line and reports errors. Resolves with the exit code. */
@@ -25,11 +25,11 @@ export async function main(argv: readonly string[]): Promise<number> {
     heedNohup();
     return await inWorld(argv, processWorld());
   } catch (thrown) {
-    // Deno throws here without permission to read the terminal and the environment.
+    // Deno throws here if it lacks permission to access the terminal and the environment.
     const refused = thrown instanceof CodedError ? thrown : permissionError(thrown);
     if (!refused) throw thrown;
     process.stderr.write(renderError(refused, { debug: false }));
-    return errorExit(refused, null);
+    return errorExit(refused);
   }
 }
 
@@ -60,7 +60,7 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
   } catch (thrown) {
     const error = thrown instanceof CodedError ? thrown : (permissionError(thrown) ?? longNameError(thrown) ?? thrown);
     world.errors.write(renderError(error, { debug: argv.includes("--debug") }));
-    return errorExit(error, null);
+    return errorExit(error);
   } finally {
     await Promise.all([world.output.drained(), world.errors.drained()]);
     ended();
@@ -68,19 +68,16 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
 }
 
 /**
- * Creates the error for a file name that is too long. Any command may get one from its arguments or the environment.
+ * Converts ENAMETOOLONG to a coded error. Any command can get such a name from an argument or a variable.
  */
 function longNameError(thrown: unknown): CodedError | undefined {
   if (systemCode(thrown) !== "ENAMETOOLONG") return undefined;
   const { path = "" } = thrown as NodeJS.ErrnoException;
-  return new CodedError("NR-CLI-VALUE", `the file name ${JSON.stringify(start(path))} is too long`, {
+  const shown = path.length <= MOST_SHOWN ? path : `${path.slice(0, MOST_SHOWN)}...`;
+  return new CodedError("NR-CLI-VALUE", `the file name ${JSON.stringify(shown)} is too long`, {
     hint: "Most file systems allow 255 bytes for a name; Linux allows 4096 for a whole path.",
     cause: thrown,
   });
-}
-
-function start(path: string): string {
-  return path.length <= MOST_SHOWN ? path : `${path.slice(0, MOST_SHOWN)}...`;
 }
 
 async function dispatch(argv: readonly string[], world: World): Promise<number> {
@@ -90,14 +87,14 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
     return EXIT.passed;
   }
   if (word === "--help" || word === "-h" || word === "help") {
-    const about = COMMANDS.find(({ name }) => name === argv[1]);
-    if (about) printCommandHelp(await loadCommand(about));
-    else printHelp(COMMANDS);
+    const about = await commandNamed(argv[1]);
+    if (about) printCommandHelp(about);
+    else printHelp();
     return EXIT.passed;
   }
   if (word === "") {
     // Not a success: a script that passes an empty variable must not conclude that its test passed.
-    printHelp(COMMANDS);
+    printHelp();
     return EXIT.refused;
   }
   requireNode();
@@ -113,18 +110,20 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
 /** Finds the command that the first word names. A file or a flag means `run`. */
 async function choose(argv: readonly string[], folder: string): Promise<{ command: Command; rest: readonly string[] }> {
   const [word = "", ...rest] = argv;
-  const load = async (wanted: string): Promise<Command | undefined> => {
-    const listed = COMMANDS.find(({ name }) => name === wanted);
-    return listed && loadCommand(listed);
-  };
-  const named = await load(word);
+  const named = await commandNamed(word);
   if (named) return { command: named, rest };
   const isFile = /[./#]/.test(word) || existsSync(resolve(folder, word));
-  if (isFile || word.startsWith("-")) return { command: must(await load("run"), "the command run"), rest: argv };
+  if (isFile || word.startsWith("-"))
+    return { command: must(await commandNamed("run"), "the command run"), rest: argv };
   const names = COMMANDS.map(({ name }) => name);
   throw new CodedError("NR-CLI-COMMAND", `there is no command ${JSON.stringify(word)}`, {
     hint: `${theNearest(word, names)}To run a scenario, give its whole file name: ${word}.scenario.ts.`,
   });
+}
+
+async function commandNamed(wanted: string | undefined): Promise<Command | undefined> {
+  const listed = COMMANDS.find(({ name }) => name === wanted);
+  return listed && loadCommand(listed);
 }
 
 /** Examples for new users; each command's own help has more. */
@@ -132,18 +131,18 @@ const FIRST_EXAMPLES: Command["examples"] = [
   ["demo", "boot two nodes, send traffic, judge them, take them down"],
   ["scenarios/chaos.scenario.ts", "run a scenario; exits with 0 if it passes"],
   ["plan scenarios/chaos.scenario.ts", "show what it would do, without starting anything"],
-  ["run chaos.scenario.ts --profile fast --seed 7", "eight times as fast, with seed 7"],
+  ["run chaos.scenario.ts --profile fast --seed 7", "run eight times as fast, with seed 7"],
   ["run --help", "show a command's flags and more examples"],
 ];
 
 /** Prints the program's help on standard output. */
-function printHelp(commands: readonly CommandSummary[]): void {
+function printHelp(): void {
   const program = cac("nomos-run");
   program.usage("<scenario.ts> [options], or a command:");
   // cac adds --help itself.
   for (const { flags, summary } of COMMON_OPTIONS) if (!flags.includes("--help")) program.option(flags, summary);
   program.option("--version", "Show the version");
-  for (const { name, parameters, summary } of commands) program.command(`${name} ${parameters}`.trimEnd(), summary);
+  for (const { name, parameters, summary } of COMMANDS) program.command(`${name} ${parameters}`.trimEnd(), summary);
   for (const example of exampleLines(FIRST_EXAMPLES)) program.example(example);
   leaveOutRepeats(program);
   program.outputHelp();

@@ -15,7 +15,7 @@ export const notes = createConsola({
   formatOptions: { date: false, compact: true },
 });
 
-/** Warns of a Docker Engine or a cluster that couldn't be searched for runs. */
+/** Prints a warning if Docker or Kubernetes couldn't be queried for runs. */
 export function warnOfUnreachable({ unreachable, noCluster }: Pick<PresentRuns, "unreachable" | "noCluster">): void {
   if (unreachable) notes.warn(`can't list containers: ${unreachable.message}`);
   if (noCluster) notes.warn(`can't list pods: ${noCluster.message}`);

@@ -21,7 +21,7 @@ export async function openOutlets(
   const { tracesUrl, printEndpoints } = readEnvironment(env).values;
   const outlets = printEndpoints ? [endpointPrinter(output)] : [];
   if (tracesUrl !== undefined && httpUrl(tracesUrl) === undefined) {
-    notes.warn("no traces are sent: NOMOS_OTLP_ENDPOINT must be an http or https URL without a password");
+    notes.warn("tracing is disabled: NOMOS_OTLP_ENDPOINT must be an http or https URL without a password");
   } else if (tracesUrl !== undefined) {
     const { sendTraces } = await import("../report/traces.ts");
     outlets.push(sendTraces(new URL(tracesUrl), env["OTEL_EXPORTER_OTLP_PROTOCOL"], (text) => notes.warn(text)));

@@ -20,7 +20,7 @@ export interface Output extends Screen {
   readonly isTerminal: boolean;
   /** Aborts when writing becomes impossible: the reader is gone, or its disk is full. */
   readonly closed: AbortSignal;
-  /** The write error that lost output; null when nothing was lost or the reader closed the pipe. */
+  /** The error that caused output to be lost; null if there was none, or if the reader just closed the pipe. */
   readonly lost: Error | null;
   /** Resolves once the reader has received everything or is gone. Await this before ending the process. */
   drained(): Promise<void>;
@@ -62,8 +62,8 @@ export function outputOf(name: StreamName): Output {
     },
     closed: closed.signal,
     get lost() {
-      // `errored` is set before the error event, but cleared after it. A reader that closes the pipe (`| head`) has read
-      // enough.
+      // `errored` is set before the error event, but cleared after it. EPIPE is harmless: it means that a reader such
+      // as `head` has read enough.
       const error = closed.signal.aborted ? (closed.signal.reason as Error) : stream?.errored;
       return error && systemCode(error) !== "EPIPE" ? error : null;
     },

@@ -16,7 +16,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   },
   { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
-  { flags: "--node-bin <file>", summary: "Real node to run: logos-blockchain-node or nomos-node" },
+  { flags: "--node-bin <file>", summary: "Path of the node binary to run: logos-blockchain-node or nomos-node" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
 ];
 
@@ -52,7 +52,7 @@ function readDuration(written: string | undefined): number | undefined {
 
 /**
  * Parses `path=value`.
- * @param flag the flag that has this value
+ * @param flag the flag's name, for error messages
  * @throws CodedError NR-CLI-VALUE
  */
 export function readSet(written: string, flag = "--set"): SetField {

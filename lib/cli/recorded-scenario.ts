@@ -10,7 +10,7 @@ import type { OptionSpec } from "./command.ts";
 import { type LoadedPlan, loadPlan } from "./load-plans.ts";
 import type { World } from "./world.ts";
 
-/** The flag of commands that reload a run's custom workloads, expectations and tasks. */
+/** The flag for commands that reload a run's custom workloads, expectations and tasks. */
 export const SCENARIO_OPTION: OptionSpec = {
   flags: "--scenario <file>",
   summary: "Load custom expectations, workloads and tasks from this file; recheck also accepts a changed file",
@@ -21,7 +21,7 @@ export interface RecordedScenario {
   readonly scenario: string;
   readonly customs: Customs;
   readonly sources: KeptSources;
-  /** True if it differs from the file that ran. */
+  /** True if the loaded file differs from the one that the run used. */
   readonly isChanged: boolean;
 }
 
@@ -29,11 +29,11 @@ export interface RecordedScenario {
 interface Wanted {
   readonly folder: string;
   readonly lock: PlanLock;
-  /** Names what is needed, with a verb: `the expectation own is`. */
+  /** The start of an error message that names the missing code, such as `the expectation x is`. */
   readonly subject: string;
   /** The value of `--scenario`. */
   readonly place: string | undefined;
-  /** Set if the file of `--scenario` may differ from the one that ran. */
+  /** Set if the file given with `--scenario` may differ from the one that ran. */
   readonly allowsChanges?: true;
 }
 
@@ -58,9 +58,13 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
     .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
     .at(0);
   if (missing) {
-    throw new CodedError("NR-EVIDENCE-SCENARIO", `the plan in ${place ?? loaded.scenario} has no ${missing.name}`, {
-      hint: "Name the plan that the run used: --scenario FILE#NAME.",
-    });
+    throw new CodedError(
+      "NR-EVIDENCE-SCENARIO",
+      `the plan in ${place ?? loaded.scenario} doesn't define ${missing.name}`,
+      {
+        hint: "Name the plan that the run used: --scenario FILE#NAME.",
+      },
+    );
   }
   const isChanged = loaded.digest !== environment.scenarioDigest;
   return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };

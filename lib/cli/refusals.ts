@@ -12,6 +12,9 @@ export const argumentError = withCode("NR-CLI-ARGUMENT");
 /** The value of a flag or argument can't be used. */
 export const valueError = withCode("NR-CLI-VALUE");
 export const unknownRunError = withCode("NR-CLI-RUN-UNKNOWN");
+export const runAliveError = withCode("NR-CLI-RUN-ALIVE");
+export const attachError = withCode("NR-ATTACH-NETWORK");
+export const checksumError = withCode("NR-CLI-CHECKSUM");
 
 export function invalidFlag(flag: string, written: string | undefined, hint: string, cause?: unknown): CodedError {
   return valueError(`${flag} can't be ${JSON.stringify(written)}`, hint, cause);

@@ -18,7 +18,7 @@ import { taskVariables } from "./task-variables.ts";
 
 /**
  * Returns the built-in backends, node kinds, workloads, expectations and tasks.
- * @param nodeBinary path of the program of real nodes; by default the environment's
+ * @param nodeBinary path of the binary for real nodes; by default it comes from the environment
  */
 export function builtIn(nodeBinary?: string): Parts {
   const openTransport = (node: BoundNode) => createUndiciTransport(node, systemClock);
@@ -40,11 +40,11 @@ export function builtIn(nodeBinary?: string): Parts {
     async writePage(record) {
       try {
         const { writePage } = await import("../report/page/write.ts");
-        await writePage(record, parts.registry);
+        await writePage([record], parts.registry);
       } catch (thrown) {
-        // The page only shows the evidence, so the verdict stands without it.
+        // The HTML report is only a view of the evidence, so a failure here doesn't change the verdict.
         const { notes } = await import("./notes.ts");
-        notes.warn(`the report's page wasn't written: ${errorText(thrown)}`);
+        notes.warn(`the HTML report couldn't be written: ${errorText(thrown)}`);
       }
     },
     place: () => ({

@@ -8,7 +8,7 @@ import type { World } from "./world.ts";
 /** The destination of a reporter that writes to a file. */
 export interface ReportTarget {
   append(text: string): void;
-  /** Replaces the document. A stream gets only the last one, when it is closed. */
+  /** Replaces the document. A pipe can't be rewritten, so it receives only the final version, on close. */
   replace(text: string): void;
   /** @throws CodedError the first error of any write */
   close(): void;
@@ -139,7 +139,7 @@ class StreamTarget {
     if (this.#failure) throw this.#failure;
   }
 
-  /** Writes as much as the reader takes without blocking. */
+  /** Writes as much as the pipe accepts without blocking. */
   #flush(): void {
     try {
       this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_APPEND);
@@ -151,7 +151,7 @@ class StreamTarget {
       }
     } catch (error) {
       const code = systemCode(error);
-      // Nobody reads the pipe yet, or it is full.
+      // The pipe has no reader yet, or is full.
       if (code === "ENXIO" || code === "EAGAIN") return;
       if (code === "EPIPE") this.#isClosed = true;
       else this.#failure = writeError(this.#path, error, "file");

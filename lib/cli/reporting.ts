@@ -4,7 +4,7 @@ import { writeError } from "../host/files/disk-errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { createReporter, type ReporterName } from "../report/create.ts";
 import { createGithubReporter } from "../report/github.ts";
-import { createJunitCollector } from "../report/junit.ts";
+import { createJunitReporter } from "../report/junit.ts";
 import type { Reporter, RunHeader } from "../report/reporter.ts";
 import { isDumb } from "../report/screen.ts";
 import { checkTarget, openTarget, ownOutput } from "./report-target.ts";
@@ -68,7 +68,10 @@ function relativeTo(folder: string, path: string): string {
 function openChannel({ name, file }: ReporterRequest, world: World): Pick<Reporting, "open" | "close"> {
   const { append, replace, close } = openTarget(file, world);
   // The document is rewritten after each run, so an interrupted command still leaves a report of its finished runs.
-  if (name === "junit") return { open: createJunitCollector(replace).reporter, close };
+  if (name === "junit") {
+    const reporter = createJunitReporter(replace);
+    return { open: () => reporter, close };
+  }
   if (name === "github") {
     return { open: (header) => createGithubReporter(withRelativeSites(header, world), append, summary(world)), close };
   }

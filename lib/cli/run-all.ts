@@ -64,7 +64,7 @@ export interface Outcome {
 type Finished = Ended & FailedRun;
 
 /**
- * Grace period for writing the report after a second signal. That takes a second or two, and longer on a busy machine.
+ * Grace period for writing the report after a second signal. Writing takes a second or two on an idle machine.
  */
 const FORCED_MS = 10_000;
 
@@ -115,7 +115,7 @@ function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
     throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
   }
   const most = availableParallelism();
-  if (wanted > most) notes.warn(`--jobs is lowered to ${most}, the number of processors on this machine`);
+  if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of processors on this machine`);
   return Math.min(wanted, most);
 }
 
@@ -283,7 +283,7 @@ export async function startInterruptible(
 
 /** Waits for a second signal, kills the run's processes on this machine and gives the run a moment to record that. */
 async function forced(runId: string, second: AbortSignal): Promise<never> {
-  await new Promise((resolve) => second.addEventListener("abort", resolve, { once: true }));
+  await once(second, "abort");
   await cleanRun({ runId, clock: systemClock, graceMs: 0 });
   await systemClock.sleep(FORCED_MS);
   throw new CodedError("NR-RUN-FORCED", `run ${runId} was cut short by a second signal before its report was written`);

@@ -13,7 +13,7 @@ import type { World } from "./world.ts";
 /** Default folder for runs, relative to the working directory. */
 const DEFAULT_OUT = ".nomos-run";
 
-/** The flag of every command that creates or reads run folders. */
+/** The flag shared by every command that creates or reads run folders. */
 export const OUT_OPTION: OptionSpec = {
   flags: "--out <folder>",
   summary: `Folder that stores runs; by default NOMOS_RUN_OUT, else ${DEFAULT_OUT}`,

@@ -11,7 +11,7 @@ export const VERSION_LINE = `nomos-run ${BUILD} ${process.platform}-${process.ar
  */
 export function printVersion(): boolean {
   try {
-    // Throws if the current folder was deleted, which every command reports.
+    // This throws if the current folder was deleted; the full CLI then reports that, as for any other command.
     process.cwd();
     return writeSync(1, VERSION_LINE) === VERSION_LINE.length;
   } catch {

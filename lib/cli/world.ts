@@ -15,8 +15,8 @@ export interface World {
    */
   onUncaught(handler: (error: unknown) => void): () => void;
   /**
-   * Sets the error to print and exit with if a scenario's code calls `process.exit`. The most recent one wins. Returns
-   * a function that removes it.
+   * Sets the error to print and exit with if a scenario's code calls `process.exit`. The latest registration wins.
+   * Returns a function that removes it.
    */
   onExit(meaning: () => CodedError): () => void;
 }
@@ -36,7 +36,7 @@ export function processWorld(): World {
     const error = meanings.at(-1)?.();
     if (!error) return;
     errors.write(renderError(error, { debug: false }));
-    process.exitCode = errorExit(error, null);
+    process.exitCode = errorExit(error);
   });
   return {
     output: outputOf("stdout"),

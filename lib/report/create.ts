@@ -11,8 +11,8 @@ export const REPORTERS = ["tty", "plain", "json", "junit", "github"] as const;
 export type ReporterName = (typeof REPORTERS)[number];
 
 /**
- * Creates a reporter for one run. The formats `junit` and `github` need more than a screen, so they are created
- * elsewhere.
+ * Creates a reporter for one run. The `junit` and `github` reporters have their own factories, because they take
+ * different inputs.
  */
 export function createReporter(
   name: Exclude<ReporterName, "junit" | "github">,
@@ -20,14 +20,8 @@ export function createReporter(
   screen: Screen,
   clock: Clock,
 ): Reporter {
-  switch (name) {
-    case "tty":
-      return createTtyReporter(header, screen, clock);
-    case "plain":
-      return createPlainReporter(header, screen, clock);
-    case "json":
-      return createJsonReporter(screen);
-  }
+  if (name === "json") return createJsonReporter(screen);
+  return name === "tty" ? createTtyReporter(header, screen, clock) : createPlainReporter(header, screen, clock);
 }
 
 /**

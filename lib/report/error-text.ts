@@ -4,8 +4,8 @@ import { RefusedPlan } from "../plan/problem.ts";
 import { printable, printableOutput, printableSource } from "./printable.ts";
 
 /**
- * Renders an error for people: what happened, its code, where the user caused it and what to do. `debug` adds its stack
- * and those of its causes.
+ * Formats an error for the terminal: what happened, its code, where the user caused it and what to do. `debug`
+ * adds its stack and those of its causes.
  */
 export function renderError(thrown: unknown, options: { debug: boolean }): string {
   const lines = thrown instanceof CodedError ? codedLines(thrown) : internalLines(thrown, options.debug);

@@ -9,7 +9,7 @@ import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
 import { wrap } from "./screen.ts";
 
-/** One reason for a verdict, or a near miss, with its culprits sorted worst first. */
+/** One reason for a verdict, or a near miss. Its causes (`culprits`) are sorted worst first. */
 export interface Reason {
   readonly title: string;
   readonly culprits: readonly string[];

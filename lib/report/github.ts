@@ -7,7 +7,7 @@ const FINDINGS_SHOWN = 5;
 
 /**
  * Creates a reporter that writes workflow commands, which GitHub Actions shows as annotations. Errors and failed
- * expectations become errors, inconclusive expectations warnings, each at the line of the scenario that asked for it.
+ * expectations become errors, and inconclusive ones become warnings. Each points to the line that declared it.
  * @param write takes the commands, one per line
  * @param summarise takes Markdown for the summary of the step; null if there is no summary
  */

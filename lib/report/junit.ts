@@ -10,17 +10,15 @@ interface TestCase {
   readonly details: string;
 }
 
-/** Collects the runs of one command. After each run, `write` gets the document of all runs so far. */
-export function createJunitCollector(write: (document: string) => void): { reporter(): Reporter } {
+/** Creates the reporter for all runs of one command. After each run, `write` gets the document of all runs so far. */
+export function createJunitReporter(write: (document: string) => void): Reporter {
   const reports: RunReport[] = [];
   return {
-    reporter: () => ({
-      ...SILENT,
-      end(report) {
-        reports.push(report);
-        write(junitDocument(reports));
-      },
-    }),
+    ...SILENT,
+    end(report) {
+      reports.push(report);
+      write(junitDocument(reports));
+    },
   };
 }
 

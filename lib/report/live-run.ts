@@ -19,7 +19,7 @@ export class LiveRun {
     this.#startedAt = clock.now();
   }
 
-  /** Returns the event's line; null if the event needs none. */
+  /** Returns the line to print for an event; null if it isn't shown. */
   event(event: RunEvent): EventLine | null {
     this.#startedAt = this.#clock.now() - event.t;
     this.#progress.event(event);
@@ -74,7 +74,7 @@ export class ProgressFold {
     nodesUp: new Set<string>(),
     height: 0,
     lib: 0,
-    /** Slot 0 on the run's clock and a slot's length; null before they are known. */
+    /** The time of slot 0 on the run's clock, and the slot length; null until they are known. */
     chain: null as { readonly start: number; readonly slotMs: number } | null,
     /** Counts each transaction once, however many nodes are offered it and however many branches hold it. */
     transactions: { sent: 0, accepted: 0, included: 0, refused: 0 },

@@ -10,7 +10,12 @@ export interface EventLine {
   readonly text: string;
 }
 
-/** Describes events for people, in one line each. */
+const plain = (text: string): EventLine => ({ weight: "plain", text });
+const good = (text: string): EventLine => ({ weight: "good", text });
+const warning = (text: string): EventLine => ({ weight: "warning", text });
+const bad = (text: string): EventLine => ({ weight: "bad", text });
+
+/** Turns events into one-line messages for the user. */
 export class Narrator {
   /** Nodes that aren't expected to answer, because they are still starting or have ended. */
   readonly #excused = new Set<string>();
@@ -43,65 +48,60 @@ function eventLine(event: RunEvent): EventLine | null {
     case "task.note":
       return plain(`${event.task}: ${event.text}`);
     case "task.ended":
-      return {
-        weight: event.outcome === "failed" ? "bad" : "plain",
-        text: `task ${event.task} ${event.outcome}: ${event.why}`,
-      };
+      return (event.outcome === "failed" ? bad : plain)(`task ${event.task} ${event.outcome}: ${event.why}`);
     case "node.started":
       if (event.by === "foreign") return plain(`${event.node} is up (${startedAs(event)})`);
       return event.by === "run" ? null : plain(`${event.node} started again (${startedAs(event)})`);
     case "node.ended":
       if (event.expected) return plain(`${event.node} ended: ${event.why}`);
-      return { weight: "bad", text: `${event.node} ended unexpectedly: ${event.why}` };
+      return bad(`${event.node} ended unexpectedly: ${event.why}`);
     case "node.reachable":
       if (event.reachable) return plain(`${event.node} answers again`);
-      return { weight: "warning", text: `${event.node} doesn't answer: ${event.why}` };
+      return warning(`${event.node} doesn't answer: ${event.why}`);
     case "window.opened":
       return plain(`the judged window opens at slot ${event.slot}, height ${event.height}`);
     case "window.closed":
       return plain(`the judged window closes at slot ${event.slot}, height ${event.height}`);
     case "tx.refused":
-      return event.final
-        ? { weight: "warning", text: `transaction ${short(event.tx)} refused: ${event.reason}` }
-        : null;
+      return event.final ? warning(`transaction ${short(event.tx)} refused: ${event.reason}`) : null;
     case "inscription.failed":
-      return { weight: "warning", text: `inscription on channel ${short(event.channel)} failed: ${event.why}` };
+      return warning(`inscription on channel ${short(event.channel)} failed: ${event.why}`);
     case "blob.failed":
-      return { weight: "warning", text: `blob ${event.n} failed: ${event.why}` };
+      return warning(`blob ${event.n} failed: ${event.why}`);
     case "blob.read":
-      return event.ok ? null : { weight: "bad", text: `blob ${short(event.blob)} can't be read back: ${event.why}` };
+      return event.ok ? null : bad(`blob ${short(event.blob)} can't be read back: ${event.why}`);
     case "fault.started":
       return plain(`fault ${event.fault}: ${event.kind} ${event.target}`);
     case "fault.effective":
       return plain(`fault ${event.fault} took effect: ${event.seen}`);
     case "fault.ineffective":
-      return { weight: "warning", text: `fault ${event.fault} had no effect: ${event.seen}` };
+      return warning(`fault ${event.fault} had no effect: ${event.seen}`);
     case "fault.healed":
-      return { weight: "good", text: `fault ${event.fault} healed: ${event.seen}` };
+      return good(`fault ${event.fault} healed: ${event.seen}`);
     case "fault.unhealed":
-      return { weight: "bad", text: `fault ${event.fault} not healed: ${event.seen}` };
+      return bad(`fault ${event.fault} not healed: ${event.seen}`);
     case "workload.ended": {
       const why = event.why === "" ? "" : `: ${event.why}`;
-      return { weight: event.outcome === "failed" ? "bad" : "plain", text: `${event.workload} ${event.outcome}${why}` };
+      return (event.outcome === "failed" ? bad : plain)(`${event.workload} ${event.outcome}${why}`);
     }
     case "workload.unsettled":
-      return { weight: "warning", text: `${event.workload} did not settle: ${event.why}` };
+      return warning(`${event.workload} did not settle: ${event.why}`);
     case "expectation.judged": {
       const weight = event.outcome === "passed" ? "good" : event.outcome === "failed" ? "bad" : "warning";
       return { weight, text: `${event.expectation} ${event.outcome}: ${event.summary}` };
     }
     case "warning":
-      return { weight: "warning", text: `warning: ${event.text}` };
+      return warning(`warning: ${event.text}`);
     case "error": {
       const hint = event.hint === null ? "" : ` (${event.hint})`;
-      return { weight: "bad", text: `error ${event.code} in ${event.stage}: ${event.message}${hint}` };
+      return bad(`error ${event.code} in ${event.stage}: ${event.message}${hint}`);
     }
     default:
       return null;
   }
 }
 
-/** Describes a node's start by its number, and by its process if it has one. */
+/** Formats how often a node has started, and its process or container if it has one: `start 2, pid 4711`. */
 function startedAs({ start, handle }: EventData<"node.started">): string {
   return [...new Set([`start ${start}`, handle])].join(", ");
 }
@@ -109,8 +109,4 @@ function startedAs({ start, handle }: EventData<"node.started">): string {
 /** Shortens an id to its first digits, which are enough to find it in the events. */
 function short(id: string): string {
   return id.slice(0, 12);
-}
-
-function plain(text: string): EventLine {
-  return { weight: "plain", text };
 }

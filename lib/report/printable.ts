@@ -14,9 +14,9 @@ const COMMAND = /^(\s*):(?=:[a-z][\w-]*(?: .*)?::)/i;
 const OLD_COMMAND = /##(?=\w*\[)/g;
 
 /**
- * Makes every text in a value safe to print in one line. Line breaks become spaces, characters that control a terminal
- * or a build server are written out (`\x1b`), and URLs lose their passwords. Use it for texts from scenarios, nodes and
- * files.
+ * Makes every string in a value safe to print on one line. Line breaks become spaces, characters that control a
+ * terminal or a build server are escaped (`\x1b`), and passwords are removed from URLs. Use it for text from scenarios,
+ * nodes and files.
  */
 export function printable<T>(value: T): T {
   if (typeof value === "string") return shownLine(cut(value)) as T;

@@ -8,16 +8,16 @@ import { judgementLines } from "./verdict-block.ts";
 /** A judgement of a run and the version that made it. */
 export type Judged = Pick<RunReport, "verdict" | "why" | "build" | "expectations">;
 
-/** The new judgement of a recorded run, beside the recorded one. */
+/** The new judgement of a recorded run, together with the original one. */
 export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name"> {
   readonly recorded: Omit<Judged, "expectations">;
   /** Reasons for outcomes that differ from the recorded ones. */
   readonly reasons: readonly Reason[];
-  /** One line for each outcome, figure and limit that is not as recorded. */
+  /** One line for each outcome, figure and limit that has changed since the run. */
   readonly changed: readonly string[];
 }
 
-/** Renders a recheck for people. */
+/** Formats the result of a recheck for the terminal. */
 export function recheckText(written: RecheckReport, screen: Screen): string {
   const report = printable(written);
   const columns = screen.columns();
@@ -28,7 +28,7 @@ export function recheckText(written: RecheckReport, screen: Screen): string {
     ...judgementLines(report.expectations, screen),
     "",
     report.verdict === report.recorded.verdict
-      ? `  the verdict is as recorded: ${report.verdict}`
+      ? `  the verdict is unchanged: ${report.verdict}`
       : `  the verdict was ${report.recorded.verdict} and is now ${report.verdict}`,
     ...report.changed.map((change) => wrap(`- ${change}`, columns, "    ")),
     ...(report.reasons.length > 0 ? ["  why it differs from the recording"] : []),
@@ -44,8 +44,8 @@ export function judgementChanges(before: RunReport["expectations"], after: RunRe
   const names = new Set([...after, ...before].map(({ expectation }) => expectation));
   return [...names].flatMap((name) => {
     const [then, now] = [before, after].map((judged) => judged.find(({ expectation }) => expectation === name));
-    if (!now) return [`${name}: was judged, but is not now`];
-    if (!then) return [`${name}: was not judged, ${now.outcome} now`];
+    if (!now) return [`${name}: no longer judged`];
+    if (!then) return [`${name}: not judged originally, now ${now.outcome}`];
     return [
       ...differences(`${name}:`, { "": then.outcome }, { "": now.outcome }),
       ...differences(`${name}: limit `, then.limits, now.limits),
@@ -59,14 +59,14 @@ function differences(title: string, before: Judgement["figures"], after: Judgeme
   const text = (value: Figure | undefined) => String(value ?? "none");
   return [...new Set([...Object.keys(before), ...Object.keys(after)])]
     .filter((name) => before[name] !== after[name])
-    .map((name) => `${title}${name} was ${text(before[name])}, ${text(after[name])} now`);
+    .map((name) => `${title}${name} was ${text(before[name])}, now ${text(after[name])}`);
 }
 
 /** Explains why a recorded run now gets a different verdict. */
 interface Reason {
   /** The expectation whose outcome differs; null when only the verdict of the whole run does. */
   readonly expectation: string | null;
-  /** Null when it was not judged. */
+  /** The recorded outcome; null if the expectation wasn't judged then. */
   readonly was: Verdict | null;
   readonly is: Verdict | null;
   /**

@@ -2,7 +2,7 @@ import type { RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { RunReport } from "../run/run-report.ts";
 
-/** Name of the report's page in a run folder. */
+/** File name of the HTML report in a run folder. */
 export const PAGE_FILE = "report.html";
 
 /** What a reporter knows about a run before its first event. */
@@ -13,7 +13,7 @@ export interface RunHeader {
   readonly folder: string;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
-  /** Returns what asked for an expectation: `file:line` of the scenario, a flag or a variable; undefined if unknown. */
+  /** Returns where an expectation was declared: `file:line`, a flag or a variable; undefined if unknown. */
   siteOf?(expectation: string): string | undefined;
 }
 
@@ -23,7 +23,7 @@ export interface Reporter {
   event(event: RunEvent): void;
   /** Shows an urgent notice that isn't an event, such as that Ctrl-C was received. */
   note(text: string): void;
-  /** Called once, after the last event, with what `run.json` holds. */
+  /** Called once, after the last event, with the contents of `run.json`. */
   end(report: RunReport): void;
   /** Called instead of `end` when there will be no report. */
   abandon(): void;

@@ -8,7 +8,7 @@ export interface Screen {
   write(text: string): void;
   /** Returns the current width in characters. */
   columns(): number;
-  /** True if colours are wanted. */
+  /** True if output should be coloured. */
   readonly color: boolean;
 }
 
@@ -32,7 +32,7 @@ export function wantsColor(env: Variables, isTerminal: boolean): boolean {
 
 type Style = Parameters<typeof styleText>[0];
 
-/** Colours text when the screen wants colours. */
+/** Colours text, unless colours are disabled. */
 export type Paint = (style: Style, text: string) => string;
 
 export function paintFor(screen: Pick<Screen, "color">): Paint {

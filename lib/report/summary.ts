@@ -16,7 +16,7 @@ export interface Ended extends Pick<RunReport, "name" | "verdict" | "why" | "see
   readonly headlines: Fields;
 }
 
-/** The figures that sum up a run: title, kind of expectation, figure and unit. */
+/** The key figures that the summary shows for each run: title, expectation kind, figure name and unit. */
 const HEADLINES = [
   ["blocks", "liveness", "blocks", ""],
   ["longest gap", "liveness", "longestGap", ""],

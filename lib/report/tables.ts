@@ -90,7 +90,7 @@ export function csvOf({ columns, rows }: Table): string {
 
 function csvCell(value: Figure): string {
   if (typeof value !== "string") return String(value ?? "");
-  // A spreadsheet would run such a text as a formula.
+  // A spreadsheet would evaluate text that starts with one of these characters as a formula.
   const text = printable(value).replace(/^(?=\s*[=+@-])/, "'");
   return /[",;\t]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }

@@ -48,7 +48,7 @@ export function verdictBlock(written: RunReport, { folder, command }: RunHeader,
 
   const { created, removed } = report.inventory;
   lines.push(`  resources   ${created} created, ${removed} removed`);
-  if (report.kept) lines.push(`  kept        the nodes are up; end them with: nomos-run down ${report.runId}`);
+  if (report.kept) lines.push(`  kept        the nodes are up; take them down with: nomos-run down ${report.runId}`);
   lines.push(`  evidence    ${printable(folder)}`);
   const page = join(folder, PAGE_FILE);
   if (existsSync(page)) lines.push(`  report      ${printable(page)}`);

@@ -11,7 +11,7 @@ import { type Conducted, judge } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
 import { openWindow } from "./window.ts";
 
-/** Boots a network, up to its first common block. */
+/** Boots a network, and waits until all nodes share a first block. */
 export async function boot(run: Run): Promise<Network> {
   await preflight(run);
   await tasks(run);
@@ -21,7 +21,7 @@ export async function boot(run: Run): Promise<Network> {
   return network;
 }
 
-/** Runs every stage up to the judgement. Throws errors that no stage can turn into evidence. */
+/** Runs every stage up to the judgement. Throws if a stage fails in a way that prevents judging. */
 export async function conduct(run: Run): Promise<Conducted> {
   const { forecast, plan } = run;
   const network = await boot(run);
@@ -32,7 +32,7 @@ export async function conduct(run: Run): Promise<Conducted> {
   return await judge(run, window);
 }
 
-/** Waits until the nodes work together: those with a blockchain must share a first block. */
+/** Waits until the nodes have formed a network. Blockchain nodes must agree on a first block. */
 async function baseline({ stages }: Run, { health }: Network): Promise<void> {
   await stages.run("baseline", (signal, timeoutMs) => health.baseline(timeoutMs, signal));
 }
@@ -84,7 +84,7 @@ async function tasks({ deployer, nodeKind, plan, recorder, runId, setup, stages,
 
 /**
  * Waits until all nodes are ready, except those that join late.
- * @throws CodedError NR-RUN-NODE-DIED as soon as a node exits; NR-RUN-READY on timeout, with what the node still lacks
+ * @throws CodedError NR-RUN-NODE-DIED as soon as a node exits; NR-RUN-READY on timeout, with the node's last state
  */
 async function ready({ clock, recorder, stages }: Run, { cluster, health }: Network): Promise<void> {
   await stages.run("ready", async (signal, timeoutMs) => {

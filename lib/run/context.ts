@@ -27,9 +27,9 @@ export function contextFor(
   const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;
   return {
-    // Custom code may change what it gets, but every judgement must use the same plan.
+    // Custom code gets a copy, so that it can't change the plan that expectations are judged against.
     plan: custom ? copyOf(plan) : plan,
-    events: custom ? ownEvents(piece, recorder) : recorder,
+    events: custom ? customEvents(piece, recorder) : recorder,
     nodeKind,
     chainStart,
     driveEnds,
@@ -94,9 +94,9 @@ const CUSTOM_EVENTS: Readonly<Partial<Record<EventType, v.GenericSchema>>> = {
 
 /**
  * Returns a sink for the events of a custom workload or expectation. It refuses data that would read back differently,
- * because a recheck would take such a line for an altered one.
+ * because a recheck would mistake such a line for tampering.
  */
-function ownEvents(piece: string, events: EventSink): EventSink {
+function customEvents(piece: string, events: EventSink): EventSink {
   return {
     emit<T extends EventType>(type: T, data: EventData<T>): void {
       const refuse = (why: string) =>
@@ -119,7 +119,7 @@ function ownEvents(piece: string, events: EventSink): EventSink {
 }
 
 /**
- * Returns the data as it reads back from the stream. Properties that are undefined are omitted, which means the same.
+ * Returns the data after a round trip through JSON. Undefined properties are dropped, which is harmless.
  * @throws TypeError for a value that JSON would change
  */
 function readBack(data: unknown): unknown {

@@ -147,7 +147,7 @@ async function tearDown(run: Run, verdict: Verdict, report: Report): Promise<boo
     for (const error of await teardown.run(stepTimeoutMs)) report(error);
   };
   try {
-    // Uses its own signal: what stopped the run must not stop the teardown.
+    // Uses its own signal: whatever aborted the run must not abort the teardown.
     await stages.run("tear down", work, { signal: new AbortController().signal });
   } catch (thrown) {
     report(thrown);

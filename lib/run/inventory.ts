@@ -22,7 +22,7 @@ export class InventoryBook implements Inventory {
     this.#events.emit("inventory.removed", { id, removed: true, by: "foreign" });
   }
 
-  /** Checks every item and records whether it is gone. An item that can't be checked counts as left. */
+  /** Checks every item and records whether it is gone. An item that can't be checked counts as a leftover. */
   async audit(): Promise<InventorySummary> {
     const items = await Promise.all(
       this.#entries.map(async ({ item, gone }) => {

@@ -27,7 +27,7 @@ function fromTheStart(planned: PlannedNode): PlannedNode {
 
 /**
  * Boots a network that stays up.
- * @param onUp called with its nodes when it has made its first common block
+ * @param onUp called with the nodes once they all share a first block
  */
 export async function bootToStay(run: Run, onUp: (nodes: readonly Node[]) => void): Promise<Conducted> {
   const { cluster } = await boot(run);

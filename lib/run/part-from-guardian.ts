@@ -20,8 +20,8 @@ export async function endGuardian(guardian: Guardian): Promise<void> {
     const { left } = await guardian.stop();
     if (left.length === 0) return;
     const names = left.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ");
-    throw new CodedError("NR-RUN-LEFTOVER", `still there after the teardown: ${names}`, {
-      hint: `Remove it with: kill -9 ${left.map(({ pid }) => pid).join(" ")}`,
+    throw new CodedError("NR-RUN-LEFTOVER", `the teardown failed to remove ${names}`, {
+      hint: `Remove the leftovers with: kill -9 ${left.map(({ pid }) => pid).join(" ")}`,
     });
   } catch (thrown) {
     if (!hasCode(thrown, "NR-HOST-GUARDIAN-DIED", "NR-CORE-DEADLINE")) throw thrown;
@@ -30,7 +30,7 @@ export async function endGuardian(guardian: Guardian): Promise<void> {
 
 /**
  * Leaves the network to the guardian, so that it stays up when this process ends.
- * @returns whether the guardian holds it; if not, take it down
+ * @returns true if the guardian took over; otherwise the caller must take the network down
  */
 export async function leaveToGuardian(
   guardian: Guardian,

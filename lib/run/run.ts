@@ -44,7 +44,7 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   };
   /** The run's clock: 0 at its start. */
   readonly clock: Clock;
-  /** Wall time at the clock's 0, in ms since 1970. */
+  /** Wall-clock time at the start of the run, in ms since the Unix epoch. */
   readonly wallAtStart: number;
   startGuardian(): Promise<Guardian>;
   /** Consumers of the event stream. */
@@ -88,7 +88,7 @@ export interface Run extends RunOptions {
   readonly signal: AbortSignal;
 }
 
-/** Begins a run: records its start and watches its machine. */
+/** Records the start of a run, and begins monitoring the host. */
 export function beginRun(options: RunOptions): Run {
   const { clock, deployer, folder, forecast, interrupt, plan, secrets = [] } = options;
   const redact = redactor(secrets);
@@ -129,7 +129,7 @@ export interface Network {
   readonly cluster: Cluster;
   /** Nodes that exited unexpectedly. */
   readonly dead: ReadonlySet<string>;
-  /** Slot 0 on the run's clock. */
+  /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
   readonly feed: BlockFeed;
   readonly health: Health;

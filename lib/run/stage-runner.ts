@@ -38,7 +38,7 @@ const INNER_MARGIN_MS = 5_000;
 
 const TIMEOUTS = ["NR-RUN-STAGE", "NR-CORE-DEADLINE"] as const;
 
-/** The work of a stage. Its own waits must end with the signal, and within `timeoutMs`. */
+/** The body of a stage. It must stop when the signal aborts, and must not wait longer than `timeoutMs`. */
 type StageWork<T> = (signal: AbortSignal, timeoutMs: number) => Promise<T>;
 
 interface StageRunnerOptions {
@@ -78,7 +78,7 @@ export class StageRunner {
     try {
       signal.throwIfAborted();
       const limit = { clock, what: `stage ${stage}`, timeoutMs: deadlineMs, signal, code: "NR-RUN-STAGE" } as const;
-      // The work has the same signal and winds down by itself.
+      // On abort, don't wait for the work: it receives the same signal and stops by itself.
       const working = withDeadline(limit, (inner) => work(inner, deadlineMs - INNER_MARGIN_MS));
       return await orAbort(working, signal);
     } catch (thrown) {
@@ -91,7 +91,7 @@ export class StageRunner {
     }
   }
 
-  /** Like {@link run}, but a missed deadline is evidence: it is recorded instead of thrown. */
+  /** Like {@link run}, but records a timeout as a warning instead of throwing, so that the run is still judged. */
   async runForEvidence(stage: Stage, work: StageWork<void>): Promise<void> {
     try {
       await this.run(stage, work);
@@ -118,7 +118,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast): Readonly<Record<
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
   return {
     preflight: 30_000,
-    // Each task has its own deadline; builds take an hour.
+    // Each task has its own deadline; a build can take an hour.
     tasks: 6 * 3_600_000,
     reserve: 30_000 + 20 * slot + 2 * podsMs,
     deploy: podsMs + 60_000 + nodes * 500 + genesisMs,

@@ -31,7 +31,7 @@ export interface Parts {
   readonly deployers: ReadonlyMap<string, Deployer>;
   /** Returns where tasks and the commands of custom code run. */
   place(): TaskPlace;
-  /** Writes the page of a run that has ended. Never rejects. */
+  /** Writes the HTML report of a finished run. Never rejects. */
   writePage?(record: RunRecord): Promise<void>;
 }
 
@@ -40,7 +40,7 @@ export interface RunRecord {
   /** Absolute path of the run folder. */
   readonly folder: string;
   readonly plan: Plan;
-  /** The command line that repeats it, if it came from one. */
+  /** The command line that repeats the run; absent if it was started through the library. */
   readonly command?: string | undefined;
   readonly events: readonly RunEvent[];
   /** Null while the run is in progress. */
@@ -58,7 +58,7 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   readonly sources?: KeptSources | undefined;
-  /** False to leave out the report's page. */
+  /** False to skip the HTML report. */
   readonly page?: boolean | undefined;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
@@ -125,8 +125,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     signAhead: startSigningAhead,
     ...(setup && {
       setup: async (events, signal) => {
-        // Imported only when needed: most runs have no tasks, and their code for downloads and archives takes time to
-        // load.
+        // Imported on demand: most runs have no tasks, and the download and archive code is slow to load.
         const { runSetup } = await import("./setup.ts");
         const known = new Map([...registry.tasks, ...customs.tasks]);
         await runSetup(setup, { ...parts.place(), known, runId, signal }, events);

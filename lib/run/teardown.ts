@@ -11,8 +11,8 @@ interface Step {
 }
 
 /**
- * Steps that remove what the run created, latest first. A step is pushed before the thing that it removes is created,
- * so that nothing exists without its step.
+ * Cleanup steps, which run in reverse order. Each step is pushed before its resource is created, so that no resource
+ * can leak.
  */
 export class TeardownStack {
   readonly #clock: Clock;
@@ -22,7 +22,7 @@ export class TeardownStack {
     this.#clock = clock;
   }
 
-  /** @param handOver prepares the thing to outlive this process */
+  /** @param handOver prepares the resource to outlive this process */
   push(title: string, undo: (signal: AbortSignal) => Promise<void>, handOver?: () => Promise<void>): void {
     this.#steps.push({ title, undo, isWork: false, handOver });
   }

@@ -11,7 +11,7 @@ export async function inVirtualTime(
   time: SimulatedTime,
   execute: (options: RunOptions) => Promise<RunReport>,
 ): Promise<RunReport> {
-  // Threads and the machine run in real time, which would make simulated runs differ.
+  // Threads, host monitoring and HTTP requests use real time, which would make the simulation nondeterministic.
   const { setup, signAhead: _, watchMachine: __, fetch: ___, ...inTime } = options;
   const outside = new AbortController();
   const caller = new AsyncLocalStorage<string | null>();
@@ -36,7 +36,7 @@ export async function inVirtualTime(
         },
         interrupt: AbortSignal.any([options.interrupt, outside.signal]),
         keep: "never",
-        // Task events depend on what is cached, so they would make simulated runs differ.
+        // Task events depend on what is cached, so recording them would make the simulation nondeterministic.
         ...(setup && { setup: (_, signal) => time.outside(() => setup(null, signal)) }),
       }),
     );

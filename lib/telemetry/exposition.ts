@@ -1,6 +1,6 @@
 /** One metric with all its samples. */
 export interface MetricFamily {
-  /** Must match `[a-zA-Z_:][a-zA-Z0-9_:]*`. */
+  /** The name must match `[a-zA-Z_:][a-zA-Z0-9_:]*`. */
   readonly name: string;
   readonly type: "counter" | "gauge";
   readonly help?: string;

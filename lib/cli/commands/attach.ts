@@ -1,5 +1,5 @@
 import { resolve as resolvePath } from "node:path";
-import { CodedError, must } from "../../core/errors.ts";
+import { must } from "../../core/errors.ts";
 import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attached.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
@@ -17,7 +17,7 @@ import { checkTargets, readTargets, type Targets } from "../attach-targets.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { loadPlan } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { optionError } from "../refusals.ts";
+import { attachError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
 import { RUN_OPTIONS, type RunSettings, runSettings } from "../run-flags.ts";
@@ -28,7 +28,11 @@ import type { World } from "../world.ts";
 export const attachCommand: CommandDetail = {
   options: [
     { flags: "--node <name=url>", summary: "Address of a node's HTTP API; once for each node", repeatable: true },
-    { flags: "--testing <name=port>", summary: "Port of a node's testing server, needed for blobs", repeatable: true },
+    {
+      flags: "--testing <name=port>",
+      summary: "Port of a node's testing API, which is needed to send blobs",
+      repeatable: true,
+    },
     { flags: "--run <run>", summary: "Attach to a network that up or --keep left running on this machine" },
     { flags: "--allow-writes", summary: "Let workloads send transactions and blobs; otherwise the run only reads" },
     {
@@ -41,7 +45,7 @@ export const attachCommand: CommandDetail = {
   examples: [
     ["attach watch.scenario.ts --run latest", "judge the newest network left up, without sending anything"],
     ["attach load.scenario.ts --run latest --allow-writes", "send the scenario's traffic to it"],
-    ["attach watch.scenario.ts --node validator-0=http://10.0.0.5:8080", "a node on another machine"],
+    ["attach watch.scenario.ts --node validator-0=http://10.0.0.5:8080", "attach to a node on another machine"],
   ],
   async run(args, world) {
     const settings = planSettings(args, world);
@@ -68,9 +72,10 @@ export const attachCommand: CommandDetail = {
     const resolved = resolve(written, { ...settings, ...givenBy(up), deployer: ATTACHED }, registry);
     const { plan, forecast } = resolved;
     if (resolved.customs.nodeKind) {
-      throw new CodedError("NR-ATTACH-NETWORK", `${plan.nodeKind} nodes have no blockchain to follow`, {
-        hint: "Use nomos-run run, which starts a network for the scenario.",
-      });
+      throw attachError(
+        `${plan.nodeKind} nodes have no blockchain to follow`,
+        "Use nomos-run run, which starts a network for the scenario.",
+      );
     }
     checkTargets(targets.nodes, plan);
     if (up) checkSameNetwork(plan, up);
@@ -130,7 +135,7 @@ async function networkOf(
   if (fixed !== undefined) {
     throw optionError(
       `--${fixed} and --run can't be used together`,
-      "The run that deployed the network has already set it. Leave it out.",
+      "The run that deployed the network determines this setting. Omit the flag.",
     );
   }
   const up = await readUpRun(findNetworkFolder(out, written, world.folder), world.env);

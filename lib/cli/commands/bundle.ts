@@ -19,9 +19,9 @@ export const bundleCommand: CommandDetail = {
     { flags: "--to <file>", summary: `Path of the archive; NAME${BUNDLE_ENDING} in this folder by default` },
   ],
   examples: [
-    ["bundle chaos.scenario.ts", "pack it and everything it imports into chaos.scenario.tgz"],
+    ["bundle chaos.scenario.ts", "pack the scenario and everything it imports into chaos.scenario.tgz"],
     ["bundle chaos.scenario.ts --asset data/", "also pack a folder that it reads"],
-    ["run chaos.scenario.tgz", "run it, on any machine"],
+    ["run chaos.scenario.tgz", "run the archive on any machine"],
   ],
   async run(args, world) {
     const { output, folder, env } = world;

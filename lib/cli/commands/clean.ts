@@ -1,4 +1,3 @@
-import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { leftOf, type PresentRun, presentRuns, removalText, removeRun } from "../../host/processes/present-runs.ts";
 import { nearest } from "../../plan/nearest.ts";
@@ -6,16 +5,16 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";
-import { optionError, unknownRunError } from "../refusals.ts";
+import { optionError, runAliveError, unknownRunError } from "../refusals.ts";
 
-/** Removes processes and containers that runs left behind. Run folders stay. */
+/** Removes processes and containers that runs left behind. Run folders are kept. */
 export const cleanCommand: CommandDetail = {
   options: [
     { flags: "--all", summary: "Also remove networks that were left up on purpose" },
     { flags: "--force", summary: "Remove the named run even if it is still running" },
   ],
   examples: [
-    ["clean", "remove everything that ended runs left behind"],
+    ["clean", "remove everything that finished runs left behind"],
     ["clean 20261123-143501-k3xq", "remove one run, even if it was left up on purpose"],
     ["clean --all", "also remove networks that were left up on purpose"],
   ],
@@ -52,18 +51,16 @@ function choose(runs: readonly PresentRun[], args: Arguments): readonly PresentR
     throw unknownRunError(`no process, container or pod belongs to run ${written}`, hint);
   }
   if (run.state === "elsewhere" && !force) {
-    throw new CodedError(
-      "NR-CLI-RUN-ALIVE",
+    throw runAliveError(
       `run ${written} was started on ${run.from}, which may still be running it`,
-      {
-        hint: "Check with nomos-run ps on that machine first. --force removes it anyway.",
-      },
+      "Check with nomos-run ps on that machine first. --force removes it anyway.",
     );
   }
   if (run.state === "running" && !force) {
-    throw new CodedError("NR-CLI-RUN-ALIVE", `run ${written} has not ended: its runner is pid ${run.runner?.pid}`, {
-      hint: "Press Ctrl-C in its terminal, or send it SIGTERM. --force kills it.",
-    });
+    throw runAliveError(
+      `run ${written} has not ended: its runner is pid ${run.runner?.pid}`,
+      "Press Ctrl-C in its terminal, or send it SIGTERM. --force kills it.",
+    );
   }
   return [run];
 }

@@ -26,7 +26,7 @@ export const completionCommand: CommandDetail = {
 
 const SHELLS = new Map(Object.entries({ bash, zsh, fish }));
 
-/** A shell can complete file names, but not the names of runs or tasks. */
+/** Only file arguments are completed: the shell doesn't know the names of runs or tasks. */
 function takesFiles({ parameters }: Command): boolean {
   return /file|folder|dir/.test(parameters);
 }

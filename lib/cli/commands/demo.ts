@@ -24,7 +24,7 @@ export const demoCommand: CommandDetail = {
   options: [
     {
       flags: "-t, --run-seconds <n>",
-      summary: "How long to drive the network; 60 by default; extended if judging needs more time",
+      summary: "Seconds to drive the network (60 by default); extended if that is too short to judge",
     },
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
@@ -32,9 +32,9 @@ export const demoCommand: CommandDetail = {
     ...RUN_OPTIONS,
   ],
   examples: [
-    ["demo", "one validator and one executor on this machine"],
-    ["demo -t 60 -v 3 -e 2 local", "five nodes"],
-    ["demo -v 3 -e 2 --profile fast", "five nodes, eight times as fast"],
+    ["demo", "run one validator and one executor on this machine"],
+    ["demo -t 60 -v 3 -e 2 local", "run five nodes for 60 seconds"],
+    ["demo -v 3 -e 2 --profile fast", "run five nodes, eight times as fast"],
   ],
   async run(args, world) {
     const environment = readEnvironment(world.env);

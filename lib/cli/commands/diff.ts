@@ -9,8 +9,8 @@ import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 export const diffCommand: CommandDetail = {
   options: [OUT_OPTION, JSON_OPTION],
   examples: [
-    ["diff 20261123-151024186-sv0767 latest", "differences in their plans and figures"],
-    ["diff ./main/run ./branch/run --json", "two copied run folders, as JSON"],
+    ["diff 20261123-151024186-sv0767 latest", "compare the plans and figures of two runs"],
+    ["diff ./main/run ./branch/run --json", "compare two copied run folders, as JSON"],
   ],
   async run(args, world) {
     const { output } = world;

@@ -7,6 +7,7 @@ import { takeDown } from "../../run/take-down.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes, warnOfUnreachable } from "../notes.ts";
+import { runAliveError } from "../refusals.ts";
 import { findNetworkFolder, OUT_OPTION, outFolder } from "../run-places.ts";
 import type { World } from "../world.ts";
 
@@ -23,9 +24,10 @@ export const downCommand: CommandDetail = {
   async run(args, world) {
     const { runId, folder, run } = find(args.positionals[0] ?? "", outFolder(args, world), world);
     if (run?.state === "running") {
-      throw new CodedError("NR-CLI-RUN-ALIVE", `run ${runId} has not ended: its runner is pid ${run.runner?.pid}`, {
-        hint: "Press Ctrl-C in its terminal, or send it SIGTERM.",
-      });
+      throw runAliveError(
+        `run ${runId} has not ended: its runner is pid ${run.runner?.pid}`,
+        "Press Ctrl-C in its terminal, or send it SIGTERM.",
+      );
     }
     if (run && !run.guardian) notes.warn(`the guardian of ${runId} is gone; removing its nodes anyway`);
     const takenDown = await takeDown(runId, folder, world.env);

@@ -12,7 +12,7 @@ export const envCommand: CommandDetail = {
     JSON_OPTION,
   ],
   examples: [
-    ["env", "values in use, and variables that are set but have no effect"],
+    ["env", "show the values in use, and variables that are set but have no effect"],
     ["env --all", "show what happened to each variable of the Rust framework"],
   ],
   async run(args, world) {

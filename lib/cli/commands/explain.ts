@@ -10,8 +10,8 @@ import { valueError } from "../refusals.ts";
 export const explainCommand: CommandDetail = {
   options: [],
   examples: [
-    ["explain NR-PLAN-TX-RATE", "one code"],
-    ["explain", "all codes"],
+    ["explain NR-PLAN-TX-RATE", "explain one error code"],
+    ["explain", "list all error codes"],
   ],
   async run(args, { output }) {
     const codes = Object.keys(ERROR_CODES) as ErrorCode[];

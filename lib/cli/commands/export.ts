@@ -18,8 +18,8 @@ export const exportCommand: CommandDetail = {
     { flags: "--csv", summary: "Print the named table; without a name, write all tables into the run folder" },
     JSON_OPTION,
     { flags: "--helm <folder>", summary: "Write the network of a run or a scenario file as a Helm chart" },
-    { flags: "--k8s <folder>", summary: "Write it as Kubernetes manifests" },
-    { flags: "--compose <folder>", summary: "Write it as a compose project" },
+    { flags: "--k8s <folder>", summary: "Write the network as Kubernetes manifests" },
+    { flags: "--compose <folder>", summary: "Write the network as a Compose project" },
     ...without(PLAN_OPTIONS, "duration", "deployer"),
     OUT_OPTION,
   ],
@@ -27,7 +27,7 @@ export const exportCommand: CommandDetail = {
     ["export latest --csv", "write one file each for blocks, transactions, blobs, faults and samples"],
     ["export latest transactions --csv", "print one table"],
     ["export latest --json", "print all tables"],
-    ["export chaos.scenario.ts --helm chart", "write a chart that boots its network"],
+    ["export chaos.scenario.ts --helm chart", "write a chart that boots the scenario's network"],
   ],
   async run(args, world) {
     const [run = "", wanted] = args.positionals;

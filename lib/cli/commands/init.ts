@@ -11,8 +11,8 @@ import { valueError } from "../refusals.ts";
 export const initCommand: CommandDetail = {
   options: [],
   examples: [
-    ["init", "in this folder: a first scenario and type declarations for editors"],
-    ["init tests/network", "in another folder, created if necessary"],
+    ["init", "create a first scenario and type declarations in this folder"],
+    ["init tests/network", "do the same in another folder, creating it if necessary"],
   ],
   async run(args, { output, folder }) {
     const written = args.positionals[0] ?? ".";
@@ -41,7 +41,7 @@ const TSCONFIG_ADVICE = `      for editors to find nomos-run, add to its compile
         "typeRoots": ["./${DECLARATIONS_FOLDER}/@types"]
 `;
 
-/** Writes a file unless it exists. Resolves with true if it did. */
+/** Writes a file unless it exists. Resolves with true if the file was written. */
 async function writeNew(path: string, content: string): Promise<boolean> {
   try {
     await writeFile(path, content, { flag: "wx" });

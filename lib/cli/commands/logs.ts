@@ -19,8 +19,8 @@ export const logsCommand: CommandDetail = {
     OUT_OPTION,
   ],
   examples: [
-    ["logs latest", "all nodes of the newest run, in chronological order"],
-    ["logs latest validator-1", "one node"],
+    ["logs latest", "show all logs of the newest run, in chronological order"],
+    ["logs latest validator-1", "show the log of one node"],
     ["logs latest -f", "follow the logs as they grow"],
   ],
   async run(args, world) {

@@ -10,9 +10,9 @@ import { builtIn } from "../registry.ts";
 export const planCommand: CommandDetail = {
   options: [...PLAN_OPTIONS, { flags: "--json", summary: "Print one JSON document with the paths for --set" }],
   examples: [
-    ["plan scenarios/chaos.scenario.ts", "expected blocks, sustainable rates, expectations"],
+    ["plan scenarios/chaos.scenario.ts", "show expected blocks, sustainable rates and expectations"],
     ["plan chaos.scenario.ts --duration 30s", "check whether 30 seconds are enough"],
-    ["plan chaos.scenario.ts --json", "every field and its path, for --set"],
+    ["plan chaos.scenario.ts --json", "show every field and its path, for --set"],
   ],
   async run(args, world) {
     const settings = planSettings(args, world);

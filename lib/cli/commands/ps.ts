@@ -14,7 +14,7 @@ const SHOWN = 6;
 export const psCommand: CommandDetail = {
   options: [JSON_OPTION],
   examples: [
-    ["ps", "runs in progress, networks left up, and leftovers"],
+    ["ps", "list runs in progress, networks left up, and leftovers"],
     ["ps --json", "the same as JSON"],
   ],
   async run(args, { output, env }) {

@@ -34,8 +34,8 @@ export const recheckCommand: CommandDetail = {
   ],
   examples: [
     ["recheck latest", "judge the newest run; the exit code is that of the new verdict"],
-    ["recheck latest --set expectations.liveness.falseAlarm=0.001", "with a stricter limit"],
-    ["recheck ./copied/run --json", "a copied run folder, as JSON"],
+    ["recheck latest --set expectations.liveness.falseAlarm=0.001", "judge it with a stricter limit"],
+    ["recheck ./copied/run --json", "judge a copied run folder, and print JSON"],
   ],
   async run(args, world) {
     const sets = args.values("set").map((written) => readSet(written));
@@ -71,7 +71,7 @@ export const recheckCommand: CommandDetail = {
   },
 };
 
-/** Names a plan's custom expectations, with a verb; null if it has none. */
+/** Returns a phrase for error messages, such as `the expectation x is`; null if there are no custom expectations. */
 function customExpectations({ expectations }: Plan): string | null {
   const names = expectations.filter(({ custom }) => custom).map(({ name }) => name);
   if (names.length === 0) return null;

@@ -57,7 +57,7 @@ export const replayCommand: CommandDetail = {
     };
     if (environment.build !== BUILD) {
       notes.warn(
-        `that run was recorded by ${environment.build}, and this is ${BUILD}: the faults are the same, but nodes may behave differently`,
+        `the run was recorded by version ${environment.build}, but this is version ${BUILD}: the faults are the same, but nodes may behave differently`,
       );
     }
     const { scenarioDigest } = environment;
@@ -67,7 +67,7 @@ export const replayCommand: CommandDetail = {
   },
 };
 
-/** Names a plan's custom workloads, expectations, tasks and node kind, with a verb; null if it has none. */
+/** Lists a plan's custom code for error messages, such as `x, the task y are`; null if the plan has none. */
 function customPieces(plan: Plan): string | null {
   const pieces = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
   const tasks = (plan.setup ?? []).filter(({ custom }) => custom).map(({ task }) => `the task ${task}`);

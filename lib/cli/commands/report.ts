@@ -1,14 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { resolve } from "node:path";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
-import { documentDifferences } from "../../report/differences.ts";
-import { pageHtml } from "../../report/page/html.ts";
-import { runData } from "../../report/page/run-data.ts";
+import { writePage } from "../../report/page/write.ts";
 import { printable } from "../../report/printable.ts";
-import { PAGE_FILE } from "../../report/reporter.ts";
 import type { RunRecord } from "../../run/start.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
@@ -21,8 +17,8 @@ import type { World } from "../world.ts";
 /** Writes the HTML report of a recorded run, or a comparison of two. */
 export const reportCommand: CommandDetail = {
   options: [
-    { flags: "--open", summary: "Open the page in the browser that BROWSER names, or in the default one" },
-    { flags: "--to <file>", summary: "Write a new file instead of one in the run folder" },
+    { flags: "--open", summary: "Open the report in the browser set in BROWSER, or in the default browser" },
+    { flags: "--to <file>", summary: "Write the report to this new file instead of the run folder" },
     OUT_OPTION,
   ],
   examples: [
@@ -40,17 +36,7 @@ export const reportCommand: CommandDetail = {
       const { lock, report, events } = readRecordedRun(folder);
       return { folder, plan: lock.plan, command: lock.environment.command, events, report };
     });
-    const [first, second] = records as [RunRecord, RunRecord?];
-    const differences = documentDifferences(first.plan, (second ?? first).plan).map(({ path, before, after }) => [
-      path,
-      JSON.stringify(before) ?? "-",
-      JSON.stringify(after) ?? "-",
-    ]);
-    const { registry } = builtIn();
-    const usual = second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE);
-    const path = resolve(world.folder, to ?? usual);
-    const runs = records.map((record) => runData(record, registry));
-    await writeFileAtomically(path, pageHtml({ runs, differences }));
+    const path = await writePage(records, builtIn().registry, to && resolve(world.folder, to));
     world.output.write(`${printable(path)}\n`);
     if (args.has("open")) await open(path, world);
   },

@@ -24,15 +24,18 @@ const DEFAULT_SEED = "selftest";
 export const selftestCommand: CommandDetail = {
   options: [
     { flags: "--deployer <name>", summary: "Backend that the nodes run on; by default sim, which uses virtual time" },
-    { flags: "--profile <name>", summary: "default or fast; if omitted, default in virtual time and fast otherwise" },
+    {
+      flags: "--profile <name>",
+      summary: "`default` or `fast`; if omitted, simulations use `default` and other backends `fast`",
+    },
     { flags: "--seed <text>", summary: `Seed of all random choices; ${DEFAULT_SEED} by default` },
     { flags: "--list", summary: "List the cases without running them" },
     JSON_OPTION,
     OUT_OPTION,
   ],
   examples: [
-    ["selftest", "every case in virtual time, two minutes at most; exits with 0 if all are as expected"],
-    ["selftest equivocate serve-old-tip --deployer local", "two of them on real processes"],
+    ["selftest", "run all cases in virtual time (under two minutes); exits with 0 if all end as expected"],
+    ["selftest equivocate serve-old-tip --deployer local", "run two cases on real processes"],
   ],
   async run(args, world) {
     const cases = chosen(args.positionals);
@@ -126,7 +129,7 @@ function line({ ok, name, expected, said, alsoFailed }: SelftestOutcome): string
 export interface SelftestOutcome {
   readonly name: string;
   readonly what: string;
-  /** The expectation that had to fail; null where all had to pass. */
+  /** The expectation that should fail; null if all should pass. */
   readonly expected: string | null;
   /** True if the case ended as expected. */
   readonly ok: boolean;

@@ -1,3 +1,4 @@
+import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
@@ -36,20 +37,20 @@ export const taskCommand: CommandDetail = {
     { flags: "--force", summary: "Run the task even if its results exist" },
     {
       flags: "--file <file>",
-      summary: "A scenario file, or a file that exports tasks; nomos.tasks.ts is always read",
+      summary: "Also load tasks from this scenario or module; nomos.tasks.ts is always read",
     },
     { flags: "--print-config", summary: "Print the task's settings and where each one comes from, as JSON" },
     { flags: "--verbose", summary: "Show the full output of the task's commands" },
-    { flags: "--json", summary: "Print one JSON object per line; with --list and --dry-run one document" },
+    { flags: "--json", summary: "Print one JSON object per line, or a single document with --list or --dry-run" },
   ],
   takesOthers: true,
   examples: [
-    ["task --list", "all tasks with their options and files"],
+    ["task --list", "list all tasks with their options and files"],
     ["task setup-circuits", "fetch circuits and KZG parameters unless they exist"],
     ["task setup-circuits version=v0.3.1 dir=circuits", "give options as name=value"],
     ["task build-bundle path=../nomos-node --dry-run", "show what it would do"],
     ["task build-image --bundle --base=debian:12", "give options as flags; a flag without a value means yes"],
-    ["task fixtures --file chaos.scenario.ts", "a task from the scenario file or from nomos.tasks.ts beside it"],
+    ["task fixtures --file chaos.scenario.ts", "run a task from the scenario file or from nomos.tasks.ts beside it"],
   ],
   async run(args, world) {
     const known = await knownTasks(args.value("file"), world);
@@ -115,7 +116,7 @@ function progressFor({ prints }: Task, args: Arguments, { output, errors }: Worl
 
 /** On a second signal, kills the task's commands and throws. */
 async function cutShort(runId: string, second: AbortSignal): Promise<never> {
-  await new Promise((resolve) => second.addEventListener("abort", resolve, { once: true }));
+  await once(second, "abort");
   await cleanRun({ runId, clock: systemClock, graceMs: 0 });
   throw second.reason;
 }

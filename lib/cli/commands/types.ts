@@ -8,8 +8,8 @@ import { valueError } from "../refusals.ts";
 export const typesCommand: CommandDetail = {
   options: [],
   examples: [
-    ["types", "in this folder"],
-    ["types tests/network", "in another folder"],
+    ["types", "refresh the declarations in this folder"],
+    ["types tests/network", "refresh the declarations in another folder"],
   ],
   async run(args, { output, folder }) {
     const written = args.positionals[0] ?? ".";

@@ -27,7 +27,7 @@ export const upCommand: CommandDetail = {
     { flags: "--json", summary: "Print one JSON document with the run, its folder and each node's addresses" },
   ],
   examples: [
-    ["up chaos.scenario.ts", "boot its network, print its addresses, and leave it up"],
+    ["up chaos.scenario.ts", "boot the network, print its addresses, and leave it running"],
     ["up chaos.scenario.ts --profile fast --json", "the same with 250 ms slots, as JSON"],
     ["down latest", "take it down again"],
   ],
@@ -100,9 +100,7 @@ function addresses(node: Node, hasTestingApi = true) {
     api: `http://${host}:${place.apiPort}`,
     /** Null if the node kind has no testing API. */
     testing: hasTestingApi ? `http://${host}:${place.testingPort}` : null,
-    /**
-     * The backend's handle for the node, such as `pid 4711` or `container 3f2a9c...`; null if the node isn't running.
-     */
+    /** The backend's handle, such as `pid 4711` or `container 3f2a9c...`; null if the node isn't running. */
     handle: node.state === "running" ? node.handle : null,
     pid: node.state === "running" ? pidOf(node.handle) : null,
   };

@@ -1,14 +1,14 @@
 import { spawnSync } from "node:child_process";
 import { basename, resolve } from "node:path";
 import * as v from "valibot";
-import { CodedError, errorText } from "../../core/errors.ts";
+import { errorText } from "../../core/errors.ts";
 import { checksumFilesBeside, checksumOf, readChecksums } from "../../host/files/checksum-file.ts";
 import { checkedDigest } from "../../host/files/file-digest.ts";
 import { spelledPath } from "../../host/files/paths.ts";
 import { readText } from "../../host/files/text-file.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
-import { invalidFlag, optionError, valueError } from "../refusals.ts";
+import { checksumError, invalidFlag, optionError, valueError } from "../refusals.ts";
 import { type About, AboutSchema, aboutThis, changesBetween } from "./about.ts";
 
 /** Timeout for the other build's `about --json`. */
@@ -17,12 +17,15 @@ const ANSWER_TIMEOUT_MS = 30_000;
 /** Verifies another build of this program before you switch to it. Doesn't download or replace anything. */
 export const upgradeCommand: CommandDetail = {
   options: [
-    { flags: "--check <file>", summary: "The downloaded executable" },
-    { flags: "--sha256 <hex>", summary: "Its checksum; by default read from FILE.sha256 or SHA256SUMS next to it" },
+    { flags: "--check <file>", summary: "Path of the downloaded executable to verify" },
+    {
+      flags: "--sha256 <hex>",
+      summary: "Its expected checksum; by default read from FILE.sha256 or SHA256SUMS next to it",
+    },
   ],
   examples: [
     ["upgrade --check ~/Downloads/nomos-run-0.2.0-linux-x64", "check that it is intact, and show what it changes"],
-    ["upgrade --check nomos-run.new --sha256 9f86d081...", "with the published checksum"],
+    ["upgrade --check nomos-run.new --sha256 9f86d081...", "verify it against the published checksum"],
   ],
   async run(args, { output, folder }, commands) {
     const written = args.value("check");
@@ -38,12 +41,9 @@ export const upgradeCommand: CommandDetail = {
     });
     const expected = expectedChecksum(args, path, written);
     if (found !== expected.checksum) {
-      throw new CodedError(
-        "NR-CLI-CHECKSUM",
+      throw checksumError(
         `${written} has SHA-256 ${found}; ${expected.from} has ${expected.checksum}`,
-        {
-          hint: "The file is damaged or isn't the expected one. Don't run it; download it again.",
-        },
+        "The file is damaged or isn't the expected one. Don't run it; download it again.",
       );
     }
     output.write(`${written}: SHA-256 ${found}, which matches ${expected.from}\n`);
@@ -64,9 +64,10 @@ function expectedChecksum(args: Arguments, path: string, written: string): { che
     const found = checksumOf(path, readChecksums(readText(file)));
     if (found) return { checksum: found.sha256, from: basename(file) };
   }
-  throw new CodedError("NR-CLI-CHECKSUM", `no checksum was found for ${written}`, {
-    hint: `Put the release's SHA256SUMS beside it, or give --sha256. The file must have the same name as in SHA256SUMS.`,
-  });
+  throw checksumError(
+    `no checksum was found for ${written}`,
+    `Put the release's SHA256SUMS beside it, or give --sha256. The file must have the same name as in SHA256SUMS.`,
+  );
 }
 
 /** Asks another build to describe itself. */
@@ -77,10 +78,11 @@ function aboutOther(path: string, written: string): About {
     maxBuffer: 1 << 24,
   });
   const refused = (why: string, cause?: unknown) =>
-    new CodedError("NR-CLI-CHECKSUM", `${written} has the right checksum, but doesn't report its version: ${why}`, {
-      hint: "It may be for another system, need chmod +x, or be older than this command.",
+    checksumError(
+      `${written} has the right checksum, but doesn't report its version: ${why}`,
+      "It may be for another system, need chmod +x, or be older than this command.",
       cause,
-    });
+    );
   if (error) throw refused(error.message, error);
   if (status !== 0) throw refused(`it exited with ${status}`);
   try {

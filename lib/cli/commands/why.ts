@@ -18,10 +18,10 @@ import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 export const whyCommand: CommandDetail = {
   options: [JSON_OPTION, OUT_OPTION],
   examples: [
-    ["why latest", "what caused the newest verdict, and which limits were nearly exceeded"],
-    ["why latest 27479a0614", "a transaction, blob or block, by a prefix of its id"],
-    ["why latest validator-1", "a node"],
-    ["why latest chaos 2", "a fault; also transactions 78, slot 31 or height 20"],
+    ["why latest", "show what caused the newest verdict, and which limits were nearly exceeded"],
+    ["why latest 27479a0614", "trace a transaction, blob or block by a prefix of its id"],
+    ["why latest validator-1", "show the history of a node"],
+    ["why latest chaos 2", "trace a fault; transactions 78, slot 31 and height 20 work too"],
   ],
   async run(args, world) {
     const { output } = world;

@@ -3,15 +3,14 @@ import type { Misbehaviour } from "../../devnet/misbehaviour/misbehaviour.ts";
 import { minority } from "../../faults/targets.ts";
 import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
-import type { ScenarioBuilder } from "../../scenario/scenario.ts";
-import { scenario } from "../../scenario/scenario.ts";
+import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
 
 /** Every case has this many validators, followed by one executor. */
 const VALIDATORS = 4;
-/** Default duration. Cases that judge fair share need the longer one, because that takes about 80 slots. */
+/** How long cases run. The fair-share expectation needs about 80 slots, so its cases use the longer duration. */
 const DRIVE: Duration = "60s";
 const LONG_DRIVE: Duration = "200s";
-/** Misbehaviour that would prevent a network from starting begins at this slot, when even real processes are up. */
+/** Misbehaviour that would block startup is delayed until this slot, by which time even real processes are up. */
 const BEGINS = 20;
 
 /** The failure that a case must cause. */
@@ -21,12 +20,6 @@ export interface Catch {
   /** Patterns that its judgement must match: the misbehaving nodes, or what they did if they can't be identified. */
   readonly names: readonly RegExp[];
 }
-
-type Dose = Misbehaviour extends infer M
-  ? M extends unknown
-    ? Partial<M> & Pick<Misbehaviour, "kind">
-    : never
-  : never;
 
 /** A network with or without misbehaving nodes. */
 export interface SelftestCase {
@@ -39,10 +32,11 @@ export interface SelftestCase {
    */
   readonly caught: Catch | null;
   /** The misbehaviour, and the indexes of the nodes that have it; validators come first. */
-  readonly dose?: Dose;
+  readonly misbehaviour?: Partial<Misbehaviour> & Pick<Misbehaviour, "kind">;
   readonly nodes?: readonly number[];
   readonly drive?: Duration;
-  asks?(it: ScenarioBuilder): ScenarioBuilder;
+  /** Adds the case's workloads, faults and expectations to the scenario. */
+  extend?(it: ScenarioBuilder): ScenarioBuilder;
 }
 
 /** Misbehaviour that each built-in expectation must catch, and healthy networks that must pass. */
@@ -51,58 +45,58 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     name: "withhold-blocks",
     what: "one of five leaders keeps its blocks to itself",
     caught: { expectation: "fair-share", names: [/validator-2 led 0 /] },
-    dose: { kind: "withhold-blocks" },
+    misbehaviour: { kind: "withhold-blocks" },
     nodes: [2],
     drive: LONG_DRIVE,
-    asks: (it) => it.expectFairShare(),
+    extend: (it) => it.expectFairShare(),
   },
   {
     name: "withhold-few-blocks",
     what: "one leader keeps 5 % of its blocks to itself",
     caught: null,
-    dose: { kind: "withhold-blocks", percent: 5 },
+    misbehaviour: { kind: "withhold-blocks", percent: 5 },
     nodes: [2],
     drive: LONG_DRIVE,
-    asks: (it) => it.expectFairShare().expectConsensusLiveness(),
+    extend: (it) => it.expectFairShare().expectConsensusLiveness(),
   },
   {
     name: "withhold-most-blocks",
     what: "four of five leaders keep their blocks to themselves",
     caught: { expectation: "liveness", names: [/at least \d+ needed/] },
-    dose: { kind: "withhold-blocks", fromSlot: BEGINS },
+    misbehaviour: { kind: "withhold-blocks", fromSlot: BEGINS },
     nodes: [1, 2, 3, 4],
     drive: "120s",
-    asks: (it) => it.expectConsensusLiveness(),
+    extend: (it) => it.expectConsensusLiveness(),
   },
   {
     name: "stall",
     what: "one node stalls halfway through but still answers",
     caught: { expectation: "convergence", names: [/validator-2 fell behind/] },
-    dose: { kind: "stall", fromSlot: 20 },
+    misbehaviour: { kind: "stall", fromSlot: 20 },
     nodes: [2],
-    asks: (it) => it.expectConvergence(),
+    extend: (it) => it.expectConvergence(),
   },
   {
     name: "stall-most",
     what: "three of five nodes stall halfway through",
     caught: { expectation: "liveness", names: [/at least \d+ needed/] },
-    dose: { kind: "stall", fromSlot: 30 },
+    misbehaviour: { kind: "stall", fromSlot: 30 },
     nodes: [1, 2, 3],
     drive: "120s",
-    asks: (it) => it.expectConsensusLiveness(),
+    extend: (it) => it.expectConsensusLiveness(),
   },
   {
     name: "equivocate",
     what: "one leader signs two blocks for each of its slots",
     caught: { expectation: "no-contradiction", names: [/validator-2 signed two blocks/] },
-    dose: { kind: "equivocate" },
+    misbehaviour: { kind: "equivocate" },
     nodes: [2],
   },
   {
     name: "equivocate-once",
     what: "one leader signs two blocks for one in ten of its slots",
     caught: { expectation: "no-contradiction", names: [/validator-2 signed two blocks/] },
-    dose: { kind: "equivocate", percent: 10 },
+    misbehaviour: { kind: "equivocate", percent: 10 },
     nodes: [2],
     drive: LONG_DRIVE,
   },
@@ -110,39 +104,39 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     name: "serve-old-tip",
     what: "one node reports its chain as it was 20 slots ago",
     caught: { expectation: "convergence", names: [/validator-3 fell behind/] },
-    dose: { kind: "serve-old-tip", slots: 20, fromSlot: BEGINS },
+    misbehaviour: { kind: "serve-old-tip", slots: 20, fromSlot: BEGINS },
     nodes: [3],
-    asks: (it) => it.expectConvergence(),
+    extend: (it) => it.expectConvergence(),
   },
   {
     name: "serve-recent-tip",
     what: "one node reports its chain as it was one slot ago",
     caught: null,
-    dose: { kind: "serve-old-tip", slots: 1, fromSlot: BEGINS },
+    misbehaviour: { kind: "serve-old-tip", slots: 1, fromSlot: BEGINS },
     nodes: [3],
-    asks: (it) => it.expectConvergence().expectConsensusLiveness(),
+    extend: (it) => it.expectConvergence().expectConsensusLiveness(),
   },
   {
     name: "lie-about-height",
     what: "one node reports a height that is 5 too high",
     caught: { expectation: "no-contradiction", names: [/validator-1 made false statements/] },
-    dose: { kind: "lie-about-height", by: 5, fromSlot: BEGINS },
+    misbehaviour: { kind: "lie-about-height", by: 5, fromSlot: BEGINS },
     nodes: [1],
   },
   {
     name: "lie-by-one",
     what: "one node reports a height that is 1 too low",
     caught: { expectation: "no-contradiction", names: [/validator-1 made false statements/] },
-    dose: { kind: "lie-about-height", by: -1, fromSlot: BEGINS },
+    misbehaviour: { kind: "lie-about-height", by: -1, fromSlot: BEGINS },
     nodes: [1],
   },
   {
     name: "drop-transactions",
     what: "one node accepts transactions and forgets them",
     caught: { expectation: "transaction-inclusion", names: [/validator-2 dropped \d+ of/] },
-    dose: { kind: "drop-transactions" },
+    misbehaviour: { kind: "drop-transactions" },
     nodes: [2],
-    asks: withTransactions,
+    extend: withTransactions,
   },
   {
     name: "drop-all-transactions",
@@ -151,17 +145,17 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
       expectation: "transaction-inclusion",
       names: [/at least 100 % needed/, /transaction [0-9a-f]{64} .* was accepted by/],
     },
-    dose: { kind: "drop-transactions", fromSlot: 20 },
+    misbehaviour: { kind: "drop-transactions", fromSlot: 20 },
     nodes: [0, 1, 2, 3, 4],
-    asks: withTransactions,
+    extend: withTransactions,
   },
   {
     name: "drop-few-transactions",
     what: "one node forgets 1 % of the transactions that it accepts",
     caught: null,
-    dose: { kind: "drop-transactions", percent: 1 },
+    misbehaviour: { kind: "drop-transactions", percent: 1 },
     nodes: [2],
-    asks: withTransactions,
+    extend: withTransactions,
   },
   {
     name: "accept-double-spends",
@@ -170,28 +164,28 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
       expectation: "transaction-inclusion",
       names: [/wrongly accepted by validator-1/, /double-spend\) is in block/],
     },
-    dose: { kind: "accept-double-spends" },
+    misbehaviour: { kind: "accept-double-spends" },
     nodes: [1],
     // Long enough for final blocks with `--profile fast` too: nodes must refuse a spent note only if a final block spent it.
     drive: LONG_DRIVE,
-    asks: withDoubleSpends,
+    extend: withDoubleSpends,
   },
   {
     name: "spend-twice-in-the-chain",
     what: "four of five leaders accept double spends",
     caught: { expectation: "agreement", names: [/differ at or below their LIB/] },
-    dose: { kind: "accept-double-spends" },
+    misbehaviour: { kind: "accept-double-spends" },
     nodes: [1, 2, 3, 4],
     drive: LONG_DRIVE,
-    asks: withDoubleSpends,
+    extend: withDoubleSpends,
   },
   {
     name: "lose-shares",
     what: "one holder loses the shares that it acknowledged",
     caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
-    dose: { kind: "lose-shares" },
+    misbehaviour: { kind: "lose-shares" },
     nodes: [2],
-    asks: withBlobs,
+    extend: withBlobs,
   },
   {
     name: "lose-most-shares",
@@ -200,47 +194,47 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
       expectation: "data-availability",
       names: [/lost or corrupted by (validator-[0-3](, | and )?){4} /, /0 of \d+ read back \(0 %/],
     },
-    dose: { kind: "lose-shares", fromSlot: 20 },
+    misbehaviour: { kind: "lose-shares", fromSlot: 20 },
     nodes: [0, 1, 2, 3],
-    asks: withBlobs,
+    extend: withBlobs,
   },
   {
     name: "corrupt-shares",
     what: "one holder hands out shares with a byte changed",
     caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
-    dose: { kind: "corrupt-shares" },
+    misbehaviour: { kind: "corrupt-shares" },
     nodes: [2],
-    asks: withBlobs,
+    extend: withBlobs,
   },
   {
     name: "corrupt-few-shares",
     what: "one holder changes 5 % of its shares",
     caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
-    dose: { kind: "corrupt-shares", percent: 5 },
+    misbehaviour: { kind: "corrupt-shares", percent: 5 },
     nodes: [2],
-    asks: withBlobs,
+    extend: withBlobs,
   },
   {
     name: "withhold-shares",
     what: "one holder withholds its shares",
     caught: { expectation: "data-availability", names: [/lost or corrupted by validator-2/] },
-    dose: { kind: "withhold-shares" },
+    misbehaviour: { kind: "withhold-shares" },
     nodes: [2],
-    asks: withBlobs,
+    extend: withBlobs,
   },
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",
     caught: null,
     drive: LONG_DRIVE,
-    asks: everything,
+    extend: everything,
   })),
   {
     name: "healthy-under-faults",
     what: "honest nodes under restarts, a wipe and a partition",
     caught: null,
     drive: LONG_DRIVE,
-    asks: (it) =>
+    extend: (it) =>
       everything(it)
         .enableNodeControl()
         .chaosWith((chaos) =>
@@ -252,11 +246,17 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
 ];
 
-export function selftestPlan({ name, dose, nodes = [], drive = DRIVE, asks = (it) => it }: SelftestCase): WrittenPlan {
-  const written = asks(
+export function selftestPlan({
+  name,
+  misbehaviour,
+  nodes = [],
+  drive = DRIVE,
+  extend = (it) => it,
+}: SelftestCase): WrittenPlan {
+  const written = extend(
     scenario(`selftest-${name}`).topologyWith((t) => {
       t.networkFull().validators(VALIDATORS).executors(1);
-      for (const index of nodes) t.nodeConfigPatch(index, { misbehave: { ...dose } as Json });
+      for (const index of nodes) t.nodeConfigPatch(index, { misbehave: { ...misbehaviour } as Json });
       return t;
     }),
   )

@@ -60,7 +60,7 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
     const shortened =
       run.shortenedLogs.length === 0
         ? ""
-        : ` This page has only the newest lines of ${few(run.shortenedLogs)}; nomos-run logs has all.`;
+        : ` This page has only the newest lines of ${few(run.shortenedLogs)}; nomos-run logs shows all of them.`;
     status.textContent =
       (rows.length === 0 ? "No lines match." : `Lines ${first + 1} to ${first + rows.length} of ${lines.length}.`) +
       shortened;

@@ -30,7 +30,7 @@ export function lookUpView(links: Links): View & Pick<Links, "lookUp"> {
       ]),
     );
     if (lives.length > 0 || input.value === "") return;
-    const omitted = ` This page omits the ${run.omittedTransactions} fastest transactions; nomos-run why has them.`;
+    const omitted = ` This page omits the ${run.omittedTransactions} fastest transactions; use nomos-run why to look them up.`;
     found.append(note(`Nothing has this name or id.${run.omittedTransactions > 0 ? omitted : ""}`));
   }
 

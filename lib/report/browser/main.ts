@@ -1,4 +1,4 @@
-/* The script of the report's page. The build bundles it for browsers. */
+/* Entry point of the HTML report's script, which the build bundles for browsers. */
 
 import type { PageData } from "../page/data.ts";
 import { h, type Links, note, section, state, table, type View } from "./dom.ts";

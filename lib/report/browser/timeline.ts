@@ -7,7 +7,7 @@ const HEIGHT = 170;
 /** These greys are readable on both light and dark backgrounds. */
 const AXIS: uPlot.Axis = { stroke: "#7d8590", grid: { stroke: "#8882", width: 1 }, ticks: { show: false } };
 const KEY =
-  "Orange bands are faults in force, and orange lines are faults that didn't start. Grey bands are slots without a block. Click to select a moment, drag to zoom, and double-click to zoom out.";
+  "Orange bands are active faults, and orange lines are faults that didn't start. Grey bands are slots without a block. Click to select a moment, drag to zoom, and double-click to zoom out.";
 
 /** Creates the charts, which share one time axis. @param onSelect called when the reader selects a moment */
 export function timelineView(onSelect: (t: number) => void): View & { select(t: number): void } {

@@ -2,7 +2,7 @@ import type { History } from "../../diagnosis/history.ts";
 import type { Judgement, Margin, Verdict } from "../../model/verdict.ts";
 import type { TxRow } from "./tx-rows.ts";
 
-/** Everything that the report's page shows. Times are in ms on the run's clock. */
+/** Everything that the HTML report shows. Times are in ms on the run's clock. */
 export interface PageData {
   /** One run, or two side by side. */
   readonly runs: readonly RunData[];
@@ -47,6 +47,6 @@ export interface Series {
   readonly percentiles: Readonly<Record<string, number | null>>;
   /** Duration histograms by title. Their `times` are the midpoints of equally wide bins. */
   readonly histograms: Readonly<Record<string, Lines>>;
-  /** Percent of the time in which nodes waited for a processor. */
+  /** Percentage of time that nodes spent waiting for a processor. */
   readonly waits: Lines;
 }

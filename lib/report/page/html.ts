@@ -45,7 +45,7 @@ export function pageHtml(data: PageData): string {
 function pageScript(): string {
   const file = builtFile("report-page.js");
   if (file) return new TextDecoder().decode(file);
-  throw new CodedError("NR-HOST-PAGE", "the script of the report's page has not been built", {
-    hint: "Build it: node build.mjs.",
+  throw new CodedError("NR-HOST-PAGE", "the script for the HTML report has not been built", {
+    hint: "Run node build.mjs to build it.",
   });
 }

@@ -17,7 +17,7 @@ import { rowOf } from "./tx-rows.ts";
 const MOST_TRANSACTIONS = 30_000;
 const MOST_LOG_BYTES = 4_000_000;
 
-/** Collects what the page shows of a run. */
+/** Collects the data for a run's HTML report. */
 export function runData(record: RunRecord, registry: Registry): RunData {
   const { plan, events, report } = record;
   const history = foldHistory(evidenceOf(plan, events, registry));
@@ -56,7 +56,8 @@ function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"]
     "Node kind": plan.nodeKind,
     Profile: plan.profile,
     Build: started?.build,
-    Machine: load && `${load.cores} processors, ${load.busyPercent} % busy; their host took ${load.stolenPercent} %`,
+    Machine:
+      load && `${load.cores} processors, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
   };
   return Object.entries(facts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }
@@ -68,7 +69,7 @@ function worstTransactions(history: History): readonly TxHistory[] {
   return transactions.toSorted((a, b) => slowness(b) - slowness(a)).slice(0, MOST_TRANSACTIONS);
 }
 
-/** Bytes that the page needs for a line besides its text. */
+/** Overhead of each log line in the page, in bytes. */
 const LINE_BYTES = 32;
 
 function logsOf({ folder, events }: RunRecord): Pick<RunData, "logs" | "shortenedLogs"> {

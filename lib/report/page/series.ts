@@ -27,7 +27,7 @@ export function seriesOf(history: History, events: readonly RunEvent[]): Series 
   return {
     transactions: countsUpTo(end, {
       offered: valid.map(({ sentAt }) => sentAt),
-      // A block proves that a node accepted it, even if the answer was lost.
+      // A block proves that a node accepted the transaction, even if the response was lost.
       accepted: valid.map((tx) => tx.acceptances[0]?.t ?? includedAt(tx)),
       included: valid.map(includedAt),
     }),
@@ -42,7 +42,7 @@ export function seriesOf(history: History, events: readonly RunEvent[]): Series 
     },
     percentiles: mapValues(PERCENTILES, (percent) => percentile(latencies, percent)),
     histograms: {
-      "Transactions by their time until inclusion": histogramOf({ transactions: [...latencies] }),
+      "Distribution of inclusion latency": histogramOf({ transactions: [...latencies] }),
       ...benchHistograms(events),
     },
     waits: { times: waits.map(({ t }) => t), values: { waiting: waits.map(({ percent }) => percent) } },
@@ -81,7 +81,7 @@ function percentile(sorted: Float64Array, percent: number): number | null {
 function benchHistograms(events: readonly RunEvent[]): Series["histograms"] {
   const byTitle = Map.groupBy(
     foldBench(events),
-    ({ node, endpoint }) => `Requests to ${endpoint} of ${node} by their time`,
+    ({ node, endpoint }) => `Latency of requests to ${endpoint} on ${node}`,
   );
   return mapValues(Object.fromEntries(byTitle), (phases) =>
     histogramOf(Object.fromEntries(phases.map(({ phase, samplesMs }) => [phase, samplesMs]))),

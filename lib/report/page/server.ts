@@ -17,9 +17,9 @@ const UPDATE_EVERY_MS = 2_000;
 /** Maximum share of this thread's time to spend on updates. The run needs the rest to stay on schedule. */
 const MAX_BUSY_SHARE = 0.02;
 
-/** A server for the page of the current run. */
+/** Serves the live HTML report of the current run. */
 export interface PageServer extends Outlet {
-  /** Contains a token, because other users of this machine can reach the port too. */
+  /** The URL contains a secret token, because other users of this machine can reach the port too. */
   readonly url: string;
   /** Sends viewers the final update. */
   finish(): void;

@@ -2,12 +2,23 @@ import { join } from "node:path";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
+import { documentDifferences } from "../differences.ts";
 import { PAGE_FILE } from "../reporter.ts";
 import { pageHtml } from "./html.ts";
 import { runData } from "./run-data.ts";
 
-/** Writes a run's page into its folder. @throws CodedError NR-HOST-PAGE, NR-HOST-DISK-FULL, NR-HOST-WRITE */
-export async function writePage(record: RunRecord, registry: Registry): Promise<void> {
-  const html = pageHtml({ runs: [runData(record, registry)], differences: [] });
-  await writeFileAtomically(join(record.folder, PAGE_FILE), html);
+/**
+ * Writes the HTML report of one run, or a comparison of two, and resolves with its path.
+ * @param to the file to write; by default it goes into the folder of the last run
+ * @throws CodedError NR-HOST-PAGE, NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export async function writePage(records: readonly RunRecord[], registry: Registry, to?: string): Promise<string> {
+  const [first, second] = records as [RunRecord, RunRecord?];
+  const changes = second ? documentDifferences(first.plan, second.plan) : [];
+  const cell = (value: unknown) => JSON.stringify(value) ?? "-";
+  const differences = changes.map(({ path, before, after }) => [path, cell(before), cell(after)]);
+  const file = to ?? (second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE));
+  const runs = records.map((record) => runData(record, registry));
+  await writeFileAtomically(file, pageHtml({ runs, differences }));
+  return file;
 }

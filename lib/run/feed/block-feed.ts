@@ -24,7 +24,7 @@ export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"
 
 /** Requests need a timeout, because a paused process accepts connections but never answers. */
 const REQUEST_TIMEOUT_MS = 2_000;
-/** Branches are requested once for this many tip polls, which is about once per slot. */
+/** Number of tip polls between two branch requests. This amounts to about one request per slot. */
 const POLLS_PER_BRANCH_REQUEST = 5;
 /** Number of nodes that are asked for their branches when the window closes. */
 const FINAL_BRANCH_NODES = 5;

@@ -1,5 +1,6 @@
 import type { ChainInfo, HeaderId, MessageId, TxHash } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventData } from "../../model/events.ts";
 import type { HeadChange, SeenBlock } from "../../model/feed.ts";
 
@@ -36,7 +37,7 @@ export class BlockTree {
     return block !== undefined && this.#canonical[block.height - this.#root.height] === id;
   }
 
-  /** Returns the ancestor of `id` at `height`; undefined above `id`. */
+  /** Returns the ancestor of `id` at `height`; undefined if `height` is above that block. */
   ancestorAt(id: HeaderId, height: number): HeaderId | undefined {
     let block = this.#blocks.get(id);
     while (block && block.height > height && !this.isCanonical(block.id)) block = this.#blocks.get(block.parent);
@@ -47,8 +48,8 @@ export class BlockTree {
   /** Adds a block whose parent is in the tree. */
   add(block: SeenBlock): void {
     this.#blocks.set(block.id, block);
-    for (const tx of block.txs) push(this.#txs, tx, block);
-    for (const message of block.messages) push(this.#messages, message.id, block);
+    for (const tx of block.txs) getOrMake(this.#txs, tx, () => []).push(block);
+    for (const message of block.messages) getOrMake(this.#messages, message.id, () => []).push(block);
   }
 
   txDepth(tx: TxHash): number | undefined {
@@ -81,12 +82,6 @@ export class BlockTree {
     const block = blocks?.find(({ id }) => this.isCanonical(id));
     return block && this.head().height - block.height;
   }
-}
-
-function push<K>(index: Map<K, SeenBlock[]>, key: K, block: SeenBlock): void {
-  const blocks = index.get(key);
-  if (blocks) blocks.push(block);
-  else index.set(key, [block]);
 }
 
 type Contradiction = Pick<EventData<"node.contradiction">, "about" | "said" | "seen">;

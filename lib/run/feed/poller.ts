@@ -18,7 +18,7 @@ export interface PollerOptions {
 /** Polls the nodes, and records when each one answers, becomes unreachable and recovers. */
 export class NodePoller {
   readonly #options: PollerOptions;
-  /** For each node, the number of the last start after which it answered. */
+  /** For each node, its start count when it last answered. A different count means that it has restarted. */
   readonly #starts = new Map<string, number>();
   readonly #unreachable = new Set<string>();
 
@@ -26,7 +26,7 @@ export class NodePoller {
     this.#options = options;
   }
 
-  /** Polls until the signal aborts. Each node gets a separate loop, so that an unresponsive one delays no other. */
+  /** Polls until the signal aborts. Each node gets a separate loop, so that a hung node can't delay the others. */
   startLoops(signal: AbortSignal): Promise<void>[] {
     const { clock, cluster, intervalMs } = this.#options;
     return cluster.nodes().map(async ({ planned }) => {

@@ -27,7 +27,7 @@ export class Children {
   }
 
   /**
-   * Calls `onStart` before anything else can happen, so that no process exists unrecorded.
+   * Starts a process and calls `onStart` synchronously, so that the process is recorded before any other event.
    * @throws a system error when the program, its folder or its log can't be opened.
    */
   async spawn(spec: SpawnSpec, onStart: (identity: ProcessIdentity) => void): Promise<void> {
@@ -40,8 +40,7 @@ export class Children {
           ...spec.env,
           ...markVariables({ runId, role: spec.role ?? "node", node: spec.name, ...(runner ? { runner } : {}) }),
         },
-        // A separate session keeps the terminal's Ctrl-C, which goes to the foreground process group, from reaching
-        // it.
+        // Use a separate session, so that Ctrl-C in the terminal doesn't reach the child.
         detached: true,
         stdio: ["ignore", log, log],
       });
@@ -87,7 +86,7 @@ function signalGroup(pid: number, signal: ProcessSignal): void {
   try {
     process.kill(-pid, signal);
   } catch (error) {
-    // The group is empty, or belongs to another user now. In that case the final sweep reports it as left.
+    // The group is empty, or belongs to another user now. In the latter case the final sweep reports it as a leftover.
     if (systemCode(error) !== "ESRCH" && systemCode(error) !== "EPERM") throw error;
   }
 }

@@ -10,7 +10,7 @@ import { cutNote, MOST_LOG_BYTES } from "../../model/log-limit.ts";
 /** Polling interval. A node writes at most a few tens of MiB in this time. */
 const POLL_MS = 250;
 
-/** Keeps the logs of nodes within their limit. Nodes write to them directly and never wait for the guardian. */
+/** Enforces the size limit of node logs. Nodes write to them directly and never wait for the guardian. */
 export class LogWatch {
   readonly #names = new Map<string, string>();
   readonly #cut = new Set<string>();
@@ -34,7 +34,7 @@ export class LogWatch {
     }
   }
 
-  /** Cuts every log that has become too long. */
+  /** Truncates every log that has grown too large. */
   async check(): Promise<void> {
     for (const [path, name] of this.#names) {
       try {
@@ -43,13 +43,13 @@ export class LogWatch {
         this.#log(`the log of ${name} is too long: its oldest lines are removed`);
         this.#onFirstCut(name);
       } catch (error) {
-        this.#log(`could not cut ${path}: ${errorText(error)}`);
+        this.#log(`could not truncate ${path}: ${errorText(error)}`);
       }
     }
   }
 }
 
-/** Writes lines with the wall time into the guardian's log. */
+/** Writes timestamped lines to the guardian's log. */
 export type GuardianLog = (line: string) => void;
 
 /**
@@ -86,7 +86,7 @@ export async function cutLog(path: string, mostBytes: number): Promise<boolean> 
   if (seen <= mostBytes * BEGIN_AT) return false;
   const file = await open(path, "r+");
   try {
-    // Without this, writers would wait during the cut until everything is on the disk.
+    // Flush first: otherwise the truncation would block writers until all data is on disk.
     await file.datasync();
     const { size } = await file.stat();
     // File systems remove only whole blocks.

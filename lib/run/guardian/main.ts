@@ -32,13 +32,13 @@ const POLL_MS = 100;
 /** Length of one sleep while the guardian holds a kept run. The value doesn't matter. */
 const STAY_MS = 3_600_000;
 
-/** The parts of its process that the guardian uses. */
+/** The guardian process's arguments, environment, streams and termination signal. */
 export interface GuardianProcess {
   /** `--log FILE`, and `--successor` when the run had a guardian that was killed. */
   readonly args: readonly string[];
   /** The guardian's environment, whose variables identify the run. */
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The pipe that the runner holds. It ends when the runner is gone. */
+  /** The pipe from the runner. It closes when the runner exits. */
   readonly input: Readable;
   readonly output: Writable;
   /** Aborts when the guardian receives SIGTERM. */
@@ -171,7 +171,7 @@ async function waitForExit(identity: ProcessIdentity, over: AbortSignal): Promis
   while (!over.aborted && lookAt(identity)) await pause(systemClock, POLL_MS, over);
 }
 
-/** Removes the nodes that the guardian started, then every other process that has the run's mark. */
+/** Removes the nodes that the guardian started, then every other process that is marked as part of the run. */
 async function removeRun(
   runId: string,
   children: Children,
@@ -202,7 +202,7 @@ function removePath(path: string, log: GuardianLog): void {
 /** Timeout for removing a run's containers, in ms. It is long enough for the Docker Engine to restart. */
 const TIMEOUT_MS = 90_000;
 
-/** Runs a command that removes things other than processes. Its output goes into the guardian's log. */
+/** Runs a cleanup command, such as one that removes containers. Its output goes into the guardian's log. */
 async function runAtEnd({ command, args, env }: AtEnd, log: GuardianLog): Promise<void> {
   const child = spawn(command, args, { env, stdio: ["ignore", "pipe", "pipe"] });
   for (const output of [child.stdout, child.stderr]) {

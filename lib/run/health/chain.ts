@@ -46,7 +46,7 @@ export class ChainHealth implements Health {
     await this.#options.feed.catchUp(signal);
   }
 
-  /** A node is ready when it has the peers of its layout and, if blobs are planned, its data-availability membership. */
+  /** A node is ready once it has all its peers. With blob traffic, it also needs its data-availability membership. */
   async ready({ planned, client }: RunningNode, signal: AbortSignal): Promise<Look<number>> {
     const { plan, isFound } = this.#options;
     const late = new Set(plan.topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
@@ -98,7 +98,7 @@ export class ChainHealth implements Health {
     });
   }
 
-  /** Waits until every node has a tip above the network's present height, or above its own if chains may differ. */
+  /** Waits until every node has a tip above the network's current height, or above its own if chains may differ. */
   async healed(dead: ReadonlySet<string>, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const { cluster, feed, clock } = this.#options;
     const from = feed.head().height;
@@ -121,7 +121,7 @@ export class ChainHealth implements Health {
     });
   }
 
-  /** Nodes have recovered when they have passed the present height, on the same chain as the others. */
+  /** Nodes have recovered once they have passed the current height and are on the same chain as the others. */
   recovery(): Recovery {
     const { feed, plan } = this.#options;
     const { slotMs } = plan.consensus;
@@ -135,7 +135,7 @@ export class ChainHealth implements Health {
         const views = new Map(feed.views().map((view) => [view.node, view]));
         const behind = nodes.flatMap((name) => {
           const view = views.get(name);
-          if (!view) return [`${name} shows no chain`];
+          if (!view) return [`${name} hasn't reported its chain`];
           if (view.height <= this.#least(name, from, own)) return [`${name} is at height ${view.height}`];
           if (this.#diverges || feed.isCanonical(view.tip)) return [];
           return [`${name} is on another branch at height ${view.height}`];

@@ -55,7 +55,7 @@ export async function deployPlan(
  * Boots a network, hands it to the program that drives it, then judges the run since its baseline by the plan's
  * expectations. It neither heals faults nor waits for finality, so that it judges only what the program did.
  * @param over resolves when the program is done
- * @param onOpen called when the network has made its first common block
+ * @param onOpen called once all nodes share a first block
  */
 async function handOver(run: Run, over: Promise<void>, onOpen: (network: Network) => void): Promise<Conducted> {
   const network = await boot(run);

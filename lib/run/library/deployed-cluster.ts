@@ -39,7 +39,7 @@ export interface DeployedCluster extends AsyncDisposable {
   readonly control: NodeControl;
   /** All blocks that any node has shown, and the canonical chain through them. */
   readonly feed: BlockFeed;
-  /** The wallets of the genesis. */
+  /** The wallets that are funded at genesis. */
   readonly wallets: readonly Wallet[];
   /**
    * Returns a wallet's balance, based on the genesis and the transfers made here, including those that are not in the
@@ -64,7 +64,7 @@ export interface DeployedCluster extends AsyncDisposable {
   waitForHeight(height: number, options: Within & { readonly nodes?: readonly string[] }): Promise<void>;
   /**
    * Waits for a condition, which it checks 40 times a second.
-   * @param look returns true if the condition holds, else what it saw, for the error at the deadline
+   * @param look returns true if the condition holds, or else a description of the current state for the timeout error
    * @throws CodedError NR-CORE-DEADLINE
    */
   waitFor(what: string, look: () => true | string | Promise<true | string>, options: Within): Promise<void>;

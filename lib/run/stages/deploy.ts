@@ -68,11 +68,11 @@ interface Reserved {
   readonly deployment: Deployment;
   readonly binding: Binding;
   readonly genesis: Genesis;
-  /** Slot 0 on the run's clock. */
+  /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
 }
 
-/** Makes the genesis, and reserves the nodes' addresses. */
+/** Creates the genesis, and reserves the nodes' addresses. */
 export async function reserve(run: Run): Promise<Reserved> {
   const { clock, folder, nodeKind, plan, recorder, signal, stages } = run;
   if (!nodeKind.keptWallets) await makeWallets(plan, { clock, events: recorder, signal });

@@ -17,7 +17,7 @@ function driveEnded(): CodedError {
 /**
  * Runs all workloads for the planned time, even if they finish early. A workload that rejects ends the drive, because
  * the run can no longer show what it was meant to show.
- * @throws CodedError what a workload rejected with, if it is coded: the machine failed, not the network under test
+ * @throws CodedError a workload's coded error, which means that the environment failed, not the network under test
  */
 export async function drive(run: Run, window: Window): Promise<void> {
   const readLoad = run.machine?.measureLoad();

@@ -4,8 +4,8 @@ import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 
 /**
- * Waits at least `leastMs`, and until every workload has settled what it sent. Then lets expectations collect evidence
- * that needs running nodes, and closes the window.
+ * Waits at least `leastMs`, and until no workload has anything in flight. Then lets expectations collect evidence
+ * from the running nodes, and closes the judged window.
  */
 export async function settle(run: Run, network: Network, window: Window, leastMs: number): Promise<void> {
   const { recorder, signal, stages } = run;
@@ -18,7 +18,7 @@ export async function settle(run: Run, network: Network, window: Window, leastMs
   recorder.emit("window.closed", { slot, height: network.feed.head().height });
 }
 
-/** @param customMs time limit for a custom workload, in ms; others have the whole stage */
+/** @param customMs time limit for a custom workload, in ms; built-in ones may use the whole stage */
 async function settleWorkloads(
   { clock, customs, recorder }: Run,
   { context, workloads }: Window,
@@ -36,7 +36,7 @@ async function settleWorkloads(
       } catch (thrown) {
         signal.throwIfAborted();
         const why = errorText(thrown);
-        // The evidence shows what a built-in workload left open, and expectations can judge that.
+        // A built-in workload's pending items show in the events, so expectations can still judge them.
         if (custom) recorder.emit("workload.unsettled", { workload: name, why });
         else recorder.emit("warning", { text: `workload ${name} did not settle: ${why}` });
       }
@@ -52,7 +52,7 @@ async function collect({ recorder }: Run, { context, expectations }: Window, sig
         await expectation.collect?.(context(name, signal));
       } catch (thrown) {
         signal.throwIfAborted();
-        recorder.emit("warning", { text: `expectation ${name} could not collect: ${errorText(thrown)}` });
+        recorder.emit("warning", { text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}` });
       }
     }),
   );

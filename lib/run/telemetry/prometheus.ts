@@ -27,7 +27,7 @@ const answerSchema = v.union([
   }),
 ]);
 
-/** Returns a client whose queries end with the signal. */
+/** Returns a client whose queries are cancelled when the signal aborts. */
 export function prometheusAt(
   baseUrl: string,
   by: { fetch: typeof fetch; clock: Clock; signal: AbortSignal },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { after, before, describe, it } from "node:test";
 import { ask } from "../../support/ask.ts";
 
-/** Files that users might write. Only `ok` and half of `mixed` could run. */
+/** Files that users might write. Only `ok` and the default plan of `mixed` are valid. */
 const FILES: Readonly<Record<string, string>> = {
   "ok.scenario.ts": `import { scenario } from "nomos-run";
 const base = scenario("ok").topologyWith((t) => t.networkStar().validators(1)).withRunDuration("60s");
@@ -28,7 +28,7 @@ export default scenario("good").topologyWith((t) => t.validators(1)).withRunDura
 };
 
 interface Refusal {
-  /** Describes the mistake; also the title of the test. */
+  /** Describes the mistake. It completes the test's title, "refuses ...". */
   readonly what: string;
   /** The command line, with spaces between its words. */
   readonly line: string;
@@ -48,13 +48,13 @@ const REFUSALS: readonly Refusal[] = [
   The closest match in DIR is ok.scenario.ts.`,
   },
   {
-    what: "a folder",
+    what: "a folder instead of a scenario file",
     line: "run folder",
     says: `error NR-HOST-SCENARIO-FILE: folder is a folder
   It contains no *.scenario.ts file.`,
   },
   {
-    what: "a file without an export",
+    what: "a scenario file without an export",
     line: "empty.scenario.ts",
     says: `error NR-HOST-SCENARIO-EXPORT: empty.scenario.ts has no default export
   It exports nothing. Write: export default scenario("name")...build();`,
@@ -66,7 +66,7 @@ const REFUSALS: readonly Refusal[] = [
   A plan is what scenario(...)...build() returns.`,
   },
   {
-    what: "a scenario that is not built",
+    what: "a scenario that was exported without calling build()",
     line: "unbuilt.scenario.ts",
     says: `error NR-HOST-SCENARIO-EXPORT: the default export of unbuilt.scenario.ts is a scenario that isn't built, not a plan
   End it with .build().`,
@@ -101,7 +101,7 @@ const REFUSALS: readonly Refusal[] = [
   Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
-    what: "a file that throws",
+    what: "a scenario file that throws while loading",
     line: "throws.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw TypeError: out of luck
   at DIR/throws.scenario.ts:2
@@ -148,7 +148,7 @@ const REFUSALS: readonly Refusal[] = [
   Usage: nomos-run run <...files>`,
   },
   {
-    what: "two files for plan",
+    what: "two scenario files for the plan command",
     line: "plan ok.scenario.ts five.scenario.ts",
     says: `error NR-CLI-ARGUMENT: \`nomos-run plan\` doesn't take "five.scenario.ts"
   Usage: nomos-run plan <file>`,
@@ -172,7 +172,7 @@ const REFUSALS: readonly Refusal[] = [
   Write a number with its unit: 90s, 1500ms, 2m, 1h.`,
   },
   {
-    what: "a flag where a value should be",
+    what: "a flag followed by another flag instead of its value",
     line: "ok.scenario.ts --duration --keep",
     says: `error NR-CLI-OPTION: --duration needs a value
   Write --duration <time>, or --duration=--keep if the value begins with a dash.`,
@@ -343,7 +343,7 @@ const REFUSALS: readonly Refusal[] = [
   Write --set path=value; plan --json shows the paths.`,
   },
   {
-    what: "--set of an unknown field",
+    what: "--set with an unknown field",
     line: "ok.scenario.ts --set walets.count=5",
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --set walets.count=5  NR-PLAN-SET-PATH
@@ -351,7 +351,7 @@ const REFUSALS: readonly Refusal[] = [
     Did you mean wallets.count? plan --json shows all fields.`,
   },
   {
-    what: "--set of a word instead of a number",
+    what: "--set with a word instead of a number",
     line: "ok.scenario.ts --set wallets.count=many",
     says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
   --set wallets.count=many  NR-PLAN-SET-VALUE
@@ -371,7 +371,7 @@ const REFUSALS: readonly Refusal[] = [
   In nomos-run, that backend is called local.`,
   },
   {
-    what: "an unknown case of the selftest",
+    what: "an unknown selftest case",
     line: "selftest equivocate stal",
     says: `error NR-CLI-VALUE: there is no case "stal"
   The closest match is stall. selftest --list shows all cases.`,
@@ -389,13 +389,13 @@ const REFUSALS: readonly Refusal[] = [
   It must be default or fast.`,
   },
   {
-    what: "the logs of a run that doesn't exist",
+    what: "to show the logs of a run that doesn't exist",
     line: "logs latest",
     says: `error NR-CLI-RUN-UNKNOWN: there is no latest run
   Nothing has run in DIR/.nomos-run yet; use --out to look in a different folder.`,
   },
   {
-    what: "cleaning up a run that has no processes",
+    what: "to clean up a run that has no processes",
     line: "clean no-such-run-at-all",
     says: "error NR-CLI-RUN-UNKNOWN: no process, container or pod belongs to run no-such-run-at-all",
   },
@@ -410,7 +410,7 @@ const REFUSALS: readonly Refusal[] = [
     It must be a number of seconds above 0, down to milliseconds, such as 2 or 0.25; unset it for the default.`,
   },
   {
-    what: "a coefficient above 1",
+    what: "an active slot coefficient above 1",
     line: "ok.scenario.ts",
     env: { CONSENSUS_ACTIVE_SLOT_COEFF: "1.5" },
     says: `error NR-PLAN-REFUSED: the environment was refused: 1 problem
@@ -468,22 +468,22 @@ const REFUSALS: readonly Refusal[] = [
   Give --run RUN for a network left up on this machine, or --node NAME=http://HOST:PORT for each node.`,
   },
   {
-    what: "an invalid address",
+    what: "an invalid node address for attach",
     line: "attach ok.scenario.ts --node validator-0=nowhere",
-    says: `error NR-CLI-VALUE: the address of validator-0 can't be read
+    says: `error NR-CLI-VALUE: the address of validator-0 is not a URL
   Write --node validator-0=http://HOST:PORT.`,
   },
   {
     what: "an address of a node that the plan doesn't have",
     line: "attach ok.scenario.ts --node validator-1=http://127.0.0.1:1",
-    says: `error NR-ATTACH-NETWORK: the plan has no node validator-1
-  The closest match is validator-0. It has validator-0.`,
+    says: `error NR-ATTACH-NETWORK: the plan has no node named validator-1
+  The closest match is validator-0. Its nodes are validator-0.`,
   },
   {
     what: "attach with both --run and --seed",
     line: "attach ok.scenario.ts --run latest --seed x",
     says: `error NR-CLI-OPTION: --seed and --run can't be used together
-  The run that deployed the network has already set it. Leave it out.`,
+  The run that deployed the network determines this setting. Omit the flag.`,
   },
   {
     what: "the task command without a task name",
@@ -568,7 +568,7 @@ const REFUSALS: readonly Refusal[] = [
   },
 ];
 
-describe("refuses invalid input before it starts anything", () => {
+describe("invalid input is refused before anything starts", () => {
   let folder = "";
   before(() => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-refusals-")));
@@ -579,7 +579,7 @@ describe("refuses invalid input before it starts anything", () => {
   after(() => rmSync(folder, { recursive: true }));
 
   for (const { what, line, env, says, code: status = 64 } of REFUSALS) {
-    it(what, async () => {
+    it(`refuses ${what}`, async () => {
       const { code, stdout, stderr } = await ask(line.split(" "), {
         cwd: folder,
         env: { ...env, HOME: join(folder, "home") },

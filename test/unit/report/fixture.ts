@@ -58,7 +58,7 @@ export const story: readonly RunEvent[] = [
   event(6_000, "error", { code: "NR-RUN-STAGE", message: "stage heal failed", hint: "Look.", stage: "heal" }),
 ];
 
-/** The report that belongs to those events. */
+/** The run.json of the sample run. */
 export const report: RunReport = {
   v: 1,
   runId: "run-1",
@@ -112,7 +112,7 @@ export const report: RunReport = {
   events: { count: 1, sha256: "00" },
 };
 
-/** Creates a screen that keeps what is written to it. */
+/** Creates a screen that captures its output. */
 export function paper(options: { columns?: number; color?: boolean } = {}): Screen & { text(): string } {
   let text = "";
   return {

@@ -19,7 +19,7 @@ function told(run: RunReport, site?: string): { readonly commands: string; reado
   return said;
 }
 
-test("annotates every error, and points to the source line of each expectation that didn't pass", () => {
+test("GitHub annotations cover every error, and point to the source line of each failed expectation", () => {
   const { commands } = told(report, "scenarios/chaos.scenario.ts:12");
   assert.equal(
     commands,
@@ -29,7 +29,7 @@ test("annotates every error, and points to the source line of each expectation t
   );
 });
 
-test("turns an inconclusive expectation into a warning, with special characters escaped", () => {
+test("an inconclusive expectation becomes a GitHub warning, with special characters escaped", () => {
   const [expectation] = report.expectations;
   assert.ok(expectation);
   const undecided = {
@@ -42,14 +42,14 @@ test("turns an inconclusive expectation into a warning, with special characters 
   assert.equal(commands, "::warning title=conformance%3A a%2Cb inconclusive::50 %25%0D%0A::error::x%0A::error::y\n");
 });
 
-test("annotates an interrupted run, but not one that passed", () => {
+test("an interrupted run gets a GitHub annotation, but a passing run doesn't", () => {
   const passed = { ...report, verdict: "passed" as const, errors: [], expectations: report.expectations.slice(0, 1) };
   assert.equal(told(passed).commands, "");
   const interrupted = { ...passed, verdict: "interrupted" as const, why: "by SIGINT" };
   assert.equal(told(interrupted).commands, "::error title=conformance%3A interrupted::by SIGINT\n");
 });
 
-test("writes one table into the step's summary, whatever its cells contain", () => {
+test("special characters in cells don't break the table in the GitHub step summary", () => {
   const [expectation] = report.expectations;
   assert.ok(expectation);
   const { summary } = told({

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
-import { createJunitCollector, junitDocument } from "../../../lib/report/junit.ts";
+import { createJunitReporter, junitDocument } from "../../../lib/report/junit.ts";
 import { report } from "./fixture.ts";
 
 const parser = new XMLParser({
@@ -10,7 +10,7 @@ const parser = new XMLParser({
   isArray: (name) => name === "testcase",
 });
 
-test("writes a suite per run, a case per expectation, and an extra case for an error", () => {
+test("JUnit XML has a suite per run, a case per expectation, and an extra case for an error", () => {
   const document = junitDocument([report]);
   assert.equal(XMLValidator.validate(document), true);
   const { testsuites } = parser.parse(document);
@@ -36,7 +36,7 @@ test("writes a suite per run, a case per expectation, and an extra case for an e
   );
 });
 
-test("reports inconclusive and interrupted runs as errors", () => {
+test("JUnit XML reports inconclusive and interrupted runs as errors", () => {
   const [expectation] = report.expectations;
   assert.ok(expectation);
   const undecided = {
@@ -52,7 +52,7 @@ test("reports inconclusive and interrupted runs as errors", () => {
   assert.deepEqual(testsuites.testsuite[1].testcase[0].error, { type: "interrupted", message: "by SIGINT" });
 });
 
-test("escapes any text, and keeps every character that XML can hold", () => {
+test("JUnit XML escapes arbitrary text, and preserves every character that XML allows", () => {
   const nasty = `<b a="1">'&amp;' ]]> tab\t line\n carriage\r nul\u0000 bell\u0007 half\ud800 whole\u{1f600}`;
   const [expectation] = report.expectations;
   assert.ok(expectation);
@@ -79,10 +79,10 @@ test("escapes any text, and keeps every character that XML can hold", () => {
   assert.equal(failure["#text"], kept);
 });
 
-test("rewrites the document after each run, with all runs so far", () => {
+test("the JUnit file is rewritten after each run, with all runs so far", () => {
   const documents: string[] = [];
-  const collector = createJunitCollector((document) => documents.push(document));
-  for (const name of ["one", "two"]) collector.reporter().end({ ...report, name });
+  const reporter = createJunitReporter((document) => documents.push(document));
+  for (const name of ["one", "two"]) reporter.end({ ...report, name });
   assert.deepEqual(documents, [
     junitDocument([{ ...report, name: "one" }]),
     junitDocument([
@@ -110,7 +110,7 @@ const ELEMENTS: Readonly<Record<string, readonly [readonly string[], readonly st
 
 type Node = { readonly ":@"?: Readonly<Record<string, string>> } & Readonly<Record<string, readonly Node[]>>;
 
-/** Returns what the schema forbids in an element and its descendants. */
+/** Returns the schema violations in an element and its descendants. */
 function faultsOf(node: Node): readonly string[] {
   const name = Object.keys(node).find((key) => key !== ":@") ?? "";
   if (name === "#text") return [];

@@ -15,7 +15,7 @@ import { taskProgressInLines } from "../../../lib/report/task-progress.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
-/** Texts that try to break out of a line, control a terminal or send commands to a build server. */
+/** Strings that try to break out of a line, control a terminal or send commands to a build server. */
 const NASTY = [
   "a\u001b[31mred\n::error::forged",
   "a\r::error::forged",
@@ -59,7 +59,7 @@ function saying(text: string): RunReport {
   return { ...report, name: text, why: text, expectations: [own], errors } as RunReport;
 }
 
-test("texts from scenarios and nodes never become separate lines or commands in a report", () => {
+test("text from scenarios and nodes can't inject lines or CI commands into a report", () => {
   for (const text of NASTY) {
     const run = saying(text);
     for (const name of ["plain", "json"] as const) {
@@ -109,7 +109,7 @@ test("a GitHub annotation keeps the full text but neutralises any workflow comma
   }
 });
 
-test("shows a text in one line with visible control characters, but keeps it unchanged in JSON and XML", () => {
+test("control characters are escaped for the terminal, but survive a round trip through JSON and XML", () => {
   assert.equal(printable("a\u001b[31mred\n  ::error::forged"), "a\\x1b[31mred ::error::forged");
   assert.equal(printable("\u202eabc\ud800"), "\\u202eabc\\ud800");
   assert.equal(

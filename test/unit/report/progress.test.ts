@@ -23,21 +23,21 @@ function block(id: string, height: number, blob: string | null = null) {
   return event(2, "block.seen", seen as never);
 }
 
-test("counts a transaction once, however many nodes it is offered to", () => {
+test("the progress display counts a transaction once, however many nodes it is offered to", () => {
   const refused = event(1, "tx.refused", { tx: TX, node: "validator-0", reason: "it is down", final: false });
   const accepted = event(1, "tx.accepted", { tx: TX, node: "validator-1" });
   const { transactions } = standing([submitted("validator-0"), refused, submitted("validator-1"), accepted]);
   assert.deepEqual(transactions, { sent: 1, accepted: 1, included: 0, refused: 0 });
 });
 
-test("counts a transaction once if a reorganisation drops it and it is sent again", () => {
+test("the progress display counts a transaction once if a reorganisation drops it and it is sent again", () => {
   const accepted = (node: string) => event(1, "tx.accepted", { tx: TX, node });
   const sent = [submitted("validator-0"), accepted("validator-0"), block("one", 5)];
   const { transactions } = standing([...sent, submitted("validator-1"), accepted("validator-1"), block("other", 6)]);
   assert.deepEqual(transactions, { sent: 1, accepted: 1, included: 1, refused: 0 });
 });
 
-test("still counts transactions that are final", () => {
+test("the progress display keeps counting transactions after they are finalised", () => {
   const view = { node: "validator-0", tip: "t", height: 20, slot: 20, lib: "l", libHeight: 10 };
   const accepted = event(1, "tx.accepted", { tx: TX, node: "validator-0" });
   const { transactions } = standing([
@@ -49,7 +49,7 @@ test("still counts transactions that are final", () => {
   assert.deepEqual(transactions, { sent: 1, accepted: 1, included: 1, refused: 0 });
 });
 
-test("counts a blob once if it is offered again and is in two branches", () => {
+test("the progress display counts a blob once if it is resubmitted and appears on two branches", () => {
   const start = { workload: "data-availability", n: 3, channel: "c" };
   const offered = (node: string) => event(1, "blob.submitted", { ...start, node, intended: 1 });
   const dispersed = (node: string) =>

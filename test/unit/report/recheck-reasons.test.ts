@@ -15,7 +15,7 @@ function judged(build: string, verdict: Verdict, ...expectations: Judged["expect
 
 const GIVEN = { sets: [], isSettable: (_: unknown, limit: string) => limit === "most" };
 
-test("names a limit that an earlier version did not have, and the setting that replaces it", () => {
+test("a recheck names a limit that is new since the run, and the --set that overrides it", () => {
   const then = judged("0.1.0 (a)", "passed", judgement("coverage", "passed", "4 of 5 skipped", { old: 3 }));
   const now = judged(
     "0.2.0 (b)",
@@ -33,7 +33,7 @@ test("names a limit that an earlier version did not have, and the setting that r
   ]);
 });
 
-test("quotes both versions' summaries when a rule has changed", () => {
+test("a recheck quotes both versions' summaries when a rule has changed", () => {
   const same = judgement("agreement", "passed", "all agree");
   const then = judged("0.1.0 (a)", "failed", same, judgement("liveness", "failed", "90 blocks", { least: 99 }));
   const now = judged(
@@ -54,7 +54,7 @@ test("quotes both versions' summaries when a rule has changed", () => {
   );
 });
 
-test("attributes a changed outcome to the limit given with --set", () => {
+test("a recheck attributes a changed outcome to the limit given with --set", () => {
   const then = judged("0.1.0 (a)", "passed", judgement("one", "passed", "5", { most: 9 }));
   const now = judged("0.1.0 (a)", "failed", judgement("one", "failed", "5 is too much", { most: 4 }));
   const sets = [{ expectation: "one", written: "--set expectations.one.most=4" }];
@@ -65,7 +65,7 @@ test("attributes a changed outcome to the limit given with --set", () => {
   );
 });
 
-test("explains added and removed expectations, and a verdict that changed although no outcome did", () => {
+test("a recheck explains added and removed expectations, and a new verdict with unchanged outcomes", () => {
   const one = judgement("one", "passed", "well");
   const run = recheckReasons(judged("a", "passed", one), judged("b", "inconclusive", one), GIVEN);
   assert.deepEqual(run, [

@@ -10,7 +10,11 @@ import { event, header, paper, report, story } from "./fixture.ts";
 const ESCAPE = "\u001b";
 
 /** Replays the events to a reporter with their original timing, waits, and then ends with the report. */
-async function tell(name: "tty" | "plain" | "json", screen: ReturnType<typeof paper>, silenceMs = 0): Promise<string> {
+async function replayTo(
+  name: "tty" | "plain" | "json",
+  screen: ReturnType<typeof paper>,
+  silenceMs = 0,
+): Promise<string> {
   const clock = new VirtualClock();
   const reporter = createReporter(name, header, screen, clock);
   for (const event of story) {
@@ -22,9 +26,9 @@ async function tell(name: "tty" | "plain" | "json", screen: ReturnType<typeof pa
   return screen.text();
 }
 
-test("plain: prints a line for each notable event, then the verdict", async () => {
+test("the plain reporter prints a line for each notable event, then the verdict", async () => {
   assert.equal(
-    await tell("plain", paper()),
+    await replayTo("plain", paper()),
     `[   0.000s] run run-1, seed s33d
 [   0.013s] reserve: done after 13ms
 [   1.500s] the judged window opens at slot 2, height 1
@@ -62,24 +66,24 @@ FAILED  conformance, 90s
   );
 });
 
-test("plain: prints a status line every ten seconds, even without events", async () => {
-  const text = await tell("plain", paper(), 25_000);
-  const standing = text.split("\n").filter((line) => line.includes("s] drive: "));
-  assert.deepEqual(standing, [
+test("the plain reporter prints a status line every ten seconds, even without events", async () => {
+  const text = await replayTo("plain", paper(), 25_000);
+  const statusLines = text.split("\n").filter((line) => line.includes("s] drive: "));
+  assert.deepEqual(statusLines, [
     "[  10.000s] drive: 2 of 3 nodes up; height 2, LIB 0, slot 35; transactions 1 sent, 1 accepted, 1 in blocks, 0 refused; faults 1 of 1 started, 1 took effect, 1 healed",
     "[  20.000s] drive: 2 of 3 nodes up; height 2, LIB 0, slot 75; transactions 1 sent, 1 accepted, 1 in blocks, 0 refused; faults 1 of 1 started, 1 took effect, 1 healed",
     "[  30.000s] drive: 2 of 3 nodes up; height 2, LIB 0, slot 115; transactions 1 sent, 1 accepted, 1 in blocks, 0 refused; faults 1 of 1 started, 1 took effect, 1 healed",
   ]);
 });
 
-test("json: prints one object per line, with the result last", async () => {
-  const lines = (await tell("json", paper())).trimEnd().split("\n");
+test("the JSON reporter prints one object per line, with the result last", async () => {
+  const lines = (await replayTo("json", paper())).trimEnd().split("\n");
   const parsed = lines.map((line) => JSON.parse(line) as { type: string });
   assert.deepEqual(parsed.slice(0, -1), story);
   assert.deepEqual(parsed.at(-1), { type: "result", ...report });
 });
 
-test("tty: redraws at least every two seconds within the terminal's width", async () => {
+test("the tty reporter redraws at least every two seconds and stays within the terminal's width", async () => {
   const screen = paper({ columns: 50 });
   const clock = new VirtualClock();
   const reporter = createReporter("tty", header, screen, clock);
@@ -104,14 +108,14 @@ test("tty: redraws at least every two seconds within the terminal's width", asyn
   assert.match(end, /FAILED {2}conformance/);
 });
 
-test("uses colours only when they are enabled", async () => {
+test("reporters use colours only when they are enabled", async () => {
   const isStyled = (text: string) => /\[\d+m/.test(text.replaceAll(ESCAPE, ""));
-  assert.ok(!isStyled(await tell("tty", paper({ color: false }))));
-  assert.ok(!isStyled(await tell("plain", paper({ color: false }))));
-  assert.ok(isStyled(await tell("tty", paper({ color: true }))));
+  assert.ok(!isStyled(await replayTo("tty", paper({ color: false }))));
+  assert.ok(!isStyled(await replayTo("plain", paper({ color: false }))));
+  assert.ok(isStyled(await replayTo("tty", paper({ color: true }))));
 });
 
-test("renders an error with its code, place and hint, and its stack only with --debug", () => {
+test("renders an error with its code, location and hint, and its stack only with --debug", () => {
   const cause = new Error("the cause");
   const error = new CodedError("NR-CORE-DURATION", "it is no duration", { at: "x.ts:3", hint: "Write 5s.", cause });
   assert.equal(
@@ -127,7 +131,7 @@ test("renders an error with its code, place and hint, and its stack only with --
   );
 });
 
-test("escapes texts from scenarios, and quotes the seed for a shell", async () => {
+test("reporters escape text from scenarios, and shell-quote the seed", async () => {
   const screen = paper();
   const reporter = createReporter("plain", header, screen, new VirtualClock());
   const wild = `${ESCAPE}[2J it's $(odd)`;

@@ -16,7 +16,7 @@ async function receiver(t: TestContext) {
   return { events, url: urlOf("validator-1"), teardown };
 }
 
-test("records the counters, gauges and histograms that the OpenTelemetry SDK pushes", async (t) => {
+test("the metrics receiver records the counters, gauges and histograms that the OpenTelemetry SDK pushes", async (t) => {
   const { events, url } = await receiver(t);
   const provider = new MeterProvider({
     readers: [new PeriodicExportingMetricReader({ exporter: new OTLPMetricExporter({ url }) })],
@@ -44,7 +44,7 @@ test("records the counters, gauges and histograms that the OpenTelemetry SDK pus
   ]);
 });
 
-test("rejects invalid OTLP and pushes from other runs, and closes on teardown", async (t) => {
+test("the metrics receiver rejects invalid OTLP and pushes from other runs, and closes on teardown", async (t) => {
   const { events, url, teardown } = await receiver(t);
   const post = async (to: string | URL, body: string) => (await fetch(to, { method: "POST", body })).status;
   assert.equal(await post(url, "not protobuf"), 400);

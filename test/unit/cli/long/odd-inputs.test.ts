@@ -16,13 +16,13 @@ function processesOf(mark: string): string[] {
       try {
         return readFileSync(`/proc/${pid}/environ`, "latin1").includes(mark);
       } catch {
-        // It has ended since the listing, or belongs to another user.
+        // The process has exited since the listing, or belongs to another user.
         return false;
       }
     });
 }
 
-describe("refuses odd input with the expected message, and starts nothing", () => {
+describe("unusual input is refused with a clear message, and nothing starts", () => {
   let folder = "";
   before(() => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-odd-")));
@@ -35,7 +35,7 @@ describe("refuses odd input with the expected message, and starts nothing", () =
   });
 
   for (const { what, line, env, says, code: status = 64 } of [...SCENARIO_ROWS, ...LINE_ROWS]) {
-    it(what, async () => {
+    it(`refuses ${what}`, async () => {
       const { code, stdout, stderr } = await ask(line.split(" "), {
         cwd: folder,
         env: { ...env, HOME: join(folder, "home") },

@@ -13,23 +13,23 @@ function onFullDisk(t: TestContext, args: readonly string[]) {
   return { cwd, status, stderr };
 }
 
-const TOLD =
+const DISK_FULL =
   /error NR-HOST-DISK-FULL: the disk is full: standard output can't be written \(ENOSPC\)\n {2}Free some space, or choose another path\.\n$/;
 
 describe("standard output on a full disk", {
   skip: !existsSync("/dev/full") && "has no /dev/full",
 }, () => {
   for (const args of [["list"], ["plan", scenario("smoke")], ["--help"]]) {
-    it(`makes ${args[0]} fail with NR-HOST-DISK-FULL`, (t) => {
+    it(`${args[0]} fails with NR-HOST-DISK-FULL if its output is on a full disk`, (t) => {
       const { status, stderr } = onFullDisk(t, args);
-      assert.match(stderr, TOLD);
+      assert.match(stderr, DISK_FULL);
       assert.equal(status, 3);
     });
   }
 
-  it("doesn't stop a run", (t) => {
+  it("a run finishes even if its output is on a full disk", (t) => {
     const { cwd, status, stderr } = onFullDisk(t, ["run", scenario("smoke"), "--deployer", "sim"]);
-    assert.match(stderr, TOLD);
+    assert.match(stderr, DISK_FULL);
     assert.equal(status, 3);
     assert.equal(readReport(latestRun(cwd)).verdict, "passed");
   });

@@ -6,7 +6,7 @@ import { nomosRun } from "../../../support/program.ts";
 describe("help and version", { concurrency: 4 }, () => {
   const cwd = tmpdir();
 
-  it("prints the version", async (t) => {
+  it("--version prints the version and the build", async (t) => {
     const { code, stdout, stderr } = await nomosRun(t, ["--version"], { cwd });
     assert.deepEqual([code, stderr], [0, ""]);
     // The commit, with a plus if there are uncommitted changes, and the digest of the sources.
@@ -38,7 +38,7 @@ describe("help and version", { concurrency: 4 }, () => {
     "task",
     "doctor",
   ]) {
-    it(`explains ${command} with examples`, async (t) => {
+    it(`the help for ${command} includes examples`, async (t) => {
       const { code, stdout } = await nomosRun(t, [command, "--help"], { cwd });
       assert.equal(code, 0);
       assert.match(stdout, new RegExp(`Examples:\n {2}nomos-run ${command === "run" ? "" : command}`));

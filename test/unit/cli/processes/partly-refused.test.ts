@@ -17,14 +17,14 @@ export default scenario("good").topologyWith((t) => t.validators(1)).withRunDura
   return cwd;
 }
 
-describe("a plan that is refused", { concurrency: 2 }, () => {
-  it("doesn't affect other plans in its file", async (t) => {
+describe("a file with one valid and one invalid plan", { concurrency: 2 }, () => {
+  it("a refused plan doesn't affect the other plans in its file", async (t) => {
     const { code, stdout, stderr } = await nomosRun(t, ["plan", "mixed.scenario.ts"], { cwd: mixed(t) });
     assert.deepEqual([code, stderr], [0, ""]);
     assert.match(stdout, /^good on local/);
   });
 
-  it("is reported by check", async (t) => {
+  it("the check command reports a refused plan", async (t) => {
     const { stderr } = await nomosRun(t, ["check", "mixed.scenario.ts"], { cwd: mixed(t) });
     assert.match(stderr, /NR-PLAN-REFUSED: the plan "bad" was refused|NR-HOST-COMPILER|NR-CLI-TYPES/);
   });

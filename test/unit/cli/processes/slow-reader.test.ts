@@ -39,14 +39,14 @@ function assertWhole(text: string): void {
 
 const PLAN = ["plan", "long.scenario.ts", "--json"];
 
-test("a slow reader gets all output", async (t) => {
+test("no output is lost when it is piped to a slow reader", async (t) => {
   const child = startIn(t, LONG, [EXECUTABLE, ...PLAN]);
   const ended = once(child, "close");
   assertWhole(await readSlowly(child));
   assert.equal((await ended)[0], 0);
 });
 
-/** Makes writes to its standard output fail while the pipe is full, until the process that started it has ended. */
+/** A helper program that keeps the shared output pipe in non-blocking mode until its parent exits. */
 const UNBLOCK = `process.stdout.write("\\n");
 const parent = process.ppid;
 setInterval(() => process.ppid === parent || process.exit(), 20);`;
@@ -60,7 +60,7 @@ test("a slow reader gets all output even if another program has made the pipe no
   assert.equal((await ended)[0], 0);
 });
 
-test("a slow reader gets what a scenario prints before the plan", async (t) => {
+test("a slow reader receives a scenario's own output before the plan", async (t) => {
   const child = startIn(t, `console.log(" ".repeat(${MUCH}));\n${LONG}`, [EXECUTABLE, ...PLAN]);
   const text = await readSlowly(child);
   assert.equal(text.indexOf("{"), MUCH + 1);

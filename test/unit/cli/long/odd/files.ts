@@ -1,4 +1,4 @@
-/** Faulty scenario files; only `ok` could run. */
+/** Scenario files with deliberate mistakes. Only `ok` is valid. */
 export const ODD_FILES: Readonly<Record<string, string>> = {
   "array.scenario.ts":
     'import { scenario } from "nomos-run";\nexport default [scenario("a").topologyWith((t) => t.validators(2)).build()];\n',

@@ -3,7 +3,7 @@ import type { OddInput } from "./odd-input.ts";
 /** Command lines and variables that are refused, with their messages. */
 export const LINE_ROWS: readonly OddInput[] = [
   {
-    what: "two dashes without a file",
+    what: "a bare -- without a scenario file",
     line: "--",
     says: `error NR-CLI-ARGUMENT: <...files> is missing
   Usage: nomos-run run <...files>`,
@@ -65,7 +65,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Write --set path=value; plan --json shows the paths.`,
   },
   {
-    what: "--set of an object's prototype",
+    what: "--set on __proto__",
     line: "ok.scenario.ts --set __proto__.x=1",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --set __proto__.x=1  NR-PLAN-SET-PATH
@@ -73,7 +73,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     plan --json shows all fields.`,
   },
   {
-    what: "--set of an object's constructor",
+    what: "--set on an object's constructor",
     line: "ok.scenario.ts --set constructor=1",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --set constructor=1  NR-PLAN-SET-PATH
@@ -81,7 +81,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     plan --json shows all fields.`,
   },
   {
-    what: "--set of NaN",
+    what: "--set with the value NaN",
     line: "ok.scenario.ts --set durationMs=NaN",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   --set durationMs=NaN  NR-PLAN-SET-VALUE
@@ -170,7 +170,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Usage: nomos-run diff <run> <run>`,
   },
   {
-    what: "list with an argument",
+    what: "an argument to the list command",
     line: "list extra",
     says: `error NR-CLI-ARGUMENT: \`nomos-run list\` doesn't take "extra"
   Usage: nomos-run list`,
@@ -188,7 +188,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Usage: nomos-run explain [code]`,
   },
   {
-    what: "env with an argument",
+    what: "an argument to the env command",
     line: "env extra",
     says: `error NR-CLI-ARGUMENT: \`nomos-run env\` doesn't take "extra"
   Usage: nomos-run env`,
@@ -212,7 +212,7 @@ export const LINE_ROWS: readonly OddInput[] = [
   Write --set path=value; plan --json shows the paths.`,
   },
   {
-    what: "logs of two nodes",
+    what: "two node names for the logs command",
     line: "logs latest validator-0 extra",
     says: `error NR-CLI-ARGUMENT: \`nomos-run logs\` doesn't take "extra"
   Usage: nomos-run logs <run> [node]`,

@@ -3,13 +3,13 @@ import type { OddInput } from "./odd-input.ts";
 /** Scenario files that are refused, with their messages. */
 export const SCENARIO_ROWS: readonly OddInput[] = [
   {
-    what: "a list of plans",
+    what: "an exported array of plans",
     line: "array.scenario.ts",
     says: `error NR-HOST-SCENARIO-EXPORT: the default export of array.scenario.ts is an array, not a plan
   A plan is what scenario(...)...build() returns.`,
   },
   {
-    what: "an async closure",
+    what: "an async builder callback",
     line: "async.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/async.scenario.ts:3  NR-PLAN-VALUE
@@ -47,7 +47,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   The error comes from the file's own code, which runs when it is loaded.`,
   },
   {
-    what: "options that contain themselves",
+    what: "options with a circular reference",
     line: "circular-options.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 1 problem
   DIR/circular-options.scenario.ts:6  NR-PLAN-JSON
@@ -69,7 +69,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     An expectation has a name and judge(evidence).`,
   },
   {
-    what: "a closure that throws",
+    what: "a builder callback that throws",
     line: "closure-throws.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw Error: inside
   at DIR/closure-throws.scenario.ts:4
@@ -164,7 +164,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   Fix the file; an editor with TypeScript support will highlight the error.`,
   },
   {
-    what: "unknown nodes and states",
+    what: "references to unknown nodes and node states",
     line: "log-node.scenario.ts",
     says: `error NR-PLAN-REFUSED: the plan "odd" was refused: 3 problems
   DIR/log-node.scenario.ts:5  NR-PLAN-COUNT
@@ -186,7 +186,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     A name has 1 to 63 letters, digits, dashes and underscores, and starts with a letter or digit.`,
   },
   {
-    what: "an unknown method",
+    what: "a call of an unknown builder method",
     line: "method.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw TypeError: scenario(...).topologyWith(...).walets is not a function
   at DIR/method.scenario.ts:4
@@ -210,7 +210,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     Write a list such as ["readMs", "failures"].`,
   },
   {
-    what: "a missing package",
+    what: "an import of a package that isn't installed",
     line: "missing-package.scenario.ts",
     says: `error NR-HOST-SCENARIO-IMPORT: there is no module "lodash"
   at DIR/missing-package.scenario.ts:1
@@ -326,7 +326,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
   The error comes from the file's own code, which runs when it is loaded.`,
   },
   {
-    what: "a file that rejects at the top level",
+    what: "a file whose top-level await rejects",
     line: "rejects.scenario.ts",
     says: `error NR-HOST-SCENARIO-THREW: the scenario file threw Error: too late
   at DIR/rejects.scenario.ts:1
