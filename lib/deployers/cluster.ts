@@ -129,7 +129,7 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
   };
 }
 
-/** @param process null if the node isn't running */
+/** Converts the state of a node's process, which is null if it isn't running, to an observation. */
 export function observationOf(process: Omit<ProcessObservation, "alive"> | null): ProcessObservation {
   return { alive: process !== null, paused: process?.paused ?? false, identity: process?.identity ?? null };
 }

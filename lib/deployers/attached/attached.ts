@@ -10,7 +10,7 @@ import { type FoundNode, findChainStart, findRoot, unspentOf } from "./found-cha
 
 export const ATTACHED = "attached";
 
-/** The network to attach to, and what the run may do to it. */
+/** Identifies the network to attach to, and says whether the run may write to it. */
 export interface AttachOptions {
   /** The address of each planned node. */
   readonly nodes: readonly BoundNode[];
@@ -26,7 +26,7 @@ export interface AttachOptions {
 }
 
 /** Timeout for a node's first response. */
-const PROBE_TIMEOUT_MS = 5_000;
+const FIRST_RESPONSE_MS = 5_000;
 
 /** Creates the backend for existing nodes. It never starts, stops or removes them. */
 export function createAttachedDeployer(options: AttachOptions): Deployer {
@@ -57,7 +57,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
 
   return {
     async reserve(signal) {
-      await probe(nodes, nodeKind.name, signal);
+      await checkNodes(nodes, nodeKind.name, signal);
       const root = await findRoot(found, signal);
       const first = must(found[0], "a node");
       const chainStartMs =
@@ -87,10 +87,10 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   };
 }
 
-type ProbedNode = AttachedNode & { readonly transport: Transport };
+type ConnectedNode = AttachedNode & { readonly transport: Transport };
 
 /** Queries every node, and throws one error for all addresses that don't respond like a node of the plan's kind. */
-async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSignal): Promise<void> {
+async function checkNodes(nodes: readonly ConnectedNode[], kind: string, signal: AbortSignal): Promise<void> {
   const others = new Set<string>();
   const answers = await Promise.all(
     nodes.map(async ({ bound, transport, client }) => {
@@ -99,7 +99,7 @@ async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSi
           server: "api",
           method: "GET",
           path: "/cryptarchia/info",
-          timeoutMs: PROBE_TIMEOUT_MS,
+          timeoutMs: FIRST_RESPONSE_MS,
           signal,
         });
         const other = otherKind(kind, text);
@@ -107,7 +107,7 @@ async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSi
           others.add(other);
           return `${bound.name} is a ${other} node`;
         }
-        await client.info({ signal, timeoutMs: PROBE_TIMEOUT_MS });
+        await client.info({ signal, timeoutMs: FIRST_RESPONSE_MS });
         return null;
       } catch (thrown) {
         signal.throwIfAborted();
@@ -120,7 +120,7 @@ async function probe(nodes: readonly ProbedNode[], kind: string, signal: AbortSi
   const verb = wrong.length === 1 ? "doesn't" : "don't";
   const [other] = others;
   const expected = other === undefined ? "a node" : `a ${kind} node`;
-  const message = `${wrong.length} of ${nodes.length} addresses ${verb} answer as ${expected}: ${wrong.join("; ")}`;
+  const message = `${wrong.length} of ${nodes.length} addresses ${verb} respond like ${expected}: ${wrong.join("; ")}`;
   const hint =
     other === undefined
       ? "Use the address of each node's HTTP API, as printed by `nomos-run up`."

@@ -84,7 +84,7 @@ export class AttachedCluster extends BackendCluster<Member> {
 
   async act(): Promise<never> {
     throw new CodedError("NR-ATTACH-CONTROL", "a run can't stop, start or disconnect nodes that it is attached to", {
-      hint: "To inject faults, let nomos-run run deploy the network.",
+      hint: "To inject faults, deploy the network with `nomos-run run`.",
     });
   }
 
@@ -111,7 +111,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     } catch (thrown) {
       if (signal.aborted || node.downReason !== null) return;
       const silent = this.#clock.now() - node.answeredAt;
-      if (silent >= SILENT_MS) this.#end(node, `no answer for ${Math.round(silent / 1_000)}s: ${errorText(thrown)}`);
+      if (silent >= SILENT_MS) this.#end(node, `no response for ${Math.round(silent / 1_000)}s: ${errorText(thrown)}`);
       return;
     }
     node.answeredAt = this.#clock.now();

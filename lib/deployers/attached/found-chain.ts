@@ -3,7 +3,7 @@ import { outputNotes } from "../../chain/ledger.ts";
 import type { Genesis, HeaderId, NoteId } from "../../chain/types.ts";
 import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import type { NodeClient } from "../../model/node-client.ts";
@@ -23,13 +23,14 @@ const MAX_STEPS = 10_000;
  */
 export async function findRoot(nodes: readonly FoundNode[], signal: AbortSignal): Promise<SeenBlock> {
   const chains = await Promise.all(nodes.map((node) => finalBlock(node, signal)));
-  const [lowest] = chains.toSorted((a, b) => a.root.height - b.root.height);
-  if (!lowest) throw new CodedError("NR-CORE-INTERNAL", "there is no node to attach to");
+  const lowest = must(chains.toSorted((a, b) => a.root.height - b.root.height)[0], "a node to attach to");
   const { root } = lowest;
   for (const { node, root: own } of chains) {
     if (await leadsTo(node, own, root, signal)) continue;
     const message = `${node.name} and ${lowest.node.name} have different chains: ${node.name}'s final block ${own.id} at height ${own.height} doesn't descend from ${root.id} at height ${root.height}`;
-    throw new CodedError("NR-ATTACH-CHAIN", message, { hint: "Give the addresses of nodes in one network." });
+    throw new CodedError("NR-ATTACH-CHAIN", message, {
+      hint: "Pass only addresses of nodes that belong to the same network.",
+    });
   }
   return root;
 }
@@ -62,11 +63,11 @@ async function leadsTo({ client }: FoundNode, own: SeenBlock, root: SeenBlock, s
   return id === root.id;
 }
 
-/** Number of new tips needed to estimate the chain's start time. With fewer, all of them might have arrived late. */
+/** Number of new blocks to observe before estimating the chain's start time. Any single one may arrive late. */
 const TIPS = 3;
 /** Minimum number of slots between the first and last tip, so that polling delays hardly affect the result. */
 const MIN_SLOTS = 4;
-/** Timeout for the chain to grow, in slots. If half of all slots have a block, only one gap in 10^12 is longer. */
+/** Timeout for the chain to grow, in slots. With blocks in half of all slots, such a gap has odds of 1 in 10^12. */
 const GROWTH_TIMEOUT_SLOTS = 40;
 /** The measured slot duration may differ from the planned one by up to this factor. */
 const TOLERANCE = 1.5;
@@ -125,7 +126,7 @@ function otherSlots(theirs: string, slotMs: number): CodedError {
 }
 
 /**
- * Returns the genesis wallets, each with its largest unspent note at the node's tip. Leaves out wallets without notes.
+ * Returns the genesis wallets, each with its largest unspent note at the node's tip. Omits wallets without notes.
  * @throws CodedError NR-ATTACH-CHAIN if the chain has another genesis
  */
 export async function unspentOf(
@@ -142,10 +143,8 @@ export async function unspentOf(
   for (let id: HeaderId = tip; id !== genesis.id; ) {
     const block = await client.block(id, { signal });
     if (!block) {
-      throw new CodedError(
-        "NR-ATTACH-CHAIN",
-        `the chain begins at ${id}, which is not the genesis of the run that deployed it`,
-      );
+      const message = `the chain begins at ${id}, which is not the genesis of the run that deployed it`;
+      throw new CodedError("NR-ATTACH-CHAIN", message);
     }
     for (const { tx } of block.txs) {
       for (const input of tx.ledger.inputs) spent.add(input);

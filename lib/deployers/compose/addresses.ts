@@ -3,7 +3,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import { type Plan } from "../../model/plan.ts";
 import { addressHash } from "../local/addresses.ts";
 
-/** Addresses that a run may take. Creating the networks reserves them. */
+/** A set of addresses for a run to try. The run reserves it by creating the two networks. */
 export interface Candidate {
   /** Subnet of the network that nodes share. */
   readonly peers: string;
@@ -17,7 +17,7 @@ export interface Candidate {
  * and Docker doesn't assign it by itself.
  */
 const SUBNETS = "198.19";
-/** Ports per cell; each node publishes two. All cells are below the kernel's range of ephemeral ports. */
+/** Each run gets a range ("cell") of this many host ports, two per node, below the kernel's ephemeral range. */
 const CELL_PORTS = 512;
 const FIRST_PORT = 20_096;
 const CELLS = (32_768 - FIRST_PORT - 384) / CELL_PORTS;
@@ -55,7 +55,7 @@ export function* candidatesOf(runId: string, names: readonly string[], host: str
   }
 }
 
-/** Returns addresses for rendering nodes without reserving anything. */
+/** Returns provisional addresses, so that node configurations can be rendered before anything is reserved. */
 export function draftAddresses(runId: string, { topology }: Plan): Candidate {
   const names = topology.nodes.map(({ name }) => name);
   const [first] = candidatesOf(runId, names, "127.0.0.1");

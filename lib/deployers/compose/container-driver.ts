@@ -36,7 +36,7 @@ export interface ContainerDriverOptions {
 
 export class ContainerDriver implements NodeDriver {
   readonly #options: ContainerDriverOptions;
-  /** Engine ids of this node's containers that we removed ourselves. */
+  /** Ids of the containers that this driver has removed, to distinguish them from removals by other programs. */
   readonly #removed = new Set<string>();
   #isCreated = false;
   #hasRun = false;
@@ -158,7 +158,7 @@ function exitOf({ memoryBytes, ...exit }: ContainerExit): NodeExit {
   return memoryBytes === undefined ? exit : outOfMemory(exit, Number((memoryBytes / 2 ** 20).toFixed(1)));
 }
 
-/** A native engine may hold the ports of an exited container for up to this long. */
+/** An engine on this machine's kernel may hold the ports of an exited container for up to this long. */
 const NATIVE_MS = 4_000;
 /** An engine in a virtual machine holds ports longer, because it updates its port forwarding only every few seconds. */
 const FORWARDED_MS = 20_000;

@@ -1,4 +1,3 @@
-import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { CodedError, must } from "../../core/errors.ts";
 import { NodeContainer } from "../../host/docker/containers/container.ts";
@@ -8,7 +7,6 @@ import { logsArguments } from "../../host/docker/logs/kept-logs.ts";
 import { watchRemovals } from "../../host/docker/runs/removals.ts";
 import { sweepArguments, sweepEngine, sweepEnvironment, sweepWhenBack } from "../../host/docker/runs/sweep.ts";
 import { itemId, removalOf, shortId } from "../../host/docker/runs/things.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { Capability } from "../../model/capability.ts";
@@ -17,6 +15,7 @@ import type { NodeLimits } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { GRACE_MS } from "../managed/driver.ts";
+import { writeNodeFiles } from "../managed/node-files.ts";
 import { gatewayOf } from "./addresses.ts";
 import type { ComposeDeployerOptions } from "./compose.ts";
 import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
@@ -30,7 +29,7 @@ import { checkTools, RunLinks } from "./run-links.ts";
 const CHAIN_START_AFTER_MS = 1_000;
 /** Faults that are injected with the kernel's packet filter. */
 const FILTERED: readonly Capability[] = ["link.partition", "link.loss", "link.delay", "link.bandwidth"];
-/** Extra delay per container: an engine creates and starts about four per second. */
+/** Slot 0 is delayed by this much per container, because an engine creates and starts about four per second. */
 const START_MS = 250;
 /** How long to wait for the engine to report the exit of a container that it no longer lists. */
 const NOTICE_MS = 2_000;
@@ -51,7 +50,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   let containers: readonly { readonly node: string; readonly container: NodeContainer }[] = [];
   let stopWatching = () => {};
   const removing = new AbortController();
-  /** The pending reservation. Nobody waits for an interrupted stage, so its requests may still be in flight. */
+  /** Teardown waits for this, because an interrupted reservation may still have requests in flight. */
   let reserving: Promise<unknown> = Promise.resolve();
 
   const reserve = async (signal: AbortSignal): Promise<Binding> => {
@@ -92,11 +91,8 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     async deploy(binding, signal) {
       const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
       const delivered = await deliver(context, { imageOf, binding, networks }, signal);
-      const compose = join(folder, COMPOSE_FILE);
-      const file = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
-      await writeFile(compose, file).catch((thrown: unknown) => {
-        throw writeError(compose, thrown);
-      });
+      const content = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
+      await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });
       const shared = { engine, clock, removing: removing.signal, inventory, links };
       const nodes = delivered.map(({ planned, bound, spec, files, rendered }) => {
@@ -180,7 +176,7 @@ export async function checkLimits(engine: Engine, { memoryMiB, cpus }: NodeLimit
   ];
   if (lacks.length === 0) return;
   throw new CodedError("NR-DOCKER-LIMITS", `the kernel of ${at} can't limit ${lacks.join(" and ")}`, {
-    hint: "Remove the limits, or use an engine whose kernel has these control groups. docker info lists missing ones as warnings.",
+    hint: "Remove the limits, or use an engine whose kernel supports these cgroups. docker info warns about missing ones.",
   });
 }
 

@@ -24,7 +24,7 @@ export type ImageOf = (program: RenderedNode["program"]) => Promise<Image>;
 export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf {
   const cache = new Map<string, Promise<Image>>();
   const embedded = async () => {
-    // The single-file executable knows its build, so it needn't hash its files.
+    // The single-file executable can find its image by build label, which avoids hashing its files.
     const existing = insideExecutable() ? await imageOfThisBuild(engine) : null;
     const { name } = existing ?? (await buildNodeImage(engine, { clock }));
     return { image: name, user: OWN_USER };
@@ -37,7 +37,7 @@ export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf
     if (await imageNamed(engine, image)) return { image, user: await imageUser(engine, image, runId) };
     const message = `the Docker Engine at ${engine.address.url} doesn't have the image ${image}`;
     throw new CodedError("NR-DOCKER-IMAGE", message, {
-      hint: `Load it there first with docker pull ${image} or docker load.`,
+      hint: `Add it to that engine with docker pull ${image} or docker load.`,
     });
   };
   return async (program) => {

@@ -13,7 +13,7 @@ export interface Reservation {
   /** Name of the network that nodes share. */
   readonly peers: string;
   readonly control: string;
-  /** Subnets of the networks: `198.19.4.0/24`. */
+  /** The subnet of each network, such as `198.19.4.0/24`. */
   readonly subnets: { readonly peers: string; readonly control: string };
 }
 

@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
-import { type Kernel, kernelCan } from "../../host/docker/packet-filter/kernel.ts";
+import { type Kernel, kernelCan, NARROW_LINK } from "../../host/docker/packet-filter/kernel.ts";
 import { checkKernelSupport, Filters } from "../../host/docker/packet-filter/packet-filter.ts";
 import { toolsImage } from "../../host/docker/packet-filter/tools-image.ts";
 import { type Traffic, trafficOf } from "../../host/docker/packet-filter/traffic.ts";
@@ -9,18 +9,12 @@ import type { Capability } from "../../model/capability.ts";
 import type { FilteredPeer, LinkCondition } from "../../model/cluster.ts";
 import type { Inventory } from "../../model/inventory.ts";
 
-/** A run with link faults, and the engine whose kernel injects them. */
+/** Identifies a run and the engine whose kernel injects its link faults. */
 export interface FaultPlace {
   readonly engine: Engine;
   readonly runId: string;
   readonly clock: Clock;
 }
-
-/** A sample fault for checking that the kernel can limit bandwidth. */
-const NARROW: Traffic = {
-  incoming: [],
-  outgoing: [{ to: "127.0.0.2", cut: false, delayMs: 0, jitterMs: 0, bandwidthKbit: 1_000 }],
-};
 
 interface RunLinksOptions extends FaultPlace {
   readonly inventory: Inventory;
@@ -36,7 +30,7 @@ interface RunLinksOptions extends FaultPlace {
 export async function checkTools(place: FaultPlace, needs: readonly Capability[]): Promise<void> {
   const { kernel } = await prepareTools(place);
   // The nodes can inject the other faults themselves if the kernel can't.
-  if (needs.includes("link.bandwidth")) checkKernelSupport(kernel, NARROW, place.engine.address.url);
+  if (needs.includes("link.bandwidth")) checkKernelSupport(kernel, NARROW_LINK, place.engine.address.url);
 }
 
 async function prepareTools({ engine, runId, clock }: FaultPlace): Promise<{ image: string; kernel: Kernel }> {
@@ -51,7 +45,7 @@ async function prepareTools({ engine, runId, clock }: FaultPlace): Promise<{ ima
 export class RunLinks {
   readonly #options: RunLinksOptions;
   #filters: Promise<Filters> | undefined;
-  /** Unknown until the first use. */
+  /** The kernel's features are detected on first use; undefined until then. */
   #kernel: Kernel | undefined;
 
   constructor(options: RunLinksOptions) {
@@ -73,7 +67,7 @@ export class RunLinks {
     return links.some((link) => link.loss === 1 && [link.from, link.to].includes(node) && this.#kernelDrops(link));
   }
 
-  /** Blocks the cut links of a node before it joins its peers' network. */
+  /** Applies a node's partition rules. Call this before the container joins its peers' network. */
   async cut(node: string, container: string, links: readonly LinkCondition[]): Promise<void> {
     const filters = await this.#open();
     const { incoming, outgoing } = this.#trafficOf(node, links);

@@ -8,7 +8,6 @@ export function launchOf({ files, later, args, env }: RenderedNode, { path }: Po
   return { program: path, args, env, files: launchFiles([...files, ...((isLater && later?.files) || [])]) };
 }
 
-/** Returns the instructions for a node's first start. */
 export function bootOf({ plan, binding, node }: RenderRequest, rendered: RenderedNode, program: PodProgram): Boot {
   const [first, ...others] = binding.nodes.filter((_, i) => !plan.topology.nodes[i]?.joinsLate);
   const after: Boot["after"] =

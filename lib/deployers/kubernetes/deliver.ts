@@ -22,7 +22,7 @@ export async function mapConcurrently<Item, Result>(
   work: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
   const results: Result[] = [];
-  // Unlike an array's iterator, a generator ends for all workers when one leaves its loop.
+  // If one worker throws, its for-of loop closes this generator and so stops the others. An array iterator wouldn't.
   const waiting = (function* () {
     yield* items.entries();
   })();

@@ -24,9 +24,9 @@ import { Tenancy } from "./tenancy.ts";
 
 /** Delay from the reservation to slot 0. If the pods take longer to start, the chain begins with empty slots. */
 const CHAIN_START_AFTER_MS = 4_000;
-/** How long to wait for the exit of a node to be reported after its pod is gone. */
+/** How long to wait for a node's exit to be reported after its pod is gone. */
 const NOTICE_MS = 2_000;
-/** Each node's files list all other nodes, so rendering a larger network creates hundreds of megabytes of garbage. */
+/** Above this size, rendering the configurations creates hundreds of megabytes of garbage: each lists every node. */
 const MANY_NODES = 200;
 const PROGRESS_MS = 2_000;
 
@@ -58,10 +58,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     return tenancy;
   };
 
-  /**
-   * A NetworkPolicy can't block just one direction of a connection, so one-way cuts are left to nodes that support
-   * them.
-   */
+  /** A NetworkPolicy always blocks both directions, so nodes apply one-way cuts themselves if they can. */
   const cutPeers = (node: string, links: readonly LinkCondition[]): readonly string[] => {
     if (enforcement !== "all" && !(enforcement === "new" && cutsItself)) return [];
     const cuts = links.filter(({ loss }) => loss === 1);

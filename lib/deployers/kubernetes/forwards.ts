@@ -41,7 +41,7 @@ export class Forwards {
 
   async #pass(pod: string, port: number, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { method = "GET", url: path = "" } = request;
-    // Other users of this machine may reach the node, but nothing else in the cluster.
+    // Reject path traversal: any local user can connect here, and must reach nothing in the cluster except this node.
     const steps = decodeURIComponent(path.replace(/[?#].*/, "")).split(/[/\\]/);
     if (!path.startsWith("/") || steps.includes("..")) return void response.writeHead(400).end();
     const left = new AbortController();
@@ -49,13 +49,8 @@ export class Forwards {
     const headers = Object.fromEntries(
       PASSED_HEADERS.flatMap((name) => (name in request.headers ? [[name, String(request.headers[name])]] : [])),
     );
-    const { status, type, body } = await this.proxy.send(pod, port, {
-      method,
-      path,
-      headers,
-      body: await buffer(request),
-      signal: left.signal,
-    });
+    const forwarded = { method, path, headers, body: await buffer(request), signal: left.signal };
+    const { status, type, body } = await this.proxy.send(pod, port, forwarded);
     await pipeline(body, response.writeHead(status, type === undefined ? {} : { "content-type": type }));
   }
 }

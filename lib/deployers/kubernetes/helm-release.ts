@@ -63,7 +63,7 @@ export function releaseSecret(
     return gzipSync(JSON.stringify(record)).toString("base64");
   };
   const complete = encode(objects);
-  // Names are all that `helm uninstall` needs.
+  // If the full manifest doesn't fit, store only the objects' names, which is enough for `helm uninstall`.
   const fitting =
     complete.length < MOST_SECRET_BYTES
       ? complete

@@ -22,7 +22,7 @@ export interface PodProgram {
   readonly path: string | null;
 }
 
-/** Returns the image of this program. @throws CodedError NR-K8S-IMAGE if its name can't be determined */
+/** Returns the nomos-run image. @throws CodedError NR-K8S-IMAGE if its name can't be determined */
 export async function ownImage(settings: KubernetesSettings, clock: Clock): Promise<PodImage> {
   if (settings.image !== null) return namedImage(settings.image, settings);
   const recipe = await ownRecipe(clock);

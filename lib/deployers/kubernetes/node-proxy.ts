@@ -9,7 +9,7 @@ import { proxyPath } from "../../host/kubernetes/resources.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
 
-/** Each request in flight needs a TLS connection, and a run may poll a thousand nodes at the same moment. */
+/** Limits concurrent requests: each needs its own TLS connection, and a run may poll a thousand nodes at a time. */
 const CONCURRENCY = 64;
 /** After this time a request no longer counts towards the limit, so that a paused node can't block the others. */
 const TURN_MS = 250;
@@ -17,9 +17,7 @@ const RETRY_MS = 250;
 /** Maximum size of a response, as on other backends. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/**
- * Sends requests to nodes through the API server's proxy. Unlike a port-forward, it survives the replacement of a pod.
- */
+/** Sends requests to nodes through the API server's proxy, which unlike a port-forward survives pod replacement. */
 export class NodeProxy {
   readonly #api: KubeApi;
   readonly #namespace: string;
@@ -60,7 +58,7 @@ export class NodeProxy {
       for await (const chunk of answer.body.setEncoding("utf8")) {
         text += chunk;
         if (text.length > MAX_BYTES)
-          throw new CodedError("NR-NODE-ANSWER", `the answer of ${node} to ${path} is longer than 64 MiB`);
+          throw new CodedError("NR-NODE-ANSWER", `the response from ${node} to ${path} exceeds 64 MiB`);
       }
       return { status: answer.status, text };
     };

@@ -21,7 +21,7 @@ import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import type { PodImage } from "./node-images.ts";
 import type { PodSettings } from "./settings.ts";
 
-/** A node's ports in its pod. The first is the real node's default. */
+/** A node's ports in its pod. 18080 is the real node's default API port. */
 export const POD_PORTS = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 } as const;
 /** Added to a node's memory limit, since its supervisor is in the same container. */
 const SUPERVISOR_MIB = 48;
@@ -30,7 +30,7 @@ const STORAGE_MIB = 1_024;
 const COPY = "/nomos-run";
 const SECRET_MOUNT = { name: "secret", mountPath: SECRET.folder, readOnly: true };
 const UNPRIVILEGED = { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } };
-/** The API server's limit for a Secret. */
+/** The maximum size of a Secret that the API server accepts. */
 export const MOST_SECRET_BYTES = 2 ** 20;
 
 /** The name, labels and settings that all objects of one network share. */
@@ -66,7 +66,7 @@ function metadataOf(release: Release, { name, role }: Pick<PodShape, "name" | "r
   return { name: memberName(release, name), labels };
 }
 
-/** Returns a node's addresses, given that of its Service. */
+/** Returns a node's addresses, given the cluster IP of its Service. */
 export function boundToService(name: string, host: string): BoundNode {
   const { apiPort, testingPort } = POD_PORTS;
   const listen = isIP(host) === 6 ? "::" : "0.0.0.0";
@@ -93,7 +93,7 @@ export function secretOf(
 ): KubeObject {
   const packed = boot && gzipSync(JSON.stringify(boot));
   if (packed && packed.length + (token?.length ?? 0) > MOST_SECRET_BYTES) {
-    const message = `the files of ${pod.name} take ${Math.ceil(packed.length / 1_024)} KiB when compressed, but a Secret holds 1024 KiB`;
+    const message = `the files of ${pod.name} take ${Math.ceil(packed.length / 1_024)} KiB when compressed, but a Secret holds at most 1024 KiB`;
     throw new CodedError("NR-K8S-SIZE", message, {
       hint: "Use fewer wallets, or put large files into the node's image.",
     });
@@ -126,7 +126,7 @@ export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1):
     replicas,
     serviceName: metadata.name,
     selector: { matchLabels: { [POD_LABEL]: metadata.name } },
-    // Otherwise the controller wouldn't remove a pod that isn't ready.
+    // With the default policy, the controller won't remove a pod that isn't ready.
     podManagementPolicy: "Parallel",
     updateStrategy: { type: pod.autostart === "always" ? "RollingUpdate" : "OnDelete" },
     template: { metadata: { labels: metadata.labels }, spec: podSpecOf(release, pod) },
@@ -138,7 +138,7 @@ export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1):
   return kubeObject("StatefulSet", metadata, { spec });
 }
 
-/** Returns the objects that run this program in the cluster, with the rights of a run in a given namespace. */
+/** Returns the Job that runs nomos-run in the cluster, and a service account with the permissions that it needs. */
 export function runnerObjects(release: Release, pod: PodShape): readonly KubeObject[] {
   const metadata = metadataOf(release, pod);
   const { name, labels } = metadata;
@@ -210,7 +210,7 @@ function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
     ],
     terminationGracePeriodSeconds: 5,
     automountServiceAccountToken: false,
-    // An exported network finds its addresses in these variables.
+    // Exported networks read their peers' addresses from the Service environment variables.
     enableServiceLinks: pod.autostart === "always",
     securityContext: {
       fsGroup: IMAGE_USER,

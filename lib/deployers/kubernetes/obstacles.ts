@@ -4,14 +4,14 @@ import { CodedError } from "../../core/errors.ts";
 import { knownRefusal } from "../../host/kubernetes/errors.ts";
 import type { PodImage } from "./node-images.ts";
 
-/** Something that keeps a pod from running. */
+/** A problem that prevents a pod from running. */
 export interface Obstacle {
   readonly error: CodedError;
   /** True if waiting can't help. */
   readonly isFinal: boolean;
 }
 
-const WAIT_LONGER = "If the cluster only needs more time, use --set kubernetes.graceMs=5m.";
+const WAIT_LONGER = "If the cluster just needs more time, use --set kubernetes.graceMs=5m.";
 /** Warnings that no longer apply once the pod's containers have been created. */
 const SETUP_WARNINGS = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
 

@@ -53,7 +53,7 @@ export class PodDriver implements NodeDriver {
         await pod.call("start", { start, launch: launch(this.#conditions) });
       }
     } catch (thrown) {
-      // The cluster is at fault, not the network. At the first start, the other nodes would also wait for this one.
+      // End the run with an error: the cluster failed, not the node, and other nodes may be waiting for this one.
       tenancy.fail(thrown);
       throw thrown;
     }
@@ -82,7 +82,9 @@ export class PodDriver implements NodeDriver {
       intervalMs: 100,
       signal: tenancy.signal,
       look: async () =>
-        (await this.hasState()) ? { done: false, seen: "its claim is still there" } : { done: true, value: null },
+        (await this.hasState())
+          ? { done: false, seen: "its PersistentVolumeClaim still exists" }
+          : { done: true, value: null },
     });
   }
 
@@ -111,7 +113,7 @@ export class PodDriver implements NodeDriver {
     this.#cut = cut;
   }
 
-  /** A pod can't read the counters of its filter, so it sends a probe to each peer that is cut off. */
+  /** A pod can't read the counters of its filter, so it tries to reach each peer that should be cut off. */
   async filtered(): Promise<readonly FilteredPeer[] | null> {
     const { pod, binding } = this.#options;
     if (!this.#isRunning) return null;

@@ -6,7 +6,7 @@ import { nodeLog } from "../managed/node-files.ts";
 export class PodLog {
   readonly #log: NodeLog;
 
-  /** @param onCut called the first time that the log is truncated */
+  /** @param onCut called the first time the log is truncated */
   constructor(folder: string, node: string, onCut: (warning: string) => void, onError: (error: Error) => void) {
     let cuts = 0;
     this.#log = new NodeLog(nodeLog(folder, node), () => cuts++ === 0 && onCut(cutWarning(node))).on("error", onError);

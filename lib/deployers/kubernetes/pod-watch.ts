@@ -40,9 +40,9 @@ export class PodWatch {
     };
     const note = (event: CoreV1Event) => {
       const node = nodeOf.get(event.involvedObject.uid);
-      // The pod would appear to be running for five more minutes, and the network would be blamed for its silence.
+      // Fail now: Kubernetes lists the pod as running for five more minutes, so the outage would be blamed on the node.
       if (event.reason === "NodeNotReady" && node !== undefined) lost.reject(machineError(node));
-      // A later ordinary event shows that the obstacle is gone.
+      // A normal event after a warning means that the problem has cleared.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
       else this.#events.delete(event.involvedObject.uid);
     };

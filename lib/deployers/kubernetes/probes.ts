@@ -15,7 +15,7 @@ const POLICY_MS = 3_000;
 /** Extra time per pod for its Service to become reachable and for the first node to contact it. */
 const CONTACT_MS = 250;
 
-/** The connections that a NetworkPolicy cuts. Kubernetes leaves that to the cluster's network plugin. */
+/** Which connections a NetworkPolicy blocks. This depends on the cluster's network plugin. */
 export type Enforcement = "all" | "new" | "none";
 
 /** Finds out how the cluster enforces policies by applying one between two helper pods. */
@@ -65,13 +65,11 @@ export async function checkPodsMeet(
 
 function isolationError({ place }: Tenancy): CodedError {
   return new CodedError("NR-K8S-POLICY", `pods in the namespace ${place.namespace} can't reach each other`, {
-    hint: "Use a namespace whose NetworkPolicies allow that. If the cluster is only slow, use --set kubernetes.graceMs=5m.",
+    hint: "Use a namespace whose NetworkPolicies allow traffic between pods. If the cluster is just slow, use --set kubernetes.graceMs=5m.",
   });
 }
 
-/**
- * Lets a node kind check its programs. A program in an image runs in a pod, since only the cluster may have that image.
- */
+/** Runs a node kind's preflight checks. Images are checked in a pod, because they may exist only in the cluster. */
 export async function prepareNodes(
   { nodeKind, plan, runId, clock }: DeployContext,
   claimed: () => Promise<Tenancy>,

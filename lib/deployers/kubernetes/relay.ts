@@ -16,7 +16,7 @@ import { PodLog } from "./pod-log.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import { definedVariables, type Tenancy } from "./tenancy.ts";
 
-/** The work that a runner hands over when its network stays up. */
+/** What the relay process needs to take over from a runner that leaves its network running. */
 interface Handover {
   readonly place: PlaceRecord;
   readonly lease: string;
@@ -28,9 +28,7 @@ interface Handover {
   }[];
 }
 
-/**
- * The handover is a file because it may be too long for a command line. The relay deletes it once its ports are open.
- */
+/** The handover data may be too long for a command line. The relay deletes this file once its ports are open. */
 const FILE = ".kept.json";
 const TOKEN = "NOMOS_RUN_POD_TOKEN";
 

@@ -17,14 +17,12 @@ import { type PodShape, type Release, runnerObjects, secretOf } from "./objects.
 import { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/**
- * The runner keeps all events of a run in memory, and needs enough processor time to keep its workloads on schedule.
- */
+/** The runner holds all of a run's events in memory, and needs enough CPU to keep its workloads on schedule. */
 const RUNNER = { limits: { memoryMiB: 2_048 }, requests: { memoryMiB: 256, cpus: 0.5 } } as const;
 const OUT = "out";
 
 export interface RunnerJob {
-  /** The arguments of this program, and the files and variables that they need. */
+  /** Command-line arguments for nomos-run in the Job. */
   readonly args: readonly string[];
   readonly files: readonly RenderedFile[];
   readonly env: Readonly<Record<string, string>>;

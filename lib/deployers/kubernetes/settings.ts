@@ -14,7 +14,7 @@ import { ownImage, type PodImage } from "./node-images.ts";
 export interface PodSettings extends KubernetesSettings {
   readonly security: "restricted" | "baseline";
   readonly limits: NodeLimits;
-  /** The image of this program. */
+  /** The nomos-run image, which contains the supervisor. */
   readonly ownImage: PodImage;
 }
 
@@ -23,9 +23,9 @@ export async function podSettings(plan: Plan, env: Variables, clock: Clock): Pro
   const settings = plan.kubernetes ?? KUBERNETES_DEFAULTS;
   return {
     ...settings,
-    // Images of other nodes usually run as root, and write outside their folder.
+    // Third-party node images usually run as root, and write outside their folder.
     security: settings.security ?? (plan.nodeKind === DEFAULT_NODE_KIND ? "restricted" : "baseline"),
-    // By default, the controllers of a cluster create about four pods a second.
+    // Large networks get more time, because a cluster creates only about four pods a second by default.
     timeoutMs: settings.timeoutMs + 250 * Math.max(0, plan.topology.nodes.length - 100),
     limits: plan.topology.limits ?? {},
     hostPaths: { ...(plan.nodeKind === "nomos" && kzgPaths(env)), ...settings.hostPaths },
@@ -38,9 +38,9 @@ function kzgPaths(env: Variables): Readonly<Record<string, string>> {
   const { kzgMode = "inImage", kzgFolder, kzgName = KZG_FILE } = readEnvironment(env).values;
   if (kzgMode === "inImage") return {};
   if (kzgMode !== "hostPath")
-    throw configError(`NOMOS_KZG_MODE is ${shown(kzgMode)}`, "It must be inImage or hostPath.");
+    throw configError(`NOMOS_KZG_MODE is ${shown(kzgMode)}`, "Set NOMOS_KZG_MODE to inImage or hostPath.");
   if (kzgFolder === undefined) {
-    const hint = "Set it to the folder that contains the KZG file on the cluster's machines.";
+    const hint = "Set NOMOS_KZG_DIR_REL to the folder that contains the KZG file on the cluster's machines.";
     throw configError("NOMOS_KZG_MODE is hostPath, but NOMOS_KZG_DIR_REL isn't set", hint);
   }
   return { [IN_IMAGES.kzgFile]: posix.join(resolve(kzgFolder), kzgName) };
@@ -55,9 +55,9 @@ export function releaseNames(runId: string, env: Variables) {
   const { namespace, release } = readEnvironment(env).values;
   const check = (variable: string, value: string | undefined, form: RegExp, rule: string) => {
     if (value === undefined || form.test(value)) return;
-    throw configError(`${variable} is ${shown(value)}`, `It must have at most ${rule}.`);
+    throw configError(`${variable} is ${shown(value)}`, `The name must have at most ${rule}.`);
   };
-  const characters = "lower-case letters, digits and inner dashes";
+  const characters = "lower-case letters, digits and dashes (not at either end)";
   check("K8S_RUNNER_NAMESPACE", namespace, NAMESPACE, `63 ${characters}`);
   check("K8S_RUNNER_RELEASE", release, RELEASE, `36 ${characters}, and begin with a letter`);
   const own = `nomos-run-${runId}`;

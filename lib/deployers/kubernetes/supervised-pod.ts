@@ -18,11 +18,9 @@ import { obstacleOf } from "./obstacles.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/** Interval for checking whether an obstacle has outlasted the grace period. */
+/** How often to check whether a pod has been stuck for longer than the grace period. */
 const CHECK_MS = 500;
-/**
- * How long to wait for a supervisor's last update, which may arrive after the cluster reports that the pod has ended.
- */
+/** How long to wait for a supervisor's last update, which may arrive after the cluster reports the pod's exit. */
 const LAST_UPDATE_MS = 300;
 
 /** One pod of a StatefulSet or Job, from when it first appears until it is deleted. */
@@ -55,7 +53,7 @@ export class SupervisedPod {
     tenancy.pods.listen(this.name, (pod) => this.#update(pod));
   }
 
-  /** Null while there is no pod. */
+  /** The client for the current pod's supervisor; null while there is no pod. */
   get supervisor(): SupervisorClient | null {
     return this.#instance?.supervisor ?? null;
   }
@@ -99,9 +97,7 @@ export class SupervisedPod {
     for (const object of objects) this.#controller = (await this.#tenancy.apply(object)).metadata.uid;
   }
 
-  /**
-   * With 0, removes the pod and waits until it is gone. With 1, creates a pod whose supervisor waits for a start call.
-   */
+  /** Scaling to 0 waits until the pod is gone. Scaling to 1 creates a pod that waits for a `start` call. */
   async scale(replicas: 0 | 1): Promise<void> {
     const statefulSet = statefulSetOf(this.#tenancy.release, { ...this.shape, autostart: "never" }, replicas);
     await this.create([statefulSet], replicas === 1);
@@ -130,7 +126,7 @@ export class SupervisedPod {
     const withContainer = (): ProgramExit | null => {
       const { state, lastState, restartCount = 0 } = containerOf(instance.status) ?? {};
       const end = state?.terminated ?? (state?.waiting || restartCount > restarts ? lastState?.terminated : undefined);
-      // The kernel kills all processes of a container when its first one ends.
+      // The kernel kills all processes in a container when its PID 1 exits.
       return end || instance.gone.signal.aborted
         ? { code: null, signal: "SIGKILL", outOfMemory: end?.reason === "OOMKilled" }
         : null;
@@ -202,7 +198,7 @@ export class SupervisedPod {
       else if (obstacle.isFinal || now - clearAt >= graceMs) throw obstacle.error;
       if (now - began < timeoutMs + (isWaiting ? 4 * CHECK_MS : 0)) return false;
       const message = `gave up waiting for the pod of ${this.shape.name} ${what} after ${formatDuration(timeoutMs)}; last seen: ${this.#describe()}`;
-      const hint = "If the cluster is only slow, use --set kubernetes.timeoutMs=10m.";
+      const hint = "If the cluster is just slow, use --set kubernetes.timeoutMs=10m.";
       throw obstacle?.error ?? new CodedError("NR-K8S-POD", message, { hint });
     };
     const over = new AbortController();
@@ -218,11 +214,11 @@ export class SupervisedPod {
     const { status, supervisor } = this.#instance;
     if (!this.#isWanted || status.phase !== "Running")
       return `it is ${containerOf(status)?.state?.waiting?.reason ?? status.phase}`;
-    return supervisor.problem ?? "it can't reach the other pods; a NetworkPolicy of the namespace may block them";
+    return supervisor.problem ?? "it can't reach the other pods; a NetworkPolicy in the namespace may be blocking them";
   }
 }
 
-/** Finds the node's container, since a cluster may inject sidecars. */
+/** Finds the node's container by name, since a cluster may inject sidecars. */
 function containerOf(status: V1PodStatus | undefined): V1ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === "node");
 }

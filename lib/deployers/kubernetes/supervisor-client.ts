@@ -19,7 +19,7 @@ export class SupervisorClient {
   /** How far the output has been read. */
   place: OutputPlace = { id: "", offset: 0 };
   /** Explains why the supervisor's stream is down; null while it is connected. */
-  problem: string | null = "it hasn't answered yet";
+  problem: string | null = "its supervisor hasn't responded yet";
   readonly pod: string;
   readonly #api: KubeApi;
   readonly #path: string;
@@ -41,11 +41,8 @@ export class SupervisorClient {
 
   /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
-    const response = await this.#api.open({
-      path: `${this.#path}/file?path=${encodeURIComponent(path)}`,
-      headers: this.#headers,
-      signal,
-    });
+    const url = `${this.#path}/file?path=${encodeURIComponent(path)}`;
+    const response = await this.#api.open({ path: url, headers: this.#headers, signal });
     if (response.statusCode === 200) return response;
     response.resume();
     const message = `can't fetch ${path} from the pod ${this.pod}: status ${response.statusCode}`;

@@ -36,7 +36,7 @@ export interface TenancyOptions
   readonly part: RunPart;
 }
 
-/** A run's share of a cluster: its namespace, its Lease, and the objects that it creates there. */
+/** Manages a run's resources in a cluster: its namespace, its Lease, and the objects that it creates there. */
 export class Tenancy {
   readonly api: KubeApi;
   readonly place: PlaceRecord & { readonly part?: RunPart };
@@ -46,7 +46,7 @@ export class Tenancy {
   readonly pods = new PodWatch();
   /** Aborted with the error when the run can't go on. */
   readonly broken = new AbortController();
-  /** Aborts when the run is broken or being removed. */
+  /** Aborts when the run has failed or teardown has begun. */
   readonly signal: AbortSignal;
   readonly #options: TenancyOptions;
   readonly #removing = new AbortController();
@@ -89,13 +89,13 @@ export class Tenancy {
     if (Math.abs(api.aheadMs) > MAX_SKEW_MS) {
       const skew = Math.round(Math.abs(api.aheadMs) / 1_000);
       events.emit("warning", {
-        text: `the clocks of the cluster and this machine differ by ${skew}s; correct them, or use --in-cluster`,
+        text: `the clocks of the cluster and this machine differ by ${skew}s; synchronise them, or use --in-cluster`,
       });
     }
     return tenancy;
   }
 
-  /** Aborts when this process stops following the run. */
+  /** Aborts when this process stops watching the run. */
   get left(): AbortSignal {
     return this.#left.signal;
   }
@@ -154,7 +154,7 @@ export class Tenancy {
     if (!this.signal.aborted) this.broken.abort(error);
   }
 
-  /** Stops following the run, which stays in the cluster. */
+  /** Stops watching the run without removing it from the cluster. */
   leave(): void {
     this.#left.abort();
   }
@@ -224,7 +224,7 @@ export class Tenancy {
   #clash(taken: readonly string[]): CodedError {
     const named = [...taken.slice(0, 4), ...(taken.length > 4 ? [`and ${taken.length - 4} more`] : [])].join(", ");
     return new CodedError("NR-K8S-NAME", `the namespace ${this.place.namespace} already has ${named}`, {
-      hint: "Change or unset K8S_RUNNER_RELEASE. If an earlier run left them, nomos-run clean removes them.",
+      hint: "Change or unset K8S_RUNNER_RELEASE. If the objects belong to an earlier run, remove them with nomos-run clean.",
     });
   }
 }

@@ -7,9 +7,9 @@ export interface Address {
   readonly port: number;
 }
 
-/** Addresses that a run may take if it can hold all of `locks`. */
+/** A set of addresses for a run to try. The run gets them if it can listen on every address in `locks`. */
 export interface Candidate {
-  /** Addresses to listen on for the whole run. A run that holds them owns `nodes`. */
+  /** The run listens on these addresses until it ends, so that no other run picks the same set. */
   readonly locks: readonly Address[];
   readonly nodes: readonly BoundNode[];
 }
@@ -19,7 +19,7 @@ const PORTS_PER_NODE = 3;
 
 /** Addresses in a block: 127.x.y.0/20. The first usable one is the block's lock; nodes use the rest. */
 const BLOCK_SIZE = 4096;
-/** Blocks of 127.0.0.0/8. The first holds localhost and resolvers, the last the broadcast address; neither is used. */
+/** Number of blocks in 127.0.0.0/8. Runs skip the first (localhost, DNS resolvers) and the last (broadcast). */
 const BLOCKS = 2 ** 24 / BLOCK_SIZE;
 /** Number of blocks to try before the next set of ports. Two runs pick the same first block with probability 1/4094. */
 const BLOCKS_TRIED = 8;
@@ -35,7 +35,7 @@ export const MOST_NODES_IN_BLOCK = BLOCK_SIZE - 3;
 
 /** The address of all nodes on systems that have only one loopback address. */
 const LOCALHOST = "127.0.0.1";
-/** Number of ports in a cell; the first port of each cell is its lock. */
+/** Ports are reserved in ranges ("cells") of this size. A run locks a cell by listening on its first port. */
 const CELL_PORTS = 128;
 const FIRST_CELL_PORT = 20_096;
 const CELLS = (32_768 - FIRST_CELL_PORT) / CELL_PORTS;
@@ -101,7 +101,7 @@ export function addressHash(runId: string): number {
 }
 
 function tooMany(asked: number, most: number): CodedError {
-  return new CodedError("NR-LOCAL-NODES", `${asked} nodes are too many: this machine has addresses for ${most}`, {
-    hint: `Plan at most ${most} nodes.`,
+  return new CodedError("NR-LOCAL-NODES", `${asked} nodes are too many: this machine has addresses for only ${most}`, {
+    hint: `Use at most ${most} nodes.`,
   });
 }

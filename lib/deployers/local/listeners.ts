@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { connect, createServer, type Server } from "node:net";
 import { systemCode } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
 import type { Address } from "./addresses.ts";
 
 /**
@@ -22,16 +23,15 @@ export function closeListener(server: Server): Promise<void> {
 
 const CONNECT_TIMEOUT_MS = 5_000;
 
-/** Connects to an address with a listener. @throws a system error, `ENETUNREACH` if the loopback device is down */
+/** Connects to a listening address. @throws a system error, `ENETUNREACH` if the loopback device is down */
 export function reach({ host, port }: Address): Promise<void> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, timeout: CONNECT_TIMEOUT_MS });
-    const end = (settle: () => void) => {
+    socket.once("timeout", () => socket.destroy(new Error(`no response within ${CONNECT_TIMEOUT_MS / 1_000}s`)));
+    socket.once("connect", () => {
       socket.destroy();
-      settle();
-    };
-    socket.once("connect", () => end(resolve));
-    socket.once("timeout", () => end(() => reject(new Error(`no answer within ${CONNECT_TIMEOUT_MS / 1_000}s`))));
+      resolve();
+    });
     socket.once("error", reject);
   });
 }
@@ -87,10 +87,7 @@ export function isListening(address: Address): boolean {
   return listeners().some((row) => row.host === address.host && row.port === address.port);
 }
 
-/**
- * Names the process that listens on this address or on all addresses: `pid 4711 (nginx)`. Returns null if it can't be
- * found.
- */
+/** Describes the process that uses this address, as in `pid 4711 (nginx)`. Returns null if it can't be found. */
 export function holderOf(address: Address): string | null {
   const inodes = new Set(
     listeners()
@@ -107,17 +104,8 @@ export function holderOf(address: Address): string | null {
 }
 
 /** These errors occur if a process has exited or belongs to another user, or if the system has no /proc. */
-const UNREADABLE = new Set(["ENOENT", "ESRCH", "EACCES", "EPERM", "ENOTDIR"]);
+const UNREADABLE = ["ENOENT", "ESRCH", "EACCES", "EPERM", "ENOTDIR"];
 
-function orElse<T>(read: () => T, otherwise: T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (UNREADABLE.has(systemCode(error) ?? "")) return otherwise;
-    throw error;
-  }
-}
-
-const readLines = (path: string) => orElse(() => readFileSync(path, "latin1").trimEnd().split("\n"), []);
-const readNames = (path: string) => orElse(() => readdirSync(path), []);
-const readLink = (path: string) => orElse(() => readlinkSync(path), "");
+const readLines = (path: string) => attempt(() => readFileSync(path, "latin1").trimEnd().split("\n"), UNREADABLE) ?? [];
+const readNames = (path: string) => attempt(() => readdirSync(path), UNREADABLE) ?? [];
+const readLink = (path: string) => attempt(() => readlinkSync(path), UNREADABLE) ?? "";

@@ -18,6 +18,7 @@ import { type Reservation, reserveAddresses } from "./reserve.ts";
 const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
 /** Delay from the reservation to slot 0. */
 const CHAIN_START_AFTER_MS = 1_000;
+const LOCK_NAME = "hold on the run's addresses";
 
 export interface LocalDeployerOptions {
   readonly openTransport: (node: BoundNode) => Transport;
@@ -47,13 +48,8 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
     async reserve(signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
       for (const { host, port } of reservation.locks) {
-        const item = {
-          kind: "socket",
-          id: `tcp ${host}:${port}`,
-          name: "hold on the run's addresses",
-          by: "run",
-        } as const;
-        inventory.add(item, async () => !isListening({ host, port }));
+        const isGone = async () => !isListening({ host, port });
+        inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
       const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind);
       return { runId, chainStartMs, nodes: [...reservation.nodes] };

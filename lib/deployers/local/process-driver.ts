@@ -88,7 +88,7 @@ export class ProcessDriver implements NodeDriver {
     return process && lookAt(process) ? processUsage(process.pid) : null;
   }
 
-  /** Not cached, because the executable may be replaced between starts. @throws CodedError NR-HOST-REPLACED */
+  /** Computed for each start, because the executable may have been replaced. @throws CodedError NR-HOST-REPLACED */
   #spec(): SpawnSpec {
     const { name } = this.#node.bound;
     const { program, args, env } = this.#node.rendered;

@@ -1,7 +1,6 @@
 import type { Server } from "node:net";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { checkOpenFiles, openFilesError } from "../../host/machine/open-files.ts";
-import type { BoundNode } from "../../model/binding.ts";
 import { type Address, type Candidate, listenAddresses } from "./addresses.ts";
 import { closeListener, firstTaken, holderOf, listenIfFree, reach } from "./listeners.ts";
 
@@ -9,10 +8,7 @@ import { closeListener, firstTaken, holderOf, listenIfFree, reach } from "./list
 const BATCH_SIZE = 64;
 
 /** Addresses that belong to this run until it releases them. */
-export interface Reservation {
-  readonly nodes: readonly BoundNode[];
-  /** Addresses of the listening sockets that keep other runs away. */
-  readonly locks: readonly Address[];
+export interface Reservation extends Candidate {
   release(): Promise<void>;
 }
 
@@ -57,7 +53,7 @@ async function hold(candidate: Candidate): Promise<Reservation | { taken: Addres
     }
     const [lock] = candidate.locks;
     if (lock) await checkLoopback(lock);
-    return { nodes: candidate.nodes, locks: candidate.locks, release };
+    return { ...candidate, release };
   } catch (error) {
     await release();
     const known = error instanceof CodedError ? error : openFilesError(error);
@@ -69,7 +65,7 @@ async function hold(candidate: Candidate): Promise<Reservation | { taken: Addres
   }
 }
 
-/** Checks that the addresses are reachable: listening works even on a device that is down. */
+/** Connects to the address, because listening succeeds even if the loopback interface is down. */
 async function checkLoopback(held: Address): Promise<void> {
   try {
     await reach(held);

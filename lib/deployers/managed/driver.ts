@@ -48,7 +48,7 @@ export interface NodeDriver {
   wipe(): Promise<void>;
   /** Returns true if the node has any state on disk. */
   hasState(): Promise<boolean>;
-  /** Returns the actual state of the node's process, regardless of our records. */
+  /** Asks the backend for the actual state of the node's process, without using cached state. */
   observe(): Promise<ProcessObservation>;
   usage(): Promise<ProcessUsage | null>;
   /**

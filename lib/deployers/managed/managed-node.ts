@@ -50,7 +50,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
     await this.inTurn(async () => this.life?.impose(this.#conditions(), signal), signal);
   }
 
-  /** Has the driver filter the node's traffic, now and after each restart. */
+  /** Asks the driver to filter the node's traffic, now and after each restart. */
   async filter(links: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
     const { driver } = this;
     if (driver.filter) await this.inTurn(async () => driver.filter?.(links), signal);
@@ -100,10 +100,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
     return conditionsOf(this.planned.name, this.#options.links(), this.#clockOffsetMs);
   }
 
-  /**
-   * Writes the current conditions into the node's files. If the node got them only after its start, it would run
-   * without them until then.
-   */
+  /** Writes the current link and clock conditions into the node's files, so that they apply as soon as it starts. */
   async #prepare(): Promise<void> {
     const conditions = this.#conditions();
     if (isDeepStrictEqual(conditions, this.#rendered)) return;

@@ -44,14 +44,12 @@ export function insideFolder(home: string, path: string): string {
   const target = join(home, path);
   const inside = relative(home, target);
   if (inside !== "" && !inside.startsWith("..")) return target;
-  throw new CodedError("NR-CORE-INTERNAL", `a node kind named a file outside the node's folder: ${path}`);
+  throw new CodedError("NR-CORE-INTERNAL", `a node kind returned a path outside the node's folder: ${path}`);
 }
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export async function makeFolder(path: string): Promise<void> {
-  try {
-    await mkdir(path, { recursive: true });
-  } catch (error) {
+  await mkdir(path, { recursive: true }).catch((error: unknown) => {
     throw writeError(path, error);
-  }
+  });
 }

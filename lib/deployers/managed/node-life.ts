@@ -8,7 +8,7 @@ import type { ProcessSignal } from "../../model/spawner.ts";
 import { wrongState } from "../cluster.ts";
 import { GRACE_MS, type NodeExit, type StartedNode } from "./driver.ts";
 
-/** A process that outlives SIGKILL for this long is stuck in device I/O. */
+/** A process that is still alive this long after SIGKILL is stuck in uninterruptible I/O. */
 const KILL_TIMEOUT_MS = 5_000;
 /** Timeout for a node to accept new conditions. It may still be booting. */
 const IMPOSE_TIMEOUT_MS = 15_000;
@@ -99,7 +99,7 @@ export class NodeLife {
       what: `${this.handle} of ${name} to ${act}`,
       timeoutMs: KILL_TIMEOUT_MS,
       intervalMs: POLL_MS,
-      ...(signal ? { signal } : {}),
+      ...(signal && { signal }),
       look: async () => {
         const look = await this.#options.started.look();
         if (!look) throw wrongState(act, name, "it has ended");
@@ -126,11 +126,11 @@ export class NodeLife {
       what: `${name} to accept the conditions of its links and clock`,
       timeoutMs: IMPOSE_TIMEOUT_MS,
       intervalMs: POLL_MS,
-      ...(signal ? { signal } : {}),
+      ...(signal && { signal }),
       look: async () => {
         if (this.#isOver || (await this.isPaused())) return { done: true, value: undefined };
         try {
-          await impose(conditions, { timeoutMs: CALL_TIMEOUT_MS, ...(signal ? { signal } : {}) });
+          await impose(conditions, { timeoutMs: CALL_TIMEOUT_MS, ...(signal && { signal }) });
           this.#conditions = conditions;
           return { done: true, value: undefined };
         } catch (thrown) {

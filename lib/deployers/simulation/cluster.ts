@@ -66,7 +66,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
     await Promise.all(this.members().map((node) => node.startWithOthers()));
   }
 
-  /** Ends a node behind the run's back, as a crash would. Does nothing if it isn't running. */
+  /** Terminates a node without going through node control, as a crash would. Does nothing if it isn't running. */
   end(name: string, expected: boolean, why: string): void {
     this.member(name).end(expected, why);
   }

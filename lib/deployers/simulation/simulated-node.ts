@@ -11,6 +11,7 @@ import type { Output } from "../../devnet/machine/types.ts";
 import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
+import { observationOf } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
 import { createCallTransport } from "./call-transport.ts";
 import type { SimulatedConfig } from "./deploy.ts";
@@ -66,11 +67,10 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 
   observe(): ProcessObservation {
-    if (!this.life) return { alive: false, paused: false, identity: null };
-    return { alive: true, paused: this.#paused !== null, identity: this.life.handle };
+    return observationOf(this.life && { paused: this.#paused !== null, identity: this.life.handle });
   }
 
-  /** Handles an output of the node's machine that isn't for other nodes. */
+  /** Writes log output from the node's state machine to the node's log. */
   onOutput(output: Output): void {
     if (output.type === "log") this.#log(output.level, output.target, output.text);
   }
@@ -80,7 +80,7 @@ export class SimulatedNode extends BackendNode<Life> {
     if (this.life) this.#end(this.life, expected, why);
   }
 
-  /** Ends the node after a bug in its machine. */
+  /** Terminates the node after its state machine has thrown an exception. */
   crash(error: unknown): void {
     this.#log("ERROR", "nomos_node", error instanceof Error ? (error.stack ?? error.message) : errorText(error));
     this.end(false, `exit code 1, not by us: ${errorText(error)}`);

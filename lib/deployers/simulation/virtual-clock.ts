@@ -29,7 +29,7 @@ export class VirtualClock implements SimulatedTime {
   /** The minimum length of a sleep. It is raised once a busy loop is detected, so that the run can still end. */
   #minSleepMs = 0;
   readonly #sleepers = new Interruptions();
-  /** Real work in progress. Virtual time doesn't advance until it is done. */
+  /** Pending real I/O. Virtual time doesn't advance until it has finished. */
   readonly #outside = new Set<Promise<unknown>>();
 
   /** @param start the initial time in ms */
@@ -173,7 +173,7 @@ export class VirtualClock implements SimulatedTime {
 
 interface Entry<T> {
   readonly time: number;
-  /** Order of scheduling, which decides between events at the same time. */
+  /** A sequence number that breaks ties between events with the same time. */
   readonly order: number;
   readonly event: T;
 }

@@ -1,7 +1,7 @@
 import type { BlobId, Block, HeaderId, Share } from "../../chain/types.ts";
 import type { PersistRecord, Snapshot } from "../../devnet/machine/types.ts";
 
-/** A node's disk, which outlives the node's machine. */
+/** A simulated node's disk, which keeps its contents across restarts. */
 export class VirtualDisk {
   #lastProposedSlot = -1;
   #tip: HeaderId | null = null;

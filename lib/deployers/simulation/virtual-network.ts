@@ -23,11 +23,9 @@ export interface VirtualNetworkOptions {
   readonly seed: string;
   readonly link: LinkModel;
   readonly memo: SharedMemo;
-  /** Called with every output that takes effect. */
+  /** Called with each output of a node's state machine, just before it is applied. */
   readonly watch?: (node: string, output: Output) => void;
-  /**
-   * Called when a node has crashed because its machine threw. Without it, the error propagates to the clock's caller.
-   */
+  /** Called when a node's state machine throws. If absent, the error propagates to the clock's caller. */
   readonly onCrash?: (node: string, error: unknown) => void;
 }
 
@@ -211,7 +209,7 @@ export class VirtualNetwork {
     return this.#node(a).connected.has(b);
   }
 
-  /** Connects two neighbours after a message's travel time, if they can reach each other then. */
+  /** Connects two neighbours after one link delay, provided that they can still reach each other. */
   #connect(a: string, b: string): void {
     if (a === b) return;
     const now = this.#clock.now();
@@ -235,9 +233,7 @@ export class VirtualNetwork {
     });
   }
 
-  /**
-   * Passes an input to a node and returns its outputs. A stopped node ignores the input, and a paused one queues it.
-   */
+  /** Passes an input to a node and returns its outputs. A stopped node ignores it, and a paused one queues it. */
   deliver(name: string, input: Input): readonly Output[] {
     const node = this.#node(name);
     if (!node.machine) return [];

@@ -19,7 +19,7 @@ const FIRST_ANSWER_MS = 3_000;
 const ANSWER_MS = 65_000;
 /** How long to wait for an API server that is restarting. */
 export const API_BACK_MS = 60_000;
-/** A restarted API server refuses requests until it has read the roles. */
+/** For this long after a restart, an API server may deny requests because it hasn't loaded its RBAC roles yet. */
 const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
 /** These failures are reported as internal errors but are rarely transient, so they get only a few retries. */
@@ -181,12 +181,8 @@ export class KubeApi {
 
   async #exchange(request: ApiRequest, timeoutMs: number): Promise<ApiAnswer> {
     await this.#options();
-    const limit = {
-      clock: this.clock,
-      what: "the request",
-      timeoutMs,
-      ...(request.signal && { signal: request.signal }),
-    };
+    const { signal: outer } = request;
+    const limit = { clock: this.clock, what: "the request", timeoutMs, ...(outer && { signal: outer }) };
     try {
       return await withDeadline(limit, async (signal) => {
         const response = await this.open({ ...request, signal });
@@ -195,7 +191,7 @@ export class KubeApi {
         return { status: response.statusCode ?? 0, text: await readAll(response) };
       });
     } catch (thrown) {
-      request.signal?.throwIfAborted();
+      outer?.throwIfAborted();
       throw systemCode(thrown)?.startsWith("NR-K8S") ? thrown : connectionError(this.context, thrown);
     }
   }
@@ -256,7 +252,7 @@ async function logIn({ name, config }: KubeContext, clock: Clock): Promise<Reque
   }
   Object.assign(options.agent as Agent, { keepAlive: true });
   try {
-    // Otherwise each connection parses and holds its own copy of the certificates.
+    // Share one TLS context, or each connection would parse and hold its own copy of the certificates.
     return Object.assign(options, { secureContext: createSecureContext(options) });
   } catch {
     throw loginError(name, "its client certificate or key is invalid");

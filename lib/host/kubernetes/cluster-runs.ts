@@ -14,7 +14,7 @@ import { sweepCluster } from "./sweep.ts";
 /** A run that has a Lease or a namespace in a cluster. */
 export interface ClusterRun {
   readonly place: RunPlace;
-  /** The other machine that still renews its Lease; null if there is none. */
+  /** The name of another machine that is still renewing the run's Lease, or null. */
   readonly heldBy: string | null;
   readonly pods: readonly { readonly name: string; readonly pod: string }[];
   remove(): Promise<Removed>;

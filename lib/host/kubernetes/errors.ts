@@ -2,6 +2,7 @@ import type { V1Status } from "@kubernetes/client-node";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { jsonOrNull } from "../files/attempt.ts";
 import type { KubeContext } from "./kubeconfig.ts";
 
 export interface ApiAnswer {
@@ -11,12 +12,8 @@ export interface ApiAnswer {
 
 /** Returns the message of an error from the API server itself; null for a response that it proxied from a pod. */
 export function statusMessage(text: string): string | null {
-  try {
-    const { kind, message = "" } = JSON.parse(text) as V1Status;
-    return kind === "Status" ? message : null;
-  } catch {
-    return null;
-  }
+  const { kind, message = "" } = (jsonOrNull(text) ?? {}) as V1Status;
+  return kind === "Status" ? message : null;
 }
 
 export const RIGHTS_HINT =
@@ -26,12 +23,12 @@ const CAUSES: readonly (readonly [pattern: RegExp, code: ErrorCode, hint: string
   [
     /is being terminated/,
     "NR-K8S-NAMESPACE",
-    "Wait until it is gone and create it again, or set K8S_RUNNER_NAMESPACE to another one.",
+    "Wait until the namespace is gone and recreate it, or set K8S_RUNNER_NAMESPACE to another one.",
   ],
   [
     /namespaces "[^"]*" not found/,
     "NR-K8S-NAMESPACE",
-    "Create it, or unset K8S_RUNNER_NAMESPACE to let the run create its own.",
+    "Create the namespace, or unset K8S_RUNNER_NAMESPACE to let the run create its own.",
   ],
   [
     /(exceeded|failed) quota|(maximum|minimum) \S+ usage per/,
@@ -41,7 +38,7 @@ const CAUSES: readonly (readonly [pattern: RegExp, code: ErrorCode, hint: string
   [
     /violates PodSecurity|denied (the )?request/,
     "NR-K8S-POLICY",
-    "Use a namespace that allows it. If the image doesn't need root, try --set kubernetes.security=restricted.",
+    "Use a namespace whose policies allow these pods. If the image doesn't need root, try --set kubernetes.security=restricted.",
   ],
   [/is forbidden: [Uu]ser /, "NR-K8S-RIGHTS", RIGHTS_HINT],
 ];

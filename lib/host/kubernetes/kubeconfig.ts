@@ -64,7 +64,7 @@ function chosenContext(env: Variables): object {
   const written = String(cluster.server ?? "");
   const server = URL.parse(written.includes("://") ? written : `https://${written}`);
   if (!server) {
-    const hint = "Write a URL such as https://127.0.0.1:6443.";
+    const hint = "Set the server to a URL such as https://127.0.0.1:6443.";
     throw configError(`the cluster of the context ${name} has no valid server`, hint);
   }
   const connection = {
@@ -90,7 +90,7 @@ function readKubeconfig(path: string): KubeconfigFile {
     const why =
       thrown instanceof yaml.YAMLError ? `line ${thrown.linePos?.[0].line} is not valid YAML` : systemCode(thrown);
     const message = `the kubeconfig ${path} can't be read: ${why ?? "it is not valid YAML"}`;
-    throw configError(message, "Check it with kubectl config view.");
+    throw configError(message, "Check the file with kubectl config view.");
   }
 }
 
@@ -106,18 +106,15 @@ function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" |
   });
   const found = all.find((each) => each.name === String(name));
   if (!found) {
-    const hint = all.length === 0 ? SET_KUBECONFIG : `It has ${all.map((each) => each.name).join(", ")}.`;
+    const hint = all.length === 0 ? SET_KUBECONFIG : `Choose one of ${all.map((each) => each.name).join(", ")}.`;
     throw configError(`the kubeconfig has no ${kind} ${JSON.stringify(name)}`, hint);
   }
   const { entry, folder } = found;
   const paths = PATH_FIELDS.filter((field) => entry[field]).map((field) => {
     const path = resolve(folder, String(entry[field]));
-    if (!existsSync(path))
-      throw configError(
-        `the ${field} of the ${kind} ${found.name} doesn't exist: ${path}`,
-        "Fetch the kubeconfig again.",
-      );
-    return [field, path];
+    if (existsSync(path)) return [field, path];
+    const message = `the ${field} of the ${kind} ${found.name} doesn't exist: ${path}`;
+    throw configError(message, "Fetch the kubeconfig again.");
   });
   const { exec } = entry;
   const plugin = exec?.command?.includes("/") && { exec: { ...exec, command: resolve(folder, exec.command) } };
@@ -155,8 +152,8 @@ function proxyFor({ protocol, hostname, port }: URL, env: Variables): string | u
     range.addSubnet(address, Number(bits), family);
     return range.check(host, family);
   };
-  if (!proxy || ["localhost", "127.0.0.0/8", "::1", ...listed(read("NO_PROXY")?.toLowerCase() ?? "")].some(matches))
-    return undefined;
+  const exempt = ["localhost", "127.0.0.0/8", "::1", ...listed(read("NO_PROXY")?.toLowerCase() ?? "")];
+  if (!proxy || exempt.some(matches)) return undefined;
   return proxy.includes("://") ? proxy : `http://${proxy}`;
 }
 
@@ -164,9 +161,8 @@ function checkAllowed(context: string, denied: string): void {
   const patternOf = (rule: string) =>
     new RegExp(`^${rule.replace(/[\\^$.+?()[\]{}|]/g, "\\$&").replaceAll("*", ".*")}$`, "i");
   // Spaces can be part of a context's name or separate two names, so try both.
-  const rule = [...denied.split(",").map((each) => each.trim()), ...listed(denied)].find((each) =>
-    patternOf(each).test(context),
-  );
+  const rules = [...denied.split(",").map((each) => each.trim()), ...listed(denied)];
+  const rule = rules.find((each) => patternOf(each).test(context));
   if (rule === undefined) return;
   const message = `the context ${context} matches ${JSON.stringify(rule)} in NOMOS_RUN_DENY_CONTEXTS`;
   throw new CodedError("NR-K8S-DENIED", message, { hint: "Choose another context with NOMOS_RUN_CONTEXT." });

@@ -11,9 +11,7 @@ import { objectPath } from "./resources.ts";
 export const LEASE_SECONDS = 120;
 const RENEW_MS = 15_000;
 
-/**
- * Identifies this machine. Host names aren't unique, so it adds a hash of the boot id, the PID namespace and the user.
- */
+/** Identifies this machine. Host names aren't unique, so a hash of the boot id, PID namespace and user is appended. */
 export function leaseHolder(): string {
   const processes = existsSync("/proc/self/ns/pid") ? readlinkSync("/proc/self/ns/pid") : "";
   const view = [readSystemFile("/proc/sys/kernel/random/boot_id"), processes, process.getuid?.()].join();

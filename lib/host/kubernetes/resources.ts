@@ -43,7 +43,7 @@ export function objectPath(kind: ObjectKind, namespace: string | null, name?: st
   return `/${version === "v1" ? "api" : "apis"}/${version}${scope}/${plural}${name === undefined ? "" : `/${name}`}`;
 }
 
-/** Returns the path at which the API server passes requests on to a pod's port. */
+/** Returns the path at which the API server proxies requests to a pod's port. */
 export function proxyPath(namespace: string, pod: string, port: number): string {
   return `${objectPath("Pod", namespace, pod)}:${port}/proxy`;
 }

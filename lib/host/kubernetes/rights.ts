@@ -35,7 +35,7 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
     rule("networking.k8s.io", ["networkpolicies"], [...MANAGE, "delete"]),
     rule("", ["persistentvolumeclaims"], ["list", "deletecollection"]),
     rule("", ["pods"], ["list", "watch", "deletecollection"]),
-    // Each HTTP method has its verb, and custom code may use any of them.
+    // Each HTTP method needs its own RBAC verb, and custom code may use any method.
     rule("", ["pods/proxy"], ["get", "create", "update", "patch", "delete"]),
     rule("", ["events"], ["list", "watch"]),
     ...(startsJob ? job : []),

@@ -22,9 +22,7 @@ export class SharedStreams {
   readonly #connections = new Set<Connection>();
   #isSupported = true;
 
-  /**
-   * Returns the body of a successful GET. Returns null on any failure, so that the caller can fall back to HTTP/1.1.
-   */
+  /** Returns the body of a successful GET, or null on any failure so that the caller can fall back to HTTP/1.1. */
   async open(url: URL, options: RequestOptions, { headers, signal }: ApiRequest): Promise<Readable | null> {
     if (!this.#isSupported) return null;
     const connection = [...this.#connections].find(({ streams }) => streams < STREAMS) ?? this.#connect(url, options);

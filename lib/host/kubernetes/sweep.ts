@@ -69,7 +69,7 @@ export async function sweepCluster(api: KubeApi, scope: Scope): Promise<Removed>
   const { clock, context } = api;
   const seen = new Set<string>();
   let left: readonly ListedObject[] = [];
-  // After the API server's restart, kubelets and controllers may wait two minutes before they watch it again.
+  // After an API server restart, kubelets and controllers may take two minutes to reconnect.
   const timeoutMs = () => (api.wasDown ? 2 * STUCK_MS : STUCK_MS);
   for (let emptyPolls = 0, changedAt = clock.now(); emptyPolls < 2 && clock.now() - changedAt < timeoutMs(); ) {
     const before = left.length;

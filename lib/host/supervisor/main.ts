@@ -89,8 +89,7 @@ function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
 function install(folder: string): number {
   copyFileSync(process.execPath, join(folder, "nomos-run"));
   for (const library of new Set(readFileSync("/proc/self/maps", "utf8").match(/\/\S+\.so[.\d]*$/gm))) {
-    // A distribution's libraries have the full version in their names, but programs link against the major version
-    // only.
+    // Library files have the full version in their names, but programs link against the major version only.
     const name = basename(library).replace(/(\.so\.\d+)[.\d]*$/, "$1");
     copyFileSync(library, join(folder, name.startsWith("ld-") ? "ld.so" : name));
   }

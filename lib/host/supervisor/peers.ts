@@ -7,9 +7,7 @@ const ANSWER_MS = 400;
 const RETRY_MS = 100;
 const kept = new Agent({ keepAlive: true, maxSockets: 1 });
 
-/**
- * Asks another supervisor whether it is up, or whether it has started its program. Returns false if it doesn't respond.
- */
+/** Asks another supervisor whether it is up or has started its program. Returns false if it doesn't respond. */
 export function askPeer(
   host: string,
   question: Boot["after"]["are"],

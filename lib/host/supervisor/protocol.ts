@@ -17,7 +17,7 @@ export type Autostart = "never" | "once" | "always";
 
 /** A program to start in the supervisor's folder. */
 export interface Launch {
-  /** Null for nomos-run itself. */
+  /** The path of the executable; null to run nomos-run itself. */
   readonly program: string | null;
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -65,7 +65,7 @@ export interface Update {
 }
 
 /** A supervisor's API. Each call is an idempotent POST with a JSON body to `/NAME`. */
-export interface SupervisorCalls {
+interface SupervisorCalls {
   start(body: { start: number; launch: Launch }): null;
   /** Returns false if that start has ended. */
   signal(body: { start: number; signal: ProcessSignal }): boolean;

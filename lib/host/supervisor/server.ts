@@ -56,14 +56,14 @@ export function supervisorServer({ program, folder, token, port }: Served): Serv
     if (given.length !== token?.length || !timingSafeEqual(given, token)) throw new Error("the token is wrong");
     if (name === "follow")
       return follow(program, { id, offset: query.get("id") === id ? Number(query.get("offset")) : 0 }, response);
-    // With any other content type, the API server would rewrite the links in the HTML report.
+    // Send everything as binary, because the API server's proxy rewrites links in HTML such as the report.
     response.setHeader("content-type", "application/octet-stream");
     if (name === "file") return pipeline(createReadStream(join(folder, query.get("path") ?? "")), response);
     if (!Object.hasOwn(handlers, name)) throw new Error(`unknown call ${name}`);
     return response.end(JSON.stringify(await handlers[name as keyof Handlers]((await json(request)) as never)));
   };
 
-  // The API server must be the one that closes idle connections, which it does after 90 s.
+  // Keep idle connections open for longer than the API server does (90 s), so that it never reuses a closed one.
   return createServer({ keepAliveTimeout: 120_000 }, (request, response) => {
     answer(request, response).catch((thrown: unknown) => {
       if (response.headersSent) response.destroy();

@@ -9,7 +9,7 @@ import { readSystemFile } from "../machine/system-file.ts";
 import { processTable } from "../processes/process-table.ts";
 import { processUsage } from "../processes/process-usage.ts";
 import { selfCommand } from "../runtime/self.ts";
-import type { Launch, ProgramState, SupervisorCalls } from "./protocol.ts";
+import type { CallResult, Launch, ProgramState } from "./protocol.ts";
 import { RecentOutput } from "./recent-output.ts";
 
 /** A shell's exit code for a program that doesn't exist. */
@@ -78,7 +78,7 @@ export class SupervisedProgram {
     }
   }
 
-  look(): ReturnType<SupervisorCalls["look"]> {
+  look(): CallResult<"look"> {
     const found = this.#pid === undefined ? null : processTable.look(this.#pid);
     if (!found) return null;
     return { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}`, usage: processUsage(found.pid) };
@@ -104,7 +104,7 @@ export interface SupervisorWorld {
   readonly output: { write(text: string | Uint8Array): unknown };
 }
 
-/** Returns how many processes the kernel has killed in this container for lack of memory, in cgroups v2 or v1. */
+/** Returns the number of OOM kills in this container, from cgroups v2 or v1. */
 function memoryKills(): number {
   const text =
     readSystemFile("/sys/fs/cgroup/memory.events") ?? readSystemFile("/sys/fs/cgroup/memory/memory.oom_control");

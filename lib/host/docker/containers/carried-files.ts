@@ -1,5 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { RenderedFile } from "../../../model/node-kind.ts";
 
 /**
  * The environment variable that carries a node's files into its container. Copying files would cost the Docker Engine
@@ -10,13 +11,8 @@ const CARRIED_FILES = "NOMOS_RUN_FILES";
 /** The kernel allows 128 KiB for a variable, including its name and the terminating zero. */
 const MAX_BYTES = 128 * 1024 - CARRIED_FILES.length - 2;
 
-interface File {
-  readonly path: string;
-  readonly content: string | Uint8Array;
-}
-
-/** Returns the variable that carries these files; null if they are too large, not text, or in subfolders. */
-export function carrying(files: readonly File[]): Readonly<Record<string, string>> | null {
+/** Encodes files as an environment variable. Returns null if they are too large, not text, or in subfolders. */
+export function carrying(files: readonly RenderedFile[]): Readonly<Record<string, string>> | null {
   if (files.some(({ path, content }) => typeof content !== "string" || path.includes("/"))) return null;
   const text = JSON.stringify(Object.fromEntries(files.map(({ path, content }) => [path, content])));
   return Buffer.byteLength(text) <= MAX_BYTES ? { [CARRIED_FILES]: text } : null;

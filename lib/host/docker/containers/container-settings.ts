@@ -19,15 +19,8 @@ export const UNPRIVILEGED = {
   SecurityOpt: [...CONTAINER_SETTINGS.securityOptions],
 };
 
-/** A container port that is published on the Docker host. */
-export interface PublishedPort {
-  readonly containerPort: number;
-  readonly hostIp: string;
-  readonly hostPort: number;
-}
-
 /** Returns a node's published ports; none if the runner uses the same address as the node's peers. */
-export function publishedPorts({ apiPort, testingPort, reach }: BoundNode): readonly PublishedPort[] {
+export function publishedPorts({ apiPort, testingPort, reach }: BoundNode) {
   if (!reach) return [];
   // A remote engine must publish the port on all interfaces.
   const hostIp = ["127.0.0.1", "localhost"].includes(reach.host) ? "127.0.0.1" : "0.0.0.0";

@@ -1,6 +1,6 @@
 import type { ProcessUsage } from "../../../model/cluster.ts";
 
-/** The resource usage in an engine's statistics. The fields are missing or 0 for a container that has ended. */
+/** The fields of Docker's stats response that we use. They are missing or 0 once the container has exited. */
 export interface ContainerStatistics {
   readonly cpu_stats?: { readonly cpu_usage?: { readonly total_usage?: number } };
   readonly memory_stats?: { readonly stats?: Partial<Readonly<Record<string, number>>> };

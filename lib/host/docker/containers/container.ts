@@ -29,9 +29,9 @@ export interface ContainerSpec {
   readonly image: string;
   /** The user that the container runs as and that owns its files. */
   readonly user: ImageUser;
-  /** Replaces the image's own command. */
+  /** Overrides the image's entrypoint. */
   readonly entrypoint?: readonly string[];
-  /** Arguments after the command. */
+  /** The arguments to pass to the entrypoint. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly RenderedFile[];

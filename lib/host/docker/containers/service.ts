@@ -11,13 +11,13 @@ import { outputOf } from "../logs/output.ts";
 import { runLabels } from "../runs/labels.ts";
 import { UNPRIVILEGED } from "./container-settings.ts";
 
-/** Label with the name of a server that keeps running between runs. */
+/** This label marks long-running service containers, such as Prometheus. Its value is the service's name. */
 const SERVICE_LABEL = "nomos-run.service";
 
 const POLL_MS = 100;
 const READY_MS = 60_000;
 const ANSWER_MS = 2_000;
-/** Number of a failed server's last lines to show in the error. */
+/** How many lines of output to quote when a server fails. */
 const LAST_LINES = 5;
 
 /**
@@ -50,9 +50,7 @@ export interface Service {
   /** Absolute paths of folders that everyone can write to. */
   readonly folders: readonly string[];
   readonly place: ServicePlace;
-  /**
-   * The server is removed together with this run, because the run's network can't be removed while the server uses it.
-   */
+  /** If set, the server is removed with this run, whose network can't be removed while the server is attached. */
   readonly runId?: string;
   /** A URL that returns a status below 300 once the server is ready. */
   readonly readyUrl: string;
@@ -152,7 +150,7 @@ async function checkReady(engine: Engine, { name, readyUrl }: Service): Promise<
   return { done: false, seen: status === null ? "no answer" : `HTTP ${status}` };
 }
 
-/** Returns null if there is no response. Never uses a proxy. */
+/** Returns the HTTP status of a GET request that bypasses proxies; null if there is no response. */
 function httpStatus(url: string): Promise<number | null> {
   const { promise, resolve } = Promise.withResolvers<number | null>();
   const request = get(url, { agent: new Agent(), timeout: ANSWER_MS }, (response) => {

@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { CodedError, errorText, systemCode } from "../../../core/errors.ts";
 import { writeFileAtomically } from "../../files/atomic-files.ts";
+import { attempt, jsonOrNull } from "../../files/attempt.ts";
 
 /** The address of a Docker Engine and the settings for connecting to it. */
 export interface EngineAddress {
@@ -16,12 +17,12 @@ export interface EngineAddress {
   readonly patienceMs?: number;
 }
 
-type Environment = Readonly<Record<string, string | undefined>>;
+export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Default TCP ports of an engine, without and with TLS. */
 const PLAIN_PORT = "2375";
 const TLS_PORT = "2376";
-/** A longer timeout is probably a mistake. */
+/** The upper limit for DOCKER_CLIENT_TIMEOUT. Anything longer is probably a mistake. */
 const MAX_SECONDS = 3_600;
 
 /**
@@ -82,13 +83,13 @@ function checked(address: EngineAddress): EngineAddress {
   const place = form !== undefined && URL.canParse(url) ? new URL(url) : null;
   if (place && place.password !== "") {
     throw new CodedError("NR-DOCKER-ADDRESS", `${address.from} contains a password, which would appear in every log`, {
-      hint: "Remove it: ssh uses the keys of its agent and files, and TLS the certificates in DOCKER_CERT_PATH.",
+      hint: "Remove the password. ssh authenticates with your keys, and TLS with the certificates in DOCKER_CERT_PATH.",
       at: address.from,
     });
   }
   if (place && place.hostname !== "") return address;
   const message = `${address.from}: ${JSON.stringify(url)} is not the address of a Docker Engine`;
-  const hint = "Write unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST.";
+  const hint = "Use the form unix:///PATH, tcp://HOST:PORT or ssh://USER@HOST.";
   throw new CodedError("NR-DOCKER-ADDRESS", message, { hint, at: address.from });
 }
 
@@ -97,7 +98,7 @@ function hostOf({ hostname }: URL): string {
   return hostname.replace(/^\[(.+)\]$/, "$1");
 }
 
-/** Reads DOCKER_CLIENT_TIMEOUT, which Docker's Python tools introduced, in seconds. */
+/** Reads DOCKER_CLIENT_TIMEOUT, a number of seconds as in Docker's Python tools, and returns milliseconds. */
 function clientTimeoutOf(env: Environment): number | undefined {
   const written = env["DOCKER_CLIENT_TIMEOUT"] ?? "";
   if (written === "") return undefined;
@@ -106,7 +107,7 @@ function clientTimeoutOf(env: Environment): number | undefined {
   throw new CodedError(
     "NR-DOCKER-ADDRESS",
     `DOCKER_CLIENT_TIMEOUT must be a number of seconds above 0 and up to ${MAX_SECONDS}, not ${JSON.stringify(written)}`,
-    { hint: "Set it to how long the engine may take to answer, such as 60, or unset it.", at: "DOCKER_CLIENT_TIMEOUT" },
+    { hint: "Set DOCKER_CLIENT_TIMEOUT to a timeout such as 60, or unset it.", at: "DOCKER_CLIENT_TIMEOUT" },
   );
 }
 
@@ -123,7 +124,7 @@ function contextAddress(configuration: string, name: string): EngineAddress {
   const url = meta?.Endpoints?.docker?.Host;
   if (typeof url !== "string") {
     throw new CodedError("NR-DOCKER-ADDRESS", `the Docker context ${JSON.stringify(name)} doesn't exist`, {
-      hint: `Create it, or choose another with DOCKER_CONTEXT or "docker context use". Its settings would be in ${path}.`,
+      hint: `Create the context, or choose another with DOCKER_CONTEXT or "docker context use". Its settings would be in ${path}.`,
     });
   }
   const certificates = resolve(configuration, "contexts/tls", id, "docker");
@@ -151,14 +152,9 @@ export function engineArguments({ url, certificates }: EngineAddress): readonly 
   return ["--engine", url, ...(certificates === undefined ? [] : ["--certificates", certificates])];
 }
 
-export function addressFromOptions({
-  engine = "",
-  certificates,
-}: {
-  engine?: string;
-  certificates?: string;
-}): EngineAddress {
-  return { url: engine, from: "the run", ...(certificates !== undefined && { certificates }) };
+export function addressFromOptions(options: { engine?: string; certificates?: string }): EngineAddress {
+  const { engine: url = "", certificates } = options;
+  return { url, from: "the run", ...(certificates !== undefined && { certificates }) };
 }
 
 const ENGINE_FILE = "engine.json";
@@ -168,14 +164,10 @@ export async function recordEngine(folder: string, { url, certificates }: Engine
   await writeFileAtomically(join(folder, ENGINE_FILE), `${JSON.stringify({ url, certificates }, null, 2)}\n`);
 }
 
-/** Reads the record of {@link recordEngine}; null if the run has none. */
+/** Reads the address that {@link recordEngine} saved; null if the run has none. */
 export function recordedEngine(folder: string): EngineAddress | null {
-  try {
-    const { url, certificates } = JSON.parse(readFileSync(join(folder, ENGINE_FILE), "utf8")) as Partial<EngineAddress>;
-    if (typeof url !== "string") return null;
-    return { url, from: ENGINE_FILE, ...(typeof certificates === "string" && { certificates }) };
-  } catch (thrown) {
-    if (thrown instanceof SyntaxError || systemCode(thrown) === "ENOENT") return null;
-    throw thrown;
-  }
+  const text = attempt(() => readFileSync(join(folder, ENGINE_FILE), "utf8"), ["ENOENT"]);
+  const { url, certificates } = (jsonOrNull(text ?? "") ?? {}) as Partial<EngineAddress>;
+  if (typeof url !== "string") return null;
+  return { url, from: ENGINE_FILE, ...(typeof certificates === "string" && { certificates }) };
 }

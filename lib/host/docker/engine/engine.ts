@@ -5,11 +5,11 @@ import type Docker from "dockerode";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
 import { withDeadline } from "../../../core/wait.ts";
-import { type EngineAddress, engineAddress } from "./address.ts";
+import { type EngineAddress, type Environment, engineAddress } from "./address.ts";
 import { engineAgent } from "./connections.ts";
 import { engineError } from "./errors.ts";
 
-/** The oldest API version that has everything we use. It belongs to Docker 20.10. */
+/** The oldest API version that has everything we use. Docker 20.10 introduced it. */
 const OLDEST_API = [1, 41] as const;
 /** The newest API version that nomos-run knows. It is also used with newer engines. */
 const NEWEST_API = [1, 47] as const;
@@ -22,15 +22,15 @@ const SSH_HELLO_MS = 15_000;
 export interface Engine {
   readonly address: EngineAddress;
   readonly docker: Docker;
-  /** The engine's version: `20.10.24`. */
+  /** The engine's version, such as `20.10.24`. */
   readonly version: string;
-  /** The API version in use: `1.41`. */
+  /** The negotiated API version, such as `1.41`. */
   readonly api: string;
   /** Docker's name for the processor architecture, such as `amd64` or `arm64`. */
   readonly architecture: string;
   /** True if containers share this machine's kernel; false for a virtual machine or another host. */
   readonly isNative: boolean;
-  /** Explains why connections are slow, if they are. */
+  /** A note for the user if connections to the engine are slow. */
   readonly remark?: string;
   /**
    * Runs `work` and turns its errors into coded ones.
@@ -52,7 +52,7 @@ export async function connectEngine(address: EngineAddress, clock: Clock): Promi
   const agent = engineAgent(address);
   const hello = openDocker(Library, agent);
   const timeoutMs = address.patienceMs ?? (address.url.startsWith("ssh://") ? SSH_HELLO_MS : HELLO_MS);
-  const what = `the answer of the Docker Engine at ${address.url}`;
+  const what = `the response from the Docker Engine at ${address.url}`;
   const info = await withDeadline({ clock, what, timeoutMs, code: "NR-DOCKER-SILENT" }, () => hello.version()).catch(
     (thrown: unknown) => {
       throw engineError("ask the engine for its version", address, thrown);
@@ -103,7 +103,7 @@ function isBefore([a, b]: Version, [c, d]: Version): boolean {
   return a < c || (a === c && b < d);
 }
 
-/** Refuses Podman and other engines with Docker's API: their differences would show only in the middle of a run. */
+/** Rejects Podman and other Docker-compatible engines, whose differences would otherwise surface mid-run. */
 function refuseOthers({ url }: EngineAddress, info: Partial<Docker.DockerVersion>): void {
   const components = info.Components ?? [];
   const [first] = components;
@@ -141,10 +141,7 @@ function withoutVariable<T>(name: string, work: () => T): T {
  * don't support that kind of engine.
  * @throws CodedError NR-DOCKER-* if a configured or existing engine can't be reached
  */
-export async function presentEngine(
-  env: Readonly<Record<string, string | undefined>>,
-  clock: Clock,
-): Promise<Engine | null> {
+export async function presentEngine(env: Environment, clock: Clock): Promise<Engine | null> {
   const address = engineAddress(env);
   const isUsual = !env["DOCKER_HOST"] && address.url.startsWith("unix://");
   if (isUsual && !existsSync(address.url.slice("unix://".length))) return null;

@@ -87,13 +87,13 @@ function unreachable({ url, from, certificates }: EngineAddress, thrown: unknown
   }
   if (code === "EACCES" || code === "EPERM") {
     return new CodedError("NR-DOCKER-RIGHTS", `this user may not use the Docker Engine at ${url}`, {
-      hint: "Add the user to the group docker (sudo usermod -aG docker $USER) and log in again.",
+      hint: "Add the user to the docker group (sudo usermod -aG docker $USER) and log in again.",
       cause: thrown,
     });
   }
   const why = code === "ENOENT" ? "the socket doesn't exist" : errorText(thrown);
   return new CodedError("NR-DOCKER-ABSENT", `no Docker Engine answers at ${url} (from ${from}): ${why}`, {
-    hint: "Start it, or set DOCKER_HOST or DOCKER_CONTEXT to the right engine; nomos-run doctor checks the connection.",
+    hint: "Start Docker, or set DOCKER_HOST or DOCKER_CONTEXT to the right engine; nomos-run doctor checks the connection.",
     cause: thrown,
   });
 }

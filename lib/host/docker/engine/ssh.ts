@@ -69,7 +69,7 @@ export class SshConnections {
     this.#url = url;
   }
 
-  /** Explains why connections are slow, if they are. */
+  /** A note for the user if connections to the engine are slow. */
   get remark(): string | undefined {
     return this.#canShare === false
       ? "its sshd doesn't forward sockets, so each connection needs its own login"
@@ -108,7 +108,7 @@ export class SshConnections {
   }
 }
 
-/** Used unless the remote Docker CLI reports another socket. */
+/** The remote socket to use unless the remote Docker CLI reports another one. */
 const DEFAULT_SOCKET = "/var/run/docker.sock";
 /** Marks the end of the remote command's output. */
 const END_MARK = "nomos-run: that is all";
@@ -142,7 +142,7 @@ async function openTunnel(url: string, ended: () => void): Promise<string> {
   try {
     const there = await Promise.race([remoteSocket(url, child.stdout), failed]);
     const forward = ["-S", control, "-O", "forward", "-L", `${socket}:${there}`, "engine"];
-    // User settings must not change a request to an open connection.
+    // Ignore the user's ssh configuration, which could alter this request to the control socket.
     await Promise.race([run("ssh", ["-F", "/dev/null", ...forward]), failed]);
     await Promise.race([ping(socket), failed]);
   } catch (thrown) {
@@ -167,7 +167,7 @@ async function remoteSocket(url: string, stdout: Readable): Promise<string> {
   throw new Error(`the remote engine is at ${named}, which is not a socket`);
 }
 
-/** Only an actual request shows whether sshd forwards sockets and whether the remote socket exists. */
+/** Tests the tunnel. Only a real request shows whether sshd forwards sockets and the remote socket exists. */
 async function ping(socket: string): Promise<void> {
   const request = get({ socketPath: socket, path: "/_ping", agent: new Agent() }, (response) => response.resume());
   await once(request, "response");

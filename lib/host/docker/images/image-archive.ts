@@ -11,7 +11,7 @@ import { BUILD_LABEL, type BuiltImage, INPUTS_LABEL, imageOfInputs, madeImage, p
 import { type ArchivedImage, entryName, imagesOf } from "./image-layout.ts";
 import { fileEntries, type TarEntry, tarOf } from "./tar-stream.ts";
 
-/** Matches endings such as `.tar`, ` (1).tar` and `.tar (1).gz`. */
+/** Matches file name suffixes such as `.tar`, ` (1).tar` and `.tar (1).gz`. */
 const ARCHIVE_END = /^( ?\(\d+\))?\.tar( ?\(\d+\))?(\.gz|\.zst)?$/;
 /** Magic numbers of the compression formats that nomos-run can't unpack. */
 const UNSUPPORTED_FORMATS = { bzip2: "425a68", xz: "fd377a585a00" };
@@ -141,6 +141,6 @@ function nameOf({ name, config }: ArchivedImage): string {
 
 function refused(message: string): CodedError {
   return new CodedError("NR-DOCKER-ARCHIVE", message, {
-    hint: "Use an image for that machine. For the embedded node, use nomos-run-image-linux-x64.tar or -arm64.tar from this program's release.",
+    hint: "Use an image that matches the engine's architecture. For the embedded node, use nomos-run-image-linux-x64.tar or -arm64.tar from this program's release.",
   });
 }

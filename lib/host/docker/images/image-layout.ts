@@ -1,13 +1,13 @@
 import { posix } from "node:path";
 import { list } from "tar";
 
-/** Larger files in an archive are layers, not documents. */
+/** Archive entries larger than this are assumed to be layers rather than JSON metadata, and aren't read. */
 const MAX_DOCUMENT_BYTES = 2 ** 20;
 /** Indexes that are nested deeper than this are treated as a cycle. */
 const MAX_DEPTH = 8;
 
 export interface ArchivedImage {
-  /** Null when the image has no name. */
+  /** The image's name and tag; null if it is untagged. */
   readonly name: string | null;
   /** Docker's name for the processor architecture, such as `amd64` or `arm64`. */
   readonly architecture: string;
@@ -63,7 +63,7 @@ async function contentsOf(file: string): Promise<Contents> {
       else files.add(name);
       if (entry.size === 0 || entry.size > MAX_DOCUMENT_BYTES) return;
       const text = entry.concat().then(String);
-      text.catch(() => undefined); // The list reports this error.
+      text.catch(() => undefined); // `list` rejects with the same error.
       texts.set(name, text);
     },
   });

@@ -20,7 +20,7 @@ export interface ImageUser {
 export const OWN_USER: ImageUser = { uid: IMAGE_USER, hasHome: true };
 
 const ROOT: ImageUser = { uid: 0, hasHome: true };
-/** A longer chain of links is treated as a cycle. */
+/** A chain of more symlinks than this is treated as a loop. */
 const MAX_LINKS = 8;
 const USERS = "/etc/passwd";
 
@@ -64,7 +64,7 @@ async function readPath(container: Docker.Container, path: string, links = 0): P
 
 interface Entry {
   readonly uid: number | undefined;
-  /** Set only for a link. */
+  /** The link's target, if the entry is a link. */
   readonly linkTarget?: string | undefined;
   readonly text: string;
 }
@@ -91,6 +91,6 @@ async function firstEntry(container: Docker.Container, path: string): Promise<En
 
 function unknownUser(image: string, user: string): CodedError {
   return new CodedError("NR-DOCKER-IMAGE", `the image ${image} runs as the user ${user}, who is not in its ${USERS}`, {
-    hint: "Docker can't start it either. Add the user to the image, or use a user id: USER 1000.",
+    hint: "Add the user to the image, or use a numeric id such as USER 1000.",
   });
 }

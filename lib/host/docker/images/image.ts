@@ -51,7 +51,7 @@ export async function buildImageOn(engine: Engine, base: string, options: BuildO
   if (baseImage.Architecture !== engine.architecture) {
     const message = `the image ${base} is for ${baseImage.Architecture}, but the engine's machine is ${engine.architecture}`;
     throw new CodedError("NR-DOCKER-IMAGE", message, {
-      hint: `Fetch the right one: docker pull --platform linux/${engine.architecture} ${base}.`,
+      hint: `Pull the image for that architecture: docker pull --platform linux/${engine.architecture} ${base}.`,
     });
   }
   const inputs = await inputsOf({ ...options, labels: { ...options.labels, base: baseImage.Id } });
@@ -91,7 +91,10 @@ export async function imageOfInputs(engine: Engine, name: string, inputs: string
 export async function madeImage(engine: Engine, name: string): Promise<BuiltImage> {
   const made = await imageNamed(engine, name);
   if (made) return { name, id: made.Id, skipped: false };
-  throw new CodedError("NR-DOCKER-REFUSED", `the engine built the image ${name} but can't find it`);
+  throw new CodedError(
+    "NR-DOCKER-REFUSED",
+    `the image ${name} is missing from the engine right after it was built or loaded`,
+  );
 }
 
 /**
@@ -135,7 +138,7 @@ export async function progressOf(stream: NodeJS.ReadableStream): Promise<void> {
 /** Image label with the digest of the image's contents. */
 export const INPUTS_LABEL = "nomos-run.inputs";
 
-/** Label on images of this program, with its build. */
+/** This image label records which build of nomos-run the image contains. */
 export const BUILD_LABEL = "nomos-run.build";
 
 export interface ImageRecipe {

@@ -54,16 +54,14 @@ export function archiveName(architecture: string): string {
   return `nomos-run-image-linux-${processorOf(architecture)}.tar`;
 }
 
-/**
- * Returns the recipe for the nomos-run image; null if there is no Linux executable. A checkout uses the one in `dist`.
- */
+/** Returns the recipe for the nomos-run image; null without a Linux executable. A checkout uses the one in `dist`. */
 export async function ownRecipe(clock: Clock): Promise<NamedRecipe | null> {
   const file = insideExecutable() ? process.execPath : join(programFolder(), "nomos-run");
   if (process.platform !== "linux" || !existsSync(file)) return null;
   return { ...nodeImageRecipe(await rootFilesOf({ file, path: PROGRAM_PATH }, clock)), name: NODE_IMAGE };
 }
 
-/** Returns the recipe of an image with another program of this machine and its C libraries. */
+/** Returns the recipe for an image that contains a local executable and its C libraries. */
 export async function programRecipe({ path: file, extras = {} }: NodeProgram, clock: Clock): Promise<NamedRecipe> {
   const path = `/usr/bin/${basename(file)}`;
   const others = await Promise.all(Object.entries(extras).map(([place, source]) => filesAt(source, place)));

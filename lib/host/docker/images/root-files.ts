@@ -9,7 +9,7 @@ import { askTool } from "../../programs/ask-tool.ts";
 import { linuxProgram } from "../../programs/elf.ts";
 import { type TarEntry } from "./tar-stream.ts";
 
-/** A file in an image. Its content is a file on this machine or a text. */
+/** A file in an image. Its content is either copied from a local file or given as a string. */
 export interface RootFile {
   /** Absolute path in the image. */
   readonly path: string;
@@ -83,7 +83,7 @@ export async function librariesOf(programs: readonly string[], clock: Clock): Pr
   return paths.map((path) => ({ path, mode: 0o755, content: { file: path } }));
 }
 
-/** Returns a digest of each file in order; equal for equal images. */
+/** Returns one line per file with its path, mode and content hash, for computing the image's digest. */
 export async function digestOf(files: readonly RootFile[]): Promise<readonly string[]> {
   return await Promise.all(
     files.map(async ({ path, mode, content }) => {
@@ -93,7 +93,7 @@ export async function digestOf(files: readonly RootFile[]): Promise<readonly str
   );
 }
 
-/** Caches digests by file identity and time, so that repeated deployments don't reread the same hundred megabytes. */
+/** Caches digests by inode and modification time, so that repeated deployments don't reread large executables. */
 const known = new Map<string, Promise<string>>();
 
 async function fileDigest(file: string): Promise<string> {

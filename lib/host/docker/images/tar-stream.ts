@@ -1,12 +1,13 @@
 import { posix } from "node:path";
 import { Header } from "tar";
 import { CodedError } from "../../../core/errors.ts";
+import type { RenderedFile } from "../../../model/node-kind.ts";
 
 const BLOCK_BYTES = 512;
 
 /** An entry of a tar that is generated as a stream. */
 export interface TarEntry {
-  /** Path without a leading slash; a folder's ends with a slash. */
+  /** The path, without a leading slash. Folder paths end with a slash. */
   readonly path: string;
   readonly mode: number;
   /** User and group id. */
@@ -24,10 +25,7 @@ export function folderEntry(path: string, mode: number, owner: number): TarEntry
 }
 
 /** Yields entries for files that everyone can read, each after its parent folders. */
-export function* fileEntries(
-  files: readonly { readonly path: string; readonly content: string | Uint8Array }[],
-  owner: number,
-): Generator<TarEntry> {
+export function* fileEntries(files: readonly RenderedFile[], owner: number): Generator<TarEntry> {
   const made = new Set<string>();
   for (const { path, content } of files) {
     for (const folder of parentFolders(path)) {
@@ -52,7 +50,7 @@ export async function* tarOf(entries: AsyncIterable<TarEntry> | Iterable<TarEntr
     const header = new Header({ path, mode, uid: owner, gid: owner, size, mtime: new Date(0), type });
     // No name here is longer than 255 bytes or has non-ASCII characters, which would need an extended header.
     if (header.encode() || !header.block)
-      throw new CodedError("NR-HOST-ARCHIVE", `${path} can't be the name of a tar entry`);
+      throw new CodedError("NR-HOST-ARCHIVE", `the path ${path} is too long for a tar entry, or isn't ASCII`);
     yield header.block;
     yield* bytes;
     if (size % BLOCK_BYTES > 0) yield new Uint8Array(BLOCK_BYTES - (size % BLOCK_BYTES));

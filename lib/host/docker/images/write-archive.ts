@@ -19,8 +19,7 @@ export async function writeImageArchive(
   processor: string = process.arch,
 ): Promise<string> {
   const inputs = await inputsOf(recipe);
-  // The layer is as large as the executable, so it is generated twice instead of buffered: to hash it, then to write
-  // it.
+  // The layer is too large to buffer, so it is generated twice: once to hash it and once to write it.
   const layer = () => tarOf(entriesOf(recipe));
   const { digest, size } = await measure(layer());
   const config = JSON.stringify({

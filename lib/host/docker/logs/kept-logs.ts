@@ -76,7 +76,7 @@ async function keep(engine: Engine, { id, logged }: KeptLog, log: NodeLog, over:
   await finished(log);
 }
 
-/** Returns true if the container exists, or if the engine doesn't answer. */
+/** Returns true if the container exists. An unreachable engine counts as true, since it may be restarting. */
 async function isThere(engine: Engine, id: string): Promise<boolean> {
   return !(await isGone(engine, { kind: "container", id }).catch(() => false));
 }
@@ -93,7 +93,7 @@ interface LogPlace {
   readonly time: string;
   /** Number of copied entries with that time. */
   readonly taken: number;
-  /** Bytes of the next entry that are already copied: an unfinished line can be in the file. */
+  /** How many bytes of the next entry are already in the file, which may end in the middle of a line. */
   readonly begun: number;
 }
 

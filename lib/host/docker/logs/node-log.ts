@@ -59,7 +59,7 @@ export class NodeLog extends Writable {
     const made = `${this.path}.new`;
     const older = await open(this.path, "r");
     try {
-      await rm(made, { force: true }); // Left by a process that was killed at this point.
+      await rm(made, { force: true }); // A killed process may have left this file behind.
       const newer = await open(made, "a");
       try {
         await newer.appendFile(`${cutNote(this.#maxBytes)}\n`);

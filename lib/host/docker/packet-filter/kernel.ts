@@ -2,7 +2,7 @@ import { getOrMake } from "../../../core/get-or-make.ts";
 import type { Engine } from "../engine/engine.ts";
 import { shapingOf, tableOf } from "./rules.ts";
 import { runTools, type ToolsOptions, TRY } from "./tools-run.ts";
-import type { ShapedPeer, Traffic } from "./traffic.ts";
+import { NO_FAULTS, type ShapedPeer, type Traffic } from "./traffic.ts";
 
 /** The network faults that an engine's kernel supports, and the tools that work with it. */
 export interface Kernel {
@@ -16,7 +16,7 @@ export interface Kernel {
   readonly program: string;
   /** Linux capabilities that the program needs. */
   readonly capabilities: readonly string[];
-  /** True if the kernel has the target NFQUEUE. */
+  /** True if the kernel supports the NFQUEUE target. */
   readonly hasQueue: boolean;
   /** The kernel's error messages for unsupported features. */
   readonly refusals: string;
@@ -24,11 +24,9 @@ export interface Kernel {
 
 type Tool = Pick<Kernel, "program" | "capabilities">;
 
-/** Both variants of iptables, the preferred one first. The older one talks to the kernel through a raw socket. */
-const PROGRAMS: readonly [Tool, Tool] = [
-  { program: "xtables-nft-multi", capabilities: ["NET_ADMIN"] },
-  { program: "xtables-legacy-multi", capabilities: ["NET_ADMIN", "NET_RAW"] },
-];
+const NFTABLES: Tool = { program: "xtables-nft-multi", capabilities: ["NET_ADMIN"] };
+/** The fallback. It talks to the kernel through a raw socket. */
+const LEGACY: Tool = { program: "xtables-legacy-multi", capabilities: ["NET_ADMIN", "NET_RAW"] };
 
 const WORKS = "works";
 
@@ -49,9 +47,8 @@ export function kernelCan(engine: Engine, options: ToolsOptions): Promise<Kernel
 }
 
 async function tryAll(engine: Engine, options: ToolsOptions): Promise<Kernel> {
-  const [better, older] = PROGRAMS;
-  const kernel = await tryWith(better, engine, options);
-  return kernel.cut ? kernel : await tryWith(older, engine, options);
+  const kernel = await tryWith(NFTABLES, engine, options);
+  return kernel.cut ? kernel : await tryWith(LEGACY, engine, options);
 }
 
 async function tryWith({ program, capabilities }: Tool, engine: Engine, options: ToolsOptions): Promise<Kernel> {
@@ -73,13 +70,14 @@ async function tryWith({ program, capabilities }: Tool, engine: Engine, options:
 }
 
 const ANY: ShapedPeer = { to: "127.0.0.2", cut: false, delayMs: 0, jitterMs: 0 };
-const NONE: Traffic = { incoming: [], outgoing: [] };
+/** A sample fault for checking that the kernel can limit bandwidth. */
+export const NARROW_LINK: Traffic = { ...NO_FAULTS, outgoing: [{ ...ANY, bandwidthKbit: 1_000 }] };
 
 /** Each trial uses the same kind of rules as real faults, so a success means that those work too. */
 const TRIALS: readonly (readonly [name: string, how: "filter" | "shape", what: string])[] = [
-  ["cut", "filter", tableOf({ ...NONE, incoming: [{ from: ANY.to, loss: 1 }] }, false)],
-  ["queue", "filter", tableOf({ ...NONE, outgoing: [{ ...ANY, cut: true }] }, true)],
-  ["loss", "filter", tableOf({ ...NONE, incoming: [{ from: ANY.to, loss: 0.5 }] }, false)],
-  ["bandwidth", "shape", shapingOf({ ...NONE, outgoing: [{ ...ANY, bandwidthKbit: 1_000 }] })],
-  ["delay", "shape", shapingOf({ ...NONE, outgoing: [{ ...ANY, delayMs: 1, jitterMs: 1 }] })],
+  ["cut", "filter", tableOf({ ...NO_FAULTS, incoming: [{ from: ANY.to, loss: 1 }] }, false)],
+  ["queue", "filter", tableOf({ ...NO_FAULTS, outgoing: [{ ...ANY, cut: true }] }, true)],
+  ["loss", "filter", tableOf({ ...NO_FAULTS, incoming: [{ from: ANY.to, loss: 0.5 }] }, false)],
+  ["bandwidth", "shape", shapingOf(NARROW_LINK)],
+  ["delay", "shape", shapingOf({ ...NO_FAULTS, outgoing: [{ ...ANY, delayMs: 1, jitterMs: 1 }] })],
 ];

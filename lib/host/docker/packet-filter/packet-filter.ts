@@ -6,7 +6,7 @@ import { identityOf, inspectContainer } from "../runs/things.ts";
 import { type Kernel, kernelCan } from "./kernel.ts";
 import { type FilterState, isDelayed, shapingOf, stateOf, tableOf } from "./rules.ts";
 import { APPLY, READ, runTools, type ToolsOptions } from "./tools-run.ts";
-import type { Traffic } from "./traffic.ts";
+import { NO_FAULTS, type Traffic } from "./traffic.ts";
 
 export interface FiltersOptions extends ToolsOptions {
   /** Name of the network that the nodes share. */
@@ -18,7 +18,7 @@ export interface FiltersOptions extends ToolsOptions {
 interface Target {
   readonly container: string;
   readonly identity: string;
-  /** Hardware address of its interface in the peers' network. */
+  /** The MAC address of the container's interface in the peers' network. */
   readonly mac: string | undefined;
 }
 
@@ -27,8 +27,6 @@ interface Applied {
   readonly identity: string;
   readonly traffic: Traffic;
 }
-
-const CLEAR: Traffic = { incoming: [], outgoing: [] };
 
 /** The packet filters of a run. They are in the network namespaces of its containers and vanish with them. */
 export class Filters {
@@ -83,7 +81,7 @@ export class Filters {
   async #tryApply(target: Target, traffic: Traffic): Promise<boolean> {
     const { container, identity, mac } = target;
     const last = this.#applied.get(container);
-    const now = last === null || last?.identity === identity ? last?.traffic : CLEAR;
+    const now = last === null || last?.identity === identity ? last?.traffic : NO_FAULTS;
     if (isDeepStrictEqual(now, traffic)) return true;
     const kernel = await kernelCan(this.#engine, this.#options);
     checkKernelSupport(kernel, traffic, this.#engine.address.url);
@@ -151,6 +149,6 @@ export function checkKernelSupport(kernel: Kernel, { incoming, outgoing }: Traff
 
 function notIn(container: string, network: string): CodedError {
   return new CodedError("NR-DOCKER-FILTER", `${container} is not in the network ${network}`, {
-    hint: "Something disconnected it. docker network inspect lists the connected containers.",
+    hint: "Another program disconnected the container. Check with docker network inspect.",
   });
 }

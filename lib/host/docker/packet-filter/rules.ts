@@ -20,7 +20,7 @@ export interface Line {
   readonly to: string;
   /** Bandwidth in kbit/s. */
   readonly kbit: number;
-  /** Packets sent. */
+  /** The number of packets sent. */
   readonly sent: number;
   readonly bytes: number;
   /** Packets that had to wait; with a delay, every packet. */
@@ -38,7 +38,7 @@ const UNREAD_QUEUE = "NFQUEUE --queue-num 65535";
 /**
  * Returns the whole filter table for `iptables-restore`, which applies it in one step. Each lossy peer has one rule
  * that counts packets and one that drops them.
- * @param hasQueue true if the kernel has the target NFQUEUE
+ * @param hasQueue true if the kernel supports the NFQUEUE target
  */
 export function tableOf({ incoming, outgoing }: Traffic, hasQueue: boolean): string {
   const losses = incoming.flatMap(({ from, loss }) => [
@@ -101,10 +101,10 @@ function addressOf(hex: string): string {
 const UNLIMITED_KBIT = 10_000_000;
 /** Size of a full packet in the networks of runs, as counted by the kernel. */
 const FRAME_BYTES = 1_514;
-/** Length of a limited connection's queue in ms at full bandwidth. It always holds a new connection's first burst. */
+/** A rate-limited link queues this many ms of traffic, and at least the initial TCP window of ten packets. */
 const QUEUE_MS = 200;
 const MIN_QUEUE_BYTES = 10 * FRAME_BYTES;
-/** Length of the largest burst in ms at full bandwidth. It always holds a full packet, or none could be sent. */
+/** A burst is this many ms of traffic. It must fit at least one full packet, or nothing could be sent. */
 const BURST_MS = 20;
 const MIN_BURST_BYTES = 2 * FRAME_BYTES;
 /** Maximum number of packets in flight: enough for large packets at 100 Mbit/s with a delay of 1 s. */

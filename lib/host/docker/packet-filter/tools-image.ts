@@ -54,7 +54,7 @@ async function loadedImage(engine: Engine): Promise<BuiltImage | null> {
 
 /** These folders are searched directly, because not every user has the sbin folders in their PATH. */
 const FOLDERS = ["/usr/sbin", "/sbin", "/usr/bin", "/bin"];
-/** Variants of iptables. One is enough: the kernel decides later which works. */
+/** The iptables variants to copy if they are installed. Which one works with the kernel is detected later. */
 const FILTERS = ["xtables-nft-multi", "xtables-legacy-multi"];
 /** iptables extensions that our rules use. */
 const EXTENSIONS = ["libxt_NFQUEUE.so", "libxt_standard.so", "libxt_statistic.so"];

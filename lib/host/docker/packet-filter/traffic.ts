@@ -6,6 +6,8 @@ export interface Traffic {
   readonly outgoing: readonly ShapedPeer[];
 }
 
+export const NO_FAULTS: Traffic = { incoming: [], outgoing: [] };
+
 /** A peer whose packets are lost at random. */
 export interface LossyPeer {
   readonly from: string;

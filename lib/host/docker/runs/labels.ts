@@ -1,12 +1,12 @@
 import { hostname } from "node:os";
 
-/** Label with the run's id on everything that a run creates. `ps`, `clean` and the guardian search for it. */
+/** Everything that a run creates has this label, set to the run's id. `ps`, `clean` and the guardian search for it. */
 export const RUN_LABEL = "nomos-run.run";
 
-/** Label with the host name of the runner's machine, since an engine can be shared. */
+/** This label records the runner's host name, since several machines can share an engine. */
 export const FROM_LABEL = "nomos-run.from";
 
-/** Label with a node's name, on its container. */
+/** This label records the node's name on its container. */
 export const NODE_LABEL = "nomos-run.node";
 
 /** The compose version that our labels imitate. */

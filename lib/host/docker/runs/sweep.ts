@@ -26,7 +26,7 @@ export const LANDING_MS = 2_000;
 /**
  * Removes a run's objects from an engine until two checks in a row find nothing: the second finds anything that was
  * being created during the first. Reports what can't be removed instead of throwing.
- * @param options.graceMs time from SIGTERM to SIGKILL; 0 kills at once
+ * @param options.graceMs time from SIGTERM to SIGKILL; 0 kills immediately
  * @param options.inFlight work that may still create something; checks count only after it has settled
  * @throws CodedError NR-DOCKER-* if the engine can't be reached
  */
@@ -72,19 +72,15 @@ async function removeContainer(engine: Engine, id: string, graceMs: number): Pro
   await ignoreRefusal(container.remove({ force: true, v: true }));
 }
 
-async function removeOther(engine: Engine, { kind, id }: EngineThing): Promise<void> {
-  await ignoreRefusal(
-    kind === "network" ? engine.docker.getNetwork(id).remove() : engine.docker.getVolume(id).remove(),
-  );
+async function removeOther({ docker }: Engine, { kind, id }: EngineThing): Promise<void> {
+  await ignoreRefusal(kind === "network" ? docker.getNetwork(id).remove() : docker.getVolume(id).remove());
 }
 
 /** Ignores error responses, since the next poll shows what is left. Still throws if the engine is unreachable. */
 async function ignoreRefusal(work: Promise<unknown>): Promise<void> {
-  try {
-    await work;
-  } catch (thrown) {
+  await work.catch((thrown: unknown) => {
     if (statusOf(thrown) === undefined) throw thrown;
-  }
+  });
 }
 
 /** Delay between retries while the engine is unreachable. */

@@ -51,7 +51,7 @@ export async function isGone(engine: Engine, { kind, id }: EngineThing): Promise
   return found === null;
 }
 
-/** Returns null if the container doesn't exist. @throws CodedError NR-DOCKER-* */
+/** Inspects a container; returns null if it doesn't exist. @throws CodedError NR-DOCKER-* */
 export async function inspectContainer(engine: Engine, name: string): Promise<Docker.ContainerInspectInfo | null> {
   return await engine.does(`inspect ${name}`, (docker) => ifThere(docker.getContainer(name).inspect()));
 }
