@@ -48,7 +48,7 @@ class Layout {
 
 const OCI = "application/vnd.oci.image";
 
-test("loads the image from archives of every layout and compression", async (t) => {
+test("loads an image from archives in every supported layout and compression format", async (t) => {
   const cwd = scratch(t);
   const engine = await connectEngine(engineAddress({}), systemClock);
   const { architecture } = engine;

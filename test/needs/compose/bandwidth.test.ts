@@ -115,7 +115,7 @@ test("limits a node's bandwidth to its peers, also after a restart", async (t) =
   isFree(await received(cluster, a, b));
 });
 
-test("limits bandwidth again after the node was wiped", async () => {
+test("a bandwidth limit still applies after the node is wiped", async () => {
   await using world = await startOn(createComposeDeployer({ env: {}, openTransport }), plan);
   const { cluster } = world;
   const [a = "", b = ""] = names;
@@ -127,7 +127,7 @@ test("limits bandwidth again after the node was wiped", async () => {
   const container = cluster.node(b);
   const id = container.state === "running" ? container.handle.replace("container ", "") : assert.fail();
   const pid = execFileSync("docker", ["inspect", "-f", "{{.State.Pid}}", id], { encoding: "utf8" }).trim();
-  // Uses this machine's own tc.
+  // Check with the host's tc, independently of our tools image.
   const shown = execFileSync("nsenter", ["-t", pid, "-n", "tc", "qdisc", "show"], { encoding: "utf8" });
   assert.match(shown, /qdisc tbf \S+ dev \S+ parent 1:1 rate 64Kbit /);
   await cluster.control.release();

@@ -31,7 +31,7 @@ function bundle(folder: string, name: string, change: (artifacts: string) => voi
   return name;
 }
 
-test("builds an image of real nodes from a bundle, with and without a base image", async (t) => {
+test("build-image packages real nodes from a bundle, with and without a base image", async (t) => {
   const cwd = scratch(t);
   const image = `nomos-run-test-${process.pid}`;
   bundle(cwd, "bundle.tar.gz");

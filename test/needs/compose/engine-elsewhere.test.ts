@@ -9,7 +9,7 @@ import { sshServer, virtualEngine } from "./ways-to-engine.ts";
 /** This exceeds sshd's limits for concurrent logins and for sessions per connection. */
 const NODES = 12;
 
-test(`runs and removes ${NODES} nodes in an engine over ssh with one login`, async (t) => {
+test(`runs and removes ${NODES} nodes on a remote Docker Engine with a single ssh login`, async (t) => {
   const { url, env, logins } = await sshServer(t);
   // Makes this process find the test's ssh first, too.
   Object.assign(process.env, env);
@@ -24,7 +24,7 @@ test(`runs and removes ${NODES} nodes in an engine over ssh with one login`, asy
   assert.equal(logins(), 1);
 });
 
-test("waits for an engine in a virtual machine to free a restarting node's port", async (t) => {
+test("a restarting node waits until Docker in a virtual machine has released its port", async (t) => {
   const env = { DOCKER_HOST: await virtualEngine(t) };
   await using run = await startOn(createComposeDeployer({ env, openTransport }), standInPlan(1));
   const { control } = run.cluster;

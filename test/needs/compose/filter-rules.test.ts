@@ -14,7 +14,7 @@ const link = (from: string, to: string, loss: number, delayMs = 0, jitterMs = 0)
 });
 const peer = (to: string) => ({ to, cut: false, delayMs: 0, jitterMs: 0 });
 
-test("applies loss at the receiver, delay at the sender, and a cut at both", () => {
+test("applies packet loss at the receiver, delay at the sender, and a partition at both ends", () => {
   const links = [link("a", "b", 0.3), link("b", "a", 1), link("a", "c", 0, 30, 10), link("c", "b", 0)];
   assert.deepEqual(trafficOf("a", links, addressOf), {
     incoming: [{ from: "198.19.4.11", loss: 1 }],
@@ -95,7 +95,7 @@ filter parent 1: protocol ip pref 1 u32 chain 0 fh 800::801 order 2049 key ht 80
   });
 });
 
-test("shapes traffic only to delayed or limited peers", () => {
+test("creates tc rules only for peers with a delay or a bandwidth limit", () => {
   const outgoing = [
     { ...peer("198.19.4.10"), delayMs: 300, jitterMs: 100 },
     { ...peer("198.19.4.11"), bandwidthKbit: 20_000 },

@@ -13,7 +13,7 @@ const KB = 1_000;
 /** Time limit for 400 kB without a bandwidth limit. A machine with a third of its processor time needed 1.6 s. */
 const FAST_MS = 4_500;
 
-test("limits the bandwidth to one peer only", async (t) => {
+test("a bandwidth limit for one peer doesn't affect other peers", async (t) => {
   const network = await startPeers(t, ["a", "b", "c"]);
   const [a, b, c] = network.peers as [Peer, Peer, Peer];
   const { filters } = network;
@@ -44,7 +44,7 @@ test("limits the bandwidth to one peer only", async (t) => {
 
 test("refuses a bandwidth limit that the kernel or the tools don't support", async (t) => {
   const own = await toolsFiles(systemClock);
-  if (!("files" in own)) return t.skip("this machine has no tools");
+  if (!("files" in own)) return t.skip("iptables or tc isn't installed");
   const files = own.files.filter(({ path }) => !path.endsWith("/tc"));
   const recipe = { name: `nomos-run-test-no-tc-${process.pid}`, files, command: ["/bin/sh"], env: TOOLS_ENVIRONMENT };
   const network = await startPeers(t, ["a", "b"], (engine) => buildImage(engine, recipe));

@@ -59,7 +59,7 @@ async function nothingIsLeft(network: PeerNetwork): Promise<void> {
   for (const { item, gone } of network.inventory) assert.equal(await gone(), true, item.id);
 }
 
-test("blocks every packet between two peers without errors or effects on others", async (t) => {
+test("silently drops all packets between two peers without affecting other peers", async (t) => {
   const network = await startPeers(t, ["a", "b", "c"]);
   const { filters } = network;
   const [a, b, c] = pick(network.peers);
@@ -98,7 +98,7 @@ test("blocks every packet between two peers without errors or effects on others"
   await nothingIsLeft(network);
 });
 
-test("lets datagrams through in the other direction of a one-way cut", async (t) => {
+test("a one-way partition still lets datagrams through in the opposite direction", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -116,7 +116,7 @@ test("lets datagrams through in the other direction of a one-way cut", async (t)
   await nothingIsLeft(network);
 });
 
-test("loses about 30 % of 2,000 datagrams at a loss of 0.3", async (t) => {
+test("a loss rate of 0.3 drops about 30% of 2,000 datagrams", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   await network.filters.apply(b.container, { incoming: [{ from: a.address, loss: 0.3 }], outgoing: [] });
@@ -137,7 +137,7 @@ test("loses about 30 % of 2,000 datagrams at a loss of 0.3", async (t) => {
 test("falls back to legacy iptables if the nftables variant doesn't work", async (t) => {
   const own = await toolsFiles(systemClock);
   if (!("files" in own) || !own.files.some(({ path }) => path.endsWith("/xtables-legacy-multi"))) {
-    return t.skip("this machine has no older one");
+    return t.skip("legacy iptables isn't installed");
   }
   const files = own.files.filter(({ path }) => !path.endsWith("/xtables-nft-multi"));
   const recipe = { name: `nomos-run-test-legacy-${process.pid}`, files, command: ["/bin/sh"], env: TOOLS_ENVIRONMENT };
@@ -158,7 +158,7 @@ test("falls back to legacy iptables if the nftables variant doesn't work", async
   await nothingIsLeft(network);
 });
 
-test("the other side's rules keep a restarted peer cut off until its own rules are restored", async (t) => {
+test("a restarted container stays partitioned by its peer's rules until its own are restored", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -179,7 +179,7 @@ test("the other side's rules keep a restarted peer cut off until its own rules a
   await nothingIsLeft(network);
 });
 
-test("doesn't reapply unchanged rules, and handles paused and exited containers", async (t) => {
+test("the packet filter skips unchanged rules, and handles paused and exited containers", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -207,7 +207,7 @@ test("doesn't reapply unchanged rules, and handles paused and exited containers"
   for (const { item, gone } of network.inventory) assert.equal(await gone(), true, item.id);
 });
 
-test("applies the latest rules to five containers concurrently", async (t) => {
+test("the last filter change wins when five containers are updated concurrently", async (t) => {
   const network = await startPeers(t, ["a", "b", "c", "d", "e"]);
   const { filters, peers } = network;
   const others = (peer: Peer) => peers.filter((other) => other !== peer);
@@ -219,7 +219,7 @@ test("applies the latest rules to five containers concurrently", async (t) => {
   await timed(t, "one container", () =>
     filters.apply(peers[0]?.container ?? "", lossy(peers[0] ?? assert.fail(), 0.2)),
   );
-  await timed(t, "five at once", () =>
+  await timed(t, "five containers concurrently", () =>
     Promise.all(peers.map((peer) => filters.apply(peer.container, lossy(peer, 0.1)))),
   );
   await Promise.all(
@@ -236,7 +236,7 @@ test("applies the latest rules to five containers concurrently", async (t) => {
   await nothingIsLeft(network);
 });
 
-test("reports rules that the kernel rejects, and applies the next rules in full", async (t) => {
+test("reports filter rules that the kernel rejects, and recovers with the next change", async (t) => {
   const network = await startPeers(t, ["a", "b"]);
   const [a, b] = network.peers as [Peer, Peer];
   const { filters } = network;
@@ -261,7 +261,7 @@ test("reports rules that the kernel rejects, and applies the next rules in full"
   await nothingIsLeft(network);
 });
 
-test("applies rules for as many peers as a network can have", async (t) => {
+test("applies filter rules for the maximum number of peers", async (t) => {
   const network = await startPeers(t, ["a"]);
   const [a] = network.peers as [Peer];
   const others = Array.from({ length: MOST_NODES }, (_, i) => a.address.replace(/\d+$/, String(i + 11)));

@@ -79,7 +79,7 @@ async function starts({ bound }: Pick<Node, "bound">): Promise<number> {
   });
 }
 
-test("runs nodes as their image's user", async (t) => {
+test("runs each node as the user that its image specifies", async (t) => {
   const deployer = createComposeDeployer({ env: {}, openTransport });
   const base = await foreignImage(t);
   for (const { user, uid } of [

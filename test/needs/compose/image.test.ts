@@ -52,7 +52,7 @@ test("builds the nomos-run image once and then reuses it", async (t) => {
   );
 });
 
-test("keeps a bundled library next to its program", async (t) => {
+test("an image keeps a bundled library in the same folder as its program", async (t) => {
   const folder = scratch(t);
   const compile = (...args: string[]) => execFileSync("cc", args, { cwd: folder });
   writeFileSync(join(folder, "own.c"), "int own(void) { return 0; }\n");

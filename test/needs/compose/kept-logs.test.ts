@@ -53,7 +53,7 @@ function countings(text: string): number {
   return begun;
 }
 
-test("keeps a running container's log complete despite long output and restarts", async (t) => {
+test("a container's log stays complete despite heavy output and restarts", async (t) => {
   const folder = scratch(t);
   mkdirSync(join(folder, "logs"));
   const logFile = join(folder, "logs/validator-0.log");

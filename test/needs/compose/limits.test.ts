@@ -70,13 +70,13 @@ test("limits memory and processors, and reports a node that runs out of memory",
   assert.equal((again as unknown as { why: string }).why, "SIGKILL, as asked");
 });
 
-test("limits a node to 1 GiB of memory by default, but not its processors", async () => {
+test("by default, a node's container has a 1 GiB memory limit and no CPU limit", async () => {
   await using run = await startOn(deployer, standInPlan(1));
   const { Memory, NanoCpus } = heldTo(run.cluster, "validator-0");
   assert.deepEqual([Memory, NanoCpus], [1_024 * MIB, 0]);
 });
 
-test("refuses more processors than the engine's machine has", async () => {
+test("rejects a CPU limit above the Docker host's number of processors", async () => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const machine = Number(execFileSync("docker", ["info", "-f", "{{.NCPU}}"], { encoding: "utf8" }));
   await checkLimits(engine, {});

@@ -44,8 +44,8 @@ function tools(folder: string, names: readonly string[]): string {
   return `${bin}:/usr/bin:/bin`;
 }
 
-test("loads an image into containerd, which runs it", {
-  skip: SOCKET ? false : "there is no containerd",
+test("containerd can run an image that load-image has imported", {
+  skip: SOCKET ? false : "needs containerd",
 }, async (t) => {
   const cwd = scratch(t);
   const image = await smallImage(t);
@@ -97,7 +97,7 @@ test("loads an image into each kind of cluster with that cluster's tool", async 
   }
 });
 
-test("refuses a missing or ambiguous cluster before it saves the image", async (t) => {
+test("load-image rejects a missing or ambiguous cluster before exporting the image", async (t) => {
   const cwd = scratch(t);
   const none = join(cwd, "none");
   mkdirSync(none);

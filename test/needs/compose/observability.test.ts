@@ -160,7 +160,7 @@ test("puts the data source and dashboards where Grafana expects them", async (t)
   }
 });
 
-test("explains why a server can't start, and leaves no container behind", async (t) => {
+test("setup-observability explains why a server can't start, and leaves no container behind", async (t) => {
   const cwd = scratch(t);
   const echo = await imageOf(t, "echo", "/bin/echo", "these are", "my last words");
   const server = createServer((socket) => socket.end("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n"));

@@ -30,7 +30,7 @@ function runOf(runId: string) {
   };
 }
 
-test("each address set has enough unique ports below the ephemeral range", () => {
+test("the published ports of all possible runs are unique and below the ephemeral range", () => {
   const names = Array.from({ length: MOST_NODES }, (_, i) => `validator-${i}`);
   const all = [...candidatesOf("a", names, "127.0.0.1")];
   const places = all.flatMap(({ nodes }) => nodes.flatMap(({ reach }) => [reach?.apiPort, reach?.testingPort]));

@@ -14,7 +14,7 @@ import { toolsLeft } from "./filter-network.ts";
 
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
-test("builds the tools' image once, with iptables, tc and their libraries", async (t) => {
+test("builds the network tools image only once, with iptables, tc and their libraries", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   await toolsImage(engine, { clock: systemClock });
   const { name, skipped } = await toolsImage(engine, { clock: systemClock });
@@ -31,7 +31,7 @@ test("builds the tools' image once, with iptables, tc and their libraries", asyn
   assert.ok(bytes < 20e6, `${bytes} bytes`);
 });
 
-test("runs the tools with only CAP_NET_ADMIN, and removes their containers", async (t) => {
+test("runs the network tools with only CAP_NET_ADMIN, and removes their containers", async (t) => {
   const engine = await connectEngine(engineAddress({}), systemClock);
   const { name: image } = await toolsImage(engine, { clock: systemClock });
   const options = { runId: `tools-${process.pid}`, image, clock: systemClock };
@@ -52,7 +52,7 @@ test("runs the tools with only CAP_NET_ADMIN, and removes their containers", asy
   assert.deepEqual(await toolsLeft({ runId: options.runId }), []);
 });
 
-test("removes a tools container with its run after the program was killed", async (t) => {
+test("a sweep removes the network tools container of a killed runner", async (t) => {
   const runId = `tools-killed-${process.pid}`;
   const engine = await connectEngine(engineAddress({}), systemClock);
   t.after(() => sweepEngine(engine, { runId, clock: systemClock, graceMs: 0 }));

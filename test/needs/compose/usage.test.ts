@@ -5,7 +5,7 @@ import { usageOf } from "../../../lib/host/docker/containers/container-usage.ts"
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
-test("reports a node's usage after every start, and none while it is stopped", async () => {
+test("reports a node's resource usage after every start, but not while it is stopped", async () => {
   await using run = await startOn(createComposeDeployer({ env: {}, openTransport }), standInPlan(1));
   const { cluster } = run;
   for (let start = 1; start <= 4; start++) {
@@ -24,7 +24,7 @@ test("reports a node's usage after every start, and none while it is stopped", a
   }
 });
 
-test("reports no usage for an exited container, whichever fields its statistics have", () => {
+test("reports no resource usage for an exited container, even if Docker returns partial stats", () => {
   const cpu_stats = { cpu_usage: { total_usage: 2e9 } };
   const first = { stats: { total_rss: 5, total_mapped_file: 1, rss: 4 } };
   const second = { stats: { anon: 7, file_mapped: 2 } };

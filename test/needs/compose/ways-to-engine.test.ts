@@ -29,7 +29,7 @@ function refused(env: Env, code: string, text: RegExp): Promise<void> {
   );
 }
 
-test("connects to a TLS engine with certificates and names missing ones", async (t) => {
+test("connects to Docker over TLS, and says which certificate file is missing", async (t) => {
   const { url, certificates } = await secureEngine(t);
   const env = { DOCKER_HOST: url, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certificates };
   assert.match((await reach(env)).version, /^\d+\.\d+/);
@@ -57,7 +57,7 @@ test("connects to a TLS engine with certificates and names missing ones", async 
   );
 });
 
-test("ignores certificates that it doesn't need, whatever the environment says", async (t) => {
+test("ignores DOCKER_CERT_PATH when the connection doesn't use TLS", async (t) => {
   const url = await plainEngine(t);
   const before = { ...process.env };
   t.after(() => {
@@ -126,7 +126,7 @@ async function podman(t: TestContext): Promise<string> {
   return url;
 }
 
-test("reports Podman as unsupported, in doctor too, and never searches it for runs", async (t) => {
+test("Podman is rejected as an engine, flagged by doctor, and skipped when listing runs", async (t) => {
   // Podman checks the versions of other programs before it answers.
   const env = { DOCKER_HOST: await podman(t), DOCKER_CLIENT_TIMEOUT: "60" };
   await refused(env, "NR-DOCKER-OTHER", /is Podman Engine \d\S*, not the Docker Engine$/);
@@ -151,7 +151,7 @@ test("shares one login for all connections to an engine over ssh", async (t) => 
   stop.abort();
 });
 
-test("logs in for each connection if sshd doesn't forward sockets, within sshd's limit", async (t) => {
+test("falls back to one ssh login per connection, within MaxStartups, if sshd doesn't forward sockets", async (t) => {
   const { url, env, logins } = await sshServer(t, ["AllowStreamLocalForwarding no", "MaxStartups 5"]);
   process.env["PATH"] = env["PATH"];
   const engine = await reach({ DOCKER_HOST: url });

@@ -109,7 +109,7 @@ export function contextOf(t: TestContext, { url, certificates }: SecureEngine): 
   return { DOCKER_CONFIG: folder, DOCKER_CONTEXT: "secure" };
 }
 
-/** Starts a proxy that never answers, and sets all variables that name one. */
+/** Starts a proxy that drops every connection, and returns the proxy variables that point to it. */
 export async function deafProxy(t: TestContext) {
   let asked = 0;
   const port = await listening(

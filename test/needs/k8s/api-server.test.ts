@@ -14,7 +14,7 @@ test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) =
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");
   await clusterScript("inside", "pkill", "-STOP", "kube-apiserver");
   try {
-    await awaitEvent(cwd, "the news of the API server", ({ type }) => type === "backend.away", 10_000);
+    await awaitEvent(cwd, "the report of the API server's outage", ({ type }) => type === "backend.away", 10_000);
   } finally {
     await clusterScript("inside", "pkill", "-CONT", "kube-apiserver");
     await running;
@@ -23,7 +23,7 @@ test("doesn't blame the nodes for an API server that hangs", INSIDE, async (t) =
   assert.match(foldMachineTrouble(readEvents(latestRun(cwd))).join(), /the cluster's API server didn't answer for \d/);
 });
 
-test("ends with an error when the cluster loses the machine of a pod", INSIDE, async (t) => {
+test("a run ends with an error when the machine that hosts a pod becomes unreachable", INSIDE, async (t) => {
   const cwd = scratch(t);
   const running = withKubeconfig(t, cwd, [threeNodes(cwd, '.withRunDuration("100s")'), ...ON_K8S]);
   await awaitEvent(cwd, "the drive", ({ type }) => type === "window.opened");

@@ -84,7 +84,7 @@ describe("pods", { concurrency: 2 }, () => {
     });
   }
 
-  it("reports a paused process, and rejects commands without the token", async () => {
+  it("a pod's supervisor pauses its node, and rejects commands without the token", async () => {
     await using run = await startWith({}, standInPlan(1));
     const node = await firstNode(run, 1);
     const state = () => inPod(node, `console.log(fs.readFileSync("/proc/" + ${PID} + "/status", "utf8"))`);

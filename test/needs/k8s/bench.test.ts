@@ -6,9 +6,9 @@ import { KUBECONFIG } from "../../cluster/cluster.ts";
 import { nomosRun, scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";
 
-test("detects ready nodes within 1 s of a watch, and no later than Helm", async (t) => {
+test("detects ready pods at most 1 s after a plain Kubernetes watch does, and no later than Helm", async (t) => {
   const program = [process.execPath, join(import.meta.dirname, "../../../bench/kubernetes.ts")] as const;
-  // It measures by how much the worse of the two figures exceeds its limit.
+  // The callback returns the amount by which the worse of the two timings exceeds its limit.
   await takesLessThan(1, async () => {
     const { code, stdout, stderr } = await nomosRun(t, ["--rounds", "1"], {
       cwd: scratch(t),

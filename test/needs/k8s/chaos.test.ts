@@ -6,7 +6,7 @@ import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { FAST, ON_K8S, passes, threeNodes } from "./cluster-world.ts";
 
-test("passes the chaos scenario at its real duration", (t) =>
+test("the chaos scenario passes on Kubernetes at its full duration", (t) =>
   undisturbed(t, async (cwd) => {
     const { events, stdout, folder } = await passes(t, cwd, [scenario("chaos"), ...ON_K8S]);
     assert.ok(events.filter(({ type }) => type === "fault.healed").length >= 4);
@@ -16,7 +16,7 @@ test("passes the chaos scenario at its real duration", (t) =>
     assert.equal(readdirSync(join(folder, "logs")).length, 5);
   }));
 
-test("lets a node resync on a new volume, and another join in a new pod", (t) =>
+test("a wiped node resyncs on a new volume, and a late joiner starts in a new pod", (t) =>
   undisturbed(t, async (cwd) => {
     const calls = `.topologyWith((t) => t.validators(4)).withKubernetes({ outages: "pod" }).enableNodeControl().withRunDuration("280s")
       .chaosWith((chaos) => chaos.join({ at: "4s", targets: "validator-3" }).wipe({ at: "110s", for: "4s", targets: "validator-1" }))`;

@@ -15,7 +15,7 @@ import {
   withKubeconfig,
 } from "./cluster-world.ts";
 
-test("keeps a network up as a release that attach, logs, helm and down can use", async (t) => {
+test("nomos-run up creates a Helm release that works with attach, logs, down and helm", async (t) => {
   const cwd = scratch(t);
   const run = (...args: string[]) => withKubeconfig(t, cwd, args);
   const up = await run("up", scenario("smoke"), ...FAST, "--json");
@@ -64,7 +64,7 @@ test("keeps a network up as a release that attach, logs, helm and down can use",
 
 describe("export", { concurrency: 2 }, () => {
   for (const format of ["helm", "k8s"]) {
-    it(`--${format} boots a network without a runner`, async (t) => {
+    it(`the files from export --${format} boot a network without a runner`, async (t) => {
       const [cwd, namespace] = [scratch(t), await givenNamespace(t)];
       await kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
       const args = ["export", threeNodes(cwd), "--profile", "fast", `--${format}`, "files"];

@@ -23,9 +23,9 @@ async function begun(t: TestContext, until: string, flags: string[] = [], env: R
   return { ...runner, cwd, runId: basename(latestRun(cwd)) };
 }
 
-describe("a runner that is killed at a random moment", { concurrency: 3 }, () => {
+describe("killed runners", { concurrency: 3 }, () => {
   for (let n = 0; n < KILLS; n++) {
-    it(`leaves nothing behind (attempt ${n})`, async (t) => {
+    it(`a runner killed at a random moment leaves nothing in the cluster (attempt ${n})`, async (t) => {
       const env = n % 2 === 0 ? {} : { K8S_RUNNER_NAMESPACE: await givenNamespace(t) };
       const { child, runId } = await begun(
         t,
@@ -43,7 +43,7 @@ describe("a runner that is killed at a random moment", { concurrency: 3 }, () =>
 });
 
 describe("other ways for a run to end", { concurrency: 2 }, () => {
-  it("removes a Job and its network after a kill", async (t) => {
+  it("killing an --in-cluster run removes its Job and its network", async (t) => {
     const { child, runId } = await begun(t, "deploy: done", ["--in-cluster"], {
       K8S_RUNNER_NAMESPACE: await givenNamespace(t),
     });
@@ -51,7 +51,7 @@ describe("other ways for a run to end", { concurrency: 2 }, () => {
     await eventually("the removal", () => assertGone(runId));
   });
 
-  it("passes Ctrl-C on to a Job, and still fetches its folder", async (t) => {
+  it("Ctrl-C interrupts an --in-cluster run, whose run folder is still downloaded", async (t) => {
     const { child, runId, finished, cwd } = await begun(t, "deploy: done", ["--in-cluster"]);
     child.kill("SIGINT");
     assert.equal((await finished).code, 130);
@@ -59,7 +59,7 @@ describe("other ways for a run to end", { concurrency: 2 }, () => {
     await assertGone(runId);
   });
 
-  it("reports a pod that somebody else deletes as an error", async (t) => {
+  it("a run ends with an error if someone else deletes one of its pods", async (t) => {
     const { runId, finished } = await begun(t, "ready: done");
     await kubectl(`delete pod -n nomos-run-${runId} nomos-run-${runId}-validator-1-0 --wait=false`);
     const { code, stdout } = await finished;
@@ -68,7 +68,7 @@ describe("other ways for a run to end", { concurrency: 2 }, () => {
     await assertGone(runId);
   });
 
-  it("cleans up the run of a vanished machine only when its Lease has expired", async (t) => {
+  it("clean removes another machine's run only after its Lease has expired", async (t) => {
     const { pid, runId, cwd } = await begun(t, "deploy: done");
     const pids = [pid, ...processesWith(`=${runId}`).map((line) => Number.parseInt(line, 10))];
     for (const signal of ["SIGSTOP", "SIGKILL"]) for (const each of pids) process.kill(each, signal);

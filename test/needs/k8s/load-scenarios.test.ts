@@ -4,6 +4,6 @@ import { undisturbed } from "../../support/undisturbed.ts";
 import { FAST, passes } from "./cluster-world.ts";
 
 for (const name of ["sustained-load", "find-limit"]) {
-  test(`passes the scenario ${name}`, (t) =>
+  test(`the ${name} scenario passes on Kubernetes`, (t) =>
     undisturbed(t, async (cwd) => void (await passes(t, cwd, [scenario(name), ...FAST]))));
 }

@@ -20,7 +20,7 @@ async function loaded(folder: string, files: readonly RootFile[]): Promise<strin
 /** These images exist only in the cluster. */
 const NO_DOCKER = { DOCKER_HOST: "unix:///nowhere.sock" };
 
-test("passes the scenario custom-node-kind", async (t) => {
+test("the custom-node-kind scenario passes on Kubernetes", async (t) => {
   await loadImage("program=/usr/bin/etcd");
   await undisturbed(
     t,
@@ -40,7 +40,7 @@ test("checks and runs real nodes from an image, and restarts one", async (t) => 
   });
 });
 
-test("mounts the KZG file from the host into the December 2025 nomos nodes", INSIDE, async (t) => {
+test("mounts the host's KZG file into the pods of nomos nodes", INSIDE, async (t) => {
   const cwd = scratch(t);
   const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);
   const circuits = join(STAND_IN, "nomos/circuits");

@@ -82,7 +82,7 @@ test("reports a namespace that is being deleted", async (t) => {
 });
 
 for (const quota of ["services=2", "requests.memory=200Mi"]) {
-  test(`reports the quota ${quota}`, async (t) => {
+  test(`reports that a run exceeds the namespace quota ${quota}`, async (t) => {
     const namespace = await givenNamespace(t);
     await kubectl(`create quota small --hard=${quota} -n ${namespace}`);
     await kubectl(`wait --for=jsonpath={.status.used} quota/small -n ${namespace}`);

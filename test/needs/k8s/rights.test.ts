@@ -27,7 +27,7 @@ import {
   withKubeconfig,
 } from "./cluster-world.ts";
 
-test("runs the demo with only the ClusterRole", async (t) => {
+test("the demo needs no permissions beyond the ClusterRole that k8s-rbac prints", async (t) => {
   const token = await tokenWithRights(t, await givenNamespace(t));
   await undisturbed(t, async (cwd) => {
     const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_DEBUG: "1" };
@@ -41,7 +41,7 @@ test("runs the demo with only the ClusterRole", async (t) => {
   });
 });
 
-test("runs with only the Role in a restricted namespace, and leaves it as it was", async (t) => {
+test("a run needs only the Role from k8s-rbac, and leaves a restricted namespace unchanged", async (t) => {
   const namespace = await givenNamespace(t);
   await kubectl(`label namespace ${namespace} pod-security.kubernetes.io/enforce=restricted`);
   const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
@@ -62,7 +62,7 @@ test("runs with only the Role in a restricted namespace, and leaves it as it was
   assert.equal(await objectsIn(namespace), before);
 });
 
-test("the Role allows requests to a node with every HTTP method", async (t) => {
+test("the Role from k8s-rbac allows every HTTP method in requests to a node", async (t) => {
   const namespace = await givenNamespace(t);
   const token = await tokenWithRights(t, namespace, `namespace=${namespace}`);
   const api = await KubeApi.connect({ KUBECONFIG: await kubeconfigOf(scratch(t), { token }) }, systemClock);
@@ -72,7 +72,7 @@ test("the Role allows requests to a node with every HTTP method", async (t) => {
   }
 });
 
-test("runs as a Job, shows its events and fetches its folder", async (t) => {
+test("--in-cluster runs as a Job, streams its events and downloads the run folder", async (t) => {
   const namespace = await givenNamespace(t);
   const token = await tokenWithRights(t, namespace, `namespace=${namespace}`, "--in-cluster");
   const before = await objectsIn(namespace);

@@ -15,6 +15,6 @@ const SHIPPED = [
 ];
 
 for (const name of SHIPPED) {
-  test(`passes the scenario ${name}`, (t) =>
+  test(`the ${name} scenario passes on Kubernetes`, (t) =>
     undisturbed(t, async (cwd) => void (await passes(t, cwd, [scenario(name), ...FAST]))));
 }

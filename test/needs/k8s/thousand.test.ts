@@ -69,7 +69,7 @@ async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
     const request = { method: "PATCH", path, body, headers: { "content-type": "application/merge-patch+json" } };
     reported = reported.then(() => api.callUnless([404], "report a pod", request));
   };
-  // It ends with the control plane.
+  // The watch fails when the control plane stops.
   watchObjects(api, "/api/v1/pods?", { all: (pods) => pods.forEach(report), changed: report }, t.signal).catch(
     () => undefined,
   );

@@ -72,7 +72,7 @@ test("pod settings come from flags first, then the environment, then the scenari
   );
 });
 
-test("rejects invalid settings and names their source", async () => {
+test("rejects invalid Kubernetes settings and says where they were set", async () => {
   const says = async (work: () => unknown) => (await problemsOf("", work)).join("\n");
   assert.match(
     await says(() => planOf({ outages: "vm" as "pod" })),

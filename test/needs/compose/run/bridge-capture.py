@@ -17,7 +17,7 @@ tap = socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(0x0003))
 tap.bind((interface, 0x0003))
 tap.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMPNS, 1)
 tap.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 64 * 1024 * 1024)
-# Without this, a bridge shows only frames for itself.
+# Without promiscuous mode, a bridge shows only the frames addressed to it.
 membership = struct.pack("IHH8s", socket.if_nametoindex(interface), PACKET_MR_PROMISC, 0, b"")
 tap.setsockopt(SOL_PACKET, PACKET_ADD_MEMBERSHIP, membership)
 out = sys.stdout

@@ -75,7 +75,7 @@ test("boots a finished run's network from its compose file", async (t) => {
     .withRunDuration("60s");
   const { plan } = resolve(boots.build(), { drawnSeed: "boot", profile: "fast" }, registry);
 
-  // Uses free addresses, as after the end of the run. Another test that ran now could reserve them first.
+  // Reserve addresses and release them again, as a finished run would have. A concurrent test could take them.
   const names = plan.topology.nodes.map(({ name }) => name);
   const inventory = { add: () => undefined };
   const reservation = await reserveNetworks(engine, { runId, names, inventory }, new AbortController().signal);

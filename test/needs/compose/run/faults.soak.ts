@@ -1,4 +1,4 @@
-/** Tries every control of nodes in containers at awkward moments: `node --test test/needs/compose/run/faults.soak.ts`. */
+/** Exercises overlapping node actions in containers: `node --test test/needs/compose/run/faults.soak.ts`. */
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -62,7 +62,7 @@ export default scenario("faults")
   .build();
 `;
 
-test("survives faults at awkward moments in containers and removes all filter rules", async (t) => {
+test("a run in containers survives overlapping faults and removes all filter rules", async (t) => {
   const cwd = scratch(t);
   const file = join(cwd, "faults.scenario.ts");
   writeFileSync(file, SCENARIO);

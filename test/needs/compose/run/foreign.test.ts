@@ -34,7 +34,7 @@ async function driven(t: TestContext, engine?: OwnEngine) {
   return { run, folder, runId: folder.split("/").at(-1) ?? "" };
 }
 
-test("reports an error after a compose down during the run, and removes the rest", async (t) => {
+test("docker-compose down during a run ends it with an error and leaves nothing behind", async (t) => {
   const { run, folder, runId } = await driven(t);
   const file = join(folder, "docker-compose.yml");
   const from = performance.now();
@@ -91,7 +91,7 @@ for (const signal of ["SIGTERM", "SIGKILL"] as const) {
   });
 }
 
-test("writes a complete report even if the engine doesn't come back", async (t) => {
+test("writes a complete report even if the Docker Engine dies and stays down", async (t) => {
   const engine = new OwnEngine(t);
   await engine.start();
   const env = { DOCKER_HOST: engine.url };

@@ -45,7 +45,7 @@ test("ends a run in containers cleanly on Ctrl-C, with complete logs and report"
   await nothingLeft(report.runId, SOON_GONE_MS);
 });
 
-test("lets the guardian finish the removal after a second Ctrl-C", async (t) => {
+test("after a second Ctrl-C, the guardian process finishes removing the containers", async (t) => {
   const cwd = scratch(t);
   const run = startChaos(t, cwd);
   await awaitEvent(cwd, "the drive", (event) => event.type === "stage.started" && event.stage === "drive");

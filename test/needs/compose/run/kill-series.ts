@@ -11,9 +11,7 @@ import { markedProcesses } from "../../../support/world.ts";
 import { OwnEngine } from "../second-engine.ts";
 import { nothingLeft, system, thingsInEngine } from "./engine-world.ts";
 
-/**
- * Maximum delay before the kill. It covers the creation of networks and containers, readiness and the first restarts.
- */
+/** Maximum delay before the kill. It spans network and container creation, readiness and the first restarts. */
 const LONGEST_LIFE_MS = 8_000;
 /** Time limit for the guardian to remove what its runner left. */
 const SWEEP_MS = 60_000;

@@ -6,7 +6,7 @@ import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../../s
 import { undisturbed } from "../../../support/undisturbed.ts";
 import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
 
-/** Nodes with tight limits, and links with little bandwidth for a while. */
+/** This scenario gives its nodes tight resource limits, and throttles their links for a while. */
 const SCENARIO = `import { scenario } from "nomos-run";
 
 export default scenario("little")
@@ -44,7 +44,7 @@ test("a run passes with low bandwidth and tight container limits", (t) =>
     await nothingLeft(runId, SOON_GONE_MS);
   }));
 
-test("refuses more processors than the engine's machine has before creating anything", async (t) => {
+test("a run with a CPU limit above the Docker host's capacity fails before creating anything", async (t) => {
   const cwd = scratch(t);
   const args = [written(cwd), "--deployer", "compose", "--profile", "fast", "--set", "topology.limits.cpus=4000"];
   const { code, stdout, stderr } = await nomosRun(t, args, { cwd });

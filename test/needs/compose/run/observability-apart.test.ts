@@ -17,7 +17,7 @@ import { rootlessDoor } from "../rootless-door.ts";
 const PROMETHEUS = "/usr/bin/prometheus";
 const docker = (...args: string[]) => execFileSync("docker", args, { encoding: "utf8" }).trim();
 
-test("scrapes nodes even if the engine has a separate network", {
+test("Prometheus scrapes the nodes even if Docker is rootless and has a separate network", {
   skip: existsSync(PROMETHEUS) ? false : "needs prometheus",
 }, async (t) => {
   const cwd = scratch(t);

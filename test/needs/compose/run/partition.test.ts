@@ -168,7 +168,7 @@ test(
     }),
 );
 
-test("refuses to plan a partition that outlasts finality", async (t) => {
+test("rejects a partition that lasts longer than the time to finality", async (t) => {
   const cwd = scratch(t);
   const file = join(cwd, "long.scenario.ts");
   writeFileSync(

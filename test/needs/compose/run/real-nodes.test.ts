@@ -47,7 +47,7 @@ export default scenario("december").topologyWith((t) => t.networkFull().validato
   .chaosWith((chaos) => chaos.restart({ at: "4s", targets: "validator-0" })).withRunDuration("50s").build();
 `;
 
-test("runs the December 2025 nomos nodes from a test image, and restarts one", (t) =>
+test("runs nomos nodes (December 2025) from a test image, and restarts one", (t) =>
   undisturbed(t, async (cwd) => {
     const circuits = join(STAND_IN, "nomos/circuits");
     const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);

@@ -37,13 +37,13 @@ async function failsAtOnce(cwd: string, run: () => Promise<Finished>, expected: 
   });
 }
 
-test("reports a missing engine immediately", async (t) => {
+test("a run fails immediately if there is no Docker Engine", async (t) => {
   const cwd = scratch(t);
   const env = { DOCKER_HOST: `unix://${join(cwd, "nobody.sock")}` };
   await failsAtOnce(cwd, () => nomosRun(t, SMOKE, { cwd, env }), "NR-DOCKER-ABSENT");
 });
 
-test("reports a lack of permission for the engine's socket immediately", async (t) => {
+test("a run fails immediately if the user can't access the Docker socket", async (t) => {
   const cwd = scratch(t);
   chmodSync(cwd, 0o777);
   const socket = join(cwd, "root.sock");
@@ -64,7 +64,7 @@ async function smallEngine(t: TestContext, megabytes: number): Promise<OwnEngine
   return engine;
 }
 
-test("reports an engine's full disk and removes the run", async (t) => {
+test("reports a full disk on the Docker host and cleans up the run", async (t) => {
   // This disk is too small for the node's image.
   const engine = await smallEngine(t, 60);
   const cwd = scratch(t);
@@ -77,7 +77,7 @@ test("reports an engine's full disk and removes the run", async (t) => {
   await nothingLeft(report.runId, SOON_GONE_MS, env);
 });
 
-test("names a published port that another program takes before the start", async (t) => {
+test("reports the port number if another program takes a published port before the node starts", async (t) => {
   const cwd = scratch(t);
   const run = start(t, SMOKE, { cwd });
   const isPeers = (name: string) => name.endsWith("_peers");
@@ -115,7 +115,7 @@ test("isolates two concurrent runs in the same engine", async (t) => {
   }
 });
 
-test("reports a full disk under the run folder and removes the run", async (t) => {
+test("reports that the run folder's disk is full and removes the containers", async (t) => {
   const cwd = scratch(t);
   const small = join(cwd, "small");
   mkdirSync(small);

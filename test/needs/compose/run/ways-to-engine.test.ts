@@ -24,10 +24,10 @@ async function allGone(cwd: string, temporary: string, env: Record<string, strin
 }
 
 for (const [how, signal] of [
-  ["is interrupted at its terminal", "SIGINT"],
+  ["is interrupted with Ctrl-C", "SIGINT"],
   ["is killed", "SIGKILL"],
 ] as const) {
-  test(`removes everything of a run over ssh that ${how}`, async (t) => {
+  test(`a run over ssh leaves nothing behind when it ${how}`, async (t) => {
     const { url, env } = await sshServer(t);
     const [cwd, temporary] = [scratch(t), scratch(t)];
     const args = [scenario("smoke"), "--deployer", "compose", "--profile", "fast"];
@@ -50,7 +50,7 @@ test("down reaches a TLS engine without the original context, and ignores proxie
   const args = ["up", scenario("smoke"), "--deployer", "compose", "--profile", "fast"];
   const up = await nomosRun(t, args, { cwd, env });
   assert.equal(up.code, 0, up.stdout + up.stderr);
-  // Node's deprecation warnings about a library don't concern the user.
+  // Deprecation warnings from dependencies must not reach the user.
   assert.doesNotMatch(up.stderr, /Deprecation|DEP0/);
   const down = await nomosRun(t, ["down", "latest"], { cwd, env: { ...proxy.env, DOCKER_HOST: "unix:///nowhere" } });
   assert.equal(down.code, 0, down.stdout + down.stderr);

@@ -8,7 +8,7 @@ import test from "node:test";
 import { latestRun, nomosRun, scenario, scratch } from "../../../support/program.ts";
 import { docker } from "./engine-world.ts";
 
-test("keeps complete logs after down, despite a manual restart", async (t) => {
+test("node logs are complete after nomos-run down, even if a container was restarted manually", async (t) => {
   let remove = async () => {};
   t.after(() => remove()); // Must run before the folder is removed.
   const cwd = scratch(t);

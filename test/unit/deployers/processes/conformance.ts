@@ -87,7 +87,7 @@ export function conformance(backend: BackendUnderTest): void {
 }
 
 function contract(backend: BackendUnderTest): void {
-  it("starts every node at its own address and removes all traces", async () => {
+  it("starts every node at a distinct address and leaves nothing behind", async () => {
     await using run = await backend.start(standInPlan(3));
     const { cluster } = run;
     assert.deepEqual(
@@ -165,7 +165,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal((await cluster.observe("validator-1")).alive, true);
   });
 
-  it("kills a node that ignores SIGTERM for 5 s", async () => {
+  it("sends SIGKILL after 5 s to a node that ignores SIGTERM", async () => {
     await using run = await backend.start(standInPlan(1, "validator-0"));
     const { cluster } = run;
     await takesLessThan(8_000, async (attempt) => {
@@ -178,7 +178,7 @@ function contract(backend: BackendUnderTest): void {
     });
   });
 
-  it("reports a crash as unexpected", async () => {
+  it("reports a node's crash as an unexpected exit", async () => {
     await using run = await backend.start(standInPlan(2));
     const { cluster } = run;
     const ends: NodeEnd[] = [];
@@ -216,7 +216,7 @@ function contract(backend: BackendUnderTest): void {
     assert.deepEqual(started, [1, 2, 3, 4]);
   });
 
-  it("skips an action whose signal aborts before its turn", async () => {
+  it("skips a queued node action that is aborted before it starts", async () => {
     await using run = await backend.start(standInPlan(1));
     const { control } = run.cluster;
     const abort = new AbortController();
@@ -289,7 +289,7 @@ function contract(backend: BackendUnderTest): void {
     assert.equal(await startsSaid(cluster, "validator-0"), 1, "the count of starts is part of the state");
   });
 
-  it("refuses a node that isn't in the network", async () => {
+  it("throws an error for an unknown node name", async () => {
     await using run = await backend.start(standInPlan(1));
     assert.throws(() => run.cluster.node("validator-7"), coded("NR-NODE-UNKNOWN", /"validator-7"/));
   });

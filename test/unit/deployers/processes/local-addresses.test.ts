@@ -32,7 +32,7 @@ for (const [what, candidates] of [
   ["loopback addresses", loopbackCandidates],
   ["ports", portCandidates],
 ] as const) {
-  test(`chooses the same unique ${what} below the ephemeral range for equal run ids`, () => {
+  test(`a run id always maps to the same ${what}, without duplicates or ephemeral ports`, () => {
     const [first] = candidates("run-a", names(120));
     const [again] = candidates("run-a", names(120));
     assert.deepEqual(first, again);
@@ -63,7 +63,7 @@ test("released addresses can be reserved again immediately", async () => {
   await second.release();
 });
 
-test("names the process that uses an address when no set is free", async () => {
+test("names the process that holds an address if no free addresses are left", async () => {
   const [only] = loopbackCandidates(own("crowded"), names(1));
   assert.ok(only);
   const { host, testingPort } = only.nodes[0] ?? assert.fail();

@@ -37,7 +37,7 @@ function local(name: string, candidates: NonNullable<LocalDeployerOptions["candi
 conformance(local("local backend with an address per node", loopbackCandidates));
 conformance(local("local backend with one shared address", portCandidates));
 
-test("names the process that uses a node's port at its first start", async () => {
+test("names the process that holds a node's port if the node's first start fails", async () => {
   const thief = createServer();
   await using run = await startLocal(standInPlan(2), loopbackCandidates, async ({ nodes: [, node] }) => {
     thief.listen({ host: node?.host ?? "", port: node?.peerPort ?? 0 });
