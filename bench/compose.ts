@@ -120,7 +120,7 @@ async function ours(round: number): Promise<Timed & { readonly template: Templat
     await deployment.deploy(binding, signal);
     await allReady(binding);
   });
-  if (!binding) throw new Error("nothing was reserved");
+  if (!binding) throw new Error("the run has not reserved any addresses");
   const template = await templateOf(runId, folder, binding);
   const downMs = await timed(() => deployment.sweep(signal));
   await guardian.stop();
@@ -161,7 +161,7 @@ async function templateOf(runId: string, folder: string, binding: Binding): Prom
   };
 }
 
-/** Measures docker-compose with the file that a run leaves. */
+/** Measures docker-compose with the compose file that a run generates. */
 async function dockerCompose({ folder, binding }: Template): Promise<Timed> {
   const compose = (...args: string[]) => run("docker-compose", ["-f", join(folder, COMPOSE_FILE), ...args]);
   const bootMs = await timed(async () => {

@@ -46,7 +46,7 @@ const MS = 1_000 * Number(values.seconds);
 const RATE = Number(values.rate);
 /** Number of warm-up exchanges, during which V8 is still optimising the program. */
 const WARM_UP = 70_000;
-/** Same as in the product's transport. */
+/** Must match the value in nomos-run's own HTTP transport. */
 const CONNECTIONS = 32;
 /** Number of transactions in flight when there is no fixed rate. */
 const IN_FLIGHT = 64;
@@ -59,7 +59,7 @@ const ROWS = 1_000;
 const STOCK = WARM_UP;
 const never = new AbortController().signal;
 
-/** Reads each request to its end, and answers like a node that accepts every transaction. */
+/** Reads each request in full, and responds like a node that accepts every transaction. */
 function serveSink(): void {
   const server = createServer((request, response) => {
     request.on("data", () => undefined);
@@ -69,7 +69,7 @@ function serveSink(): void {
   process.stdin.on("end", () => server.close()).resume();
 }
 
-/** Runs `work` with the sink as its node. */
+/** Runs `work` with the sink server standing in for a node. */
 async function withNode<T>(work: (node: RunningNode) => Promise<T>): Promise<T> {
   const plan = planOf({ validators: 1, executors: 0 });
   const bound = { name: "validator-0", host: "127.0.0.1", apiPort: PORT, testingPort: PORT, peerPort: PORT };
@@ -131,7 +131,7 @@ async function bareLoop(): Promise<void> {
   await pool.close();
 }
 
-/** Sends as the generator does: each wallet gives its next transfer, which is offered to the node. */
+/** Sends as the generator does, by taking each wallet's next transfer and submitting it to the node. */
 async function generator(node: RunningNode, ahead?: SignAhead, around?: Around): Promise<void> {
   const lanes = walletsWithoutChain("bench", ROWS).map(
     (wallet, row) => new Lane(wallet, ahead && ((n) => ahead.take(row, n))),
@@ -281,7 +281,7 @@ const PROGRAMS: Readonly<Record<string, () => Promise<unknown>>> = {
 };
 
 const program = PROGRAMS[positionals[0] ?? ""];
-if (!program) throw new Error(`one of ${Object.keys(PROGRAMS).join(", ")}`);
+if (!program) throw new Error(`the first argument must be one of ${Object.keys(PROGRAMS).join(", ")}`);
 await fastBlake2b;
 const found = await program();
 if (found !== undefined) process.stdout.write(`${JSON.stringify(found)}\n`);

@@ -48,10 +48,10 @@ function start(core: number | null, script: string, args: readonly string[]) {
 
 type Program = ReturnType<typeof start>;
 
-/** Returns the JSON that a program prints until it ends. */
+/** Waits for a program to exit and parses its output as JSON. */
 async function answerOf(program: Program): Promise<unknown> {
   const [said] = await Promise.all([text(program.stdout), once(program, "exit")]);
-  if (program.exitCode !== 0) throw new Error(`${program.spawnargs.join(" ")} ended with ${program.exitCode}`);
+  if (program.exitCode !== 0) throw new Error(`${program.spawnargs.join(" ")} exited with code ${program.exitCode}`);
   return JSON.parse(said) as unknown;
 }
 
@@ -59,7 +59,7 @@ async function nextLine(program: Program): Promise<string> {
   const over = new AbortController();
   const data = once(program.stdout, "data", { signal: over.signal });
   const gone = once(program, "exit", { signal: over.signal }).then(() => {
-    throw new Error(`${program.spawnargs.join(" ")} is gone`);
+    throw new Error(`${program.spawnargs.join(" ")} exited unexpectedly`);
   });
   try {
     const [line] = (await Promise.race([data, gone])) as [Buffer];
@@ -76,7 +76,7 @@ async function end(program: Program): Promise<void> {
   await once(program, "exit");
 }
 
-/** Runs `work` with a sink and its port. */
+/** Starts a sink server and passes its port to `work`. */
 async function withSink<T>(core: number | null, work: (port: string) => Promise<T>): Promise<T> {
   const sink = start(core, PROGRAMS, ["sink"]);
   try {

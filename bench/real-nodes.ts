@@ -55,7 +55,7 @@ const median = (list: readonly number[]) => list.toSorted((a, b) => a - b)[Math.
 function hashing() {
   const ours = (n: bigint) => permute([n, n, n]);
   const plain = (n: bigint) => plainPermute([n, n, n]);
-  if (String(ours(7n)) !== String(plain(7n))) throw new Error("the two computations differ");
+  if (String(ours(7n)) !== String(plain(7n))) throw new Error("the optimised and naive Poseidon2 hashes differ");
   const pairs = Array.from({ length: 2 * ROUNDS + 1 }, () => ({ ours: perSecond(ours), plain: perSecond(plain) }));
   return {
     hashesPerSecond: median(pairs.map((pair) => pair.ours)),

@@ -25,7 +25,7 @@ const { values } = parseArgs({
   },
 });
 
-/** Resources that a run used, and its result. */
+/** A run's resource usage and verdict. */
 interface Figures {
   readonly verdict: RunReport["verdict"];
   readonly why: string;

@@ -22,7 +22,7 @@ const PAIRS = Number(values.pairs);
 const lab = mkdtempSync(join(tmpdir(), "nomos-run-startup-"));
 const small = join(lab, "small.ts");
 writeFileSync(small, 'const name: string = "small";\nif (name === "") throw new Error(name);\n');
-/** A file that needs esbuild, so that a cold start unpacks it. */
+/** A scenario that needs esbuild, so that a cold start has to unpack the binary. */
 const withEnum = join(lab, "enum.scenario.ts");
 writeFileSync(
   withEnum,
@@ -73,7 +73,7 @@ const times = new Map<string, number[]>(Object.keys(CASES).map((name) => [name, 
 for (let pair = -1; pair < PAIRS; pair++) {
   for (const [name, each] of Object.entries(CASES)) {
     const ms = time(each);
-    // The first run of each reads the disk and fills caches, so it doesn't count.
+    // Discard each program's first run, which only warms up the caches.
     if (pair >= 0) times.get(name)?.push(ms);
   }
 }

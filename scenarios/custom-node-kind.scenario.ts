@@ -9,7 +9,7 @@ import {
   type Transport,
 } from "nomos-run";
 
-/** Part of Debian's package etcd-server. */
+/** The etcd binary, from Debian's etcd-server package. */
 const ETCD = "/usr/bin/etcd";
 const OLDEST: readonly [number, number] = [3, 4];
 /** Timeout of a request to a member. A linearizable request needs a leader, whose election takes a second or two. */
@@ -186,7 +186,7 @@ const writesGoOn: CustomExpectation = {
     const writes = seen.filter(({ by }) => by === "puts").map(({ t, data }) => ({ t, ...(data as unknown as Write) }));
     const stores = seen.filter(({ by }) => by === "writes-go-on").map(({ data }) => data as unknown as Store);
     const taken = writes.filter(({ acknowledged }) => acknowledged);
-    // The last gap ends with the last attempt: the cluster may not accept writes again before the end.
+    // Count the final gap up to the last attempt, since the cluster may never accept another write.
     const times = [...taken, ...writes.slice(-1)].map(({ t }) => t);
     const longestGapMs = Math.round(Math.max(0, ...times.map((t, i) => t - (times[i - 1] ?? t))));
     const stale = taken.filter(({ n, read, why }) => why === undefined && read !== `value-${n}`);
@@ -217,7 +217,7 @@ const writesGoOn: CustomExpectation = {
   },
 };
 
-/** A member's state at the end: the numbers of the keys with correct values. */
+/** A member's final state: the indexes of the keys that have the correct value. */
 interface Store {
   readonly node: string;
   readonly keys: readonly number[];

@@ -1,6 +1,6 @@
 import { scenario } from "nomos-run";
 
-/** Starts a fifth of the stake late, and restarts one node with an empty disk. Both must fetch the chain. */
+/** One of five validators joins late, and another restarts with an empty disk. Both must sync the chain. */
 export default scenario("late-join")
   .topologyWith((t) => t.networkStar().validators(5))
   .enableNodeControl()

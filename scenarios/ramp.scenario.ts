@@ -1,6 +1,6 @@
 import { scenario } from "nomos-run";
 
-/** Increases the load: a quiet start, a linear rise, and a peak as long as the start. */
+/** Increases the load in three phases: a low rate, a linear ramp, and a sustained peak. */
 export default scenario("ramp")
   .topologyWith((t) => t.networkStar().validators(3).executors(0))
   .wallets(90)

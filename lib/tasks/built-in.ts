@@ -13,7 +13,7 @@ import { setupNode } from "./node/setup-node.ts";
 import { setupObservability } from "./observability/setup-observability.ts";
 import { oneOf, yesOrNo } from "./option-checks.ts";
 
-/** The task form of `nomos-run doctor`, for scenarios that check the machine before they deploy. */
+/** Runs `nomos-run doctor` as a task, so that a scenario can check the machine before it deploys. */
 const doctor = task("doctor", {
   description: "Check that this machine is ready for a backend",
   options: {
@@ -36,17 +36,17 @@ const doctor = task("doctor", {
     if (asked?.canRun) return;
     const needed = lacking.filter((finding) => finding.needed).map(({ what, detail }) => `${what}: ${detail}`);
     throw new CodedError("NR-TASK-FAILED", `${options["backend"]} can't run here: ${needed.join("; ")}`, {
-      hint: `nomos-run doctor ${options["backend"]} shows how to fix that.`,
+      hint: `nomos-run doctor ${options["backend"]} shows how to fix these problems.`,
     });
   },
 });
 
-/** The task form of `nomos-run clean`. */
+/** Runs `nomos-run clean` as a task. */
 const clean = task("clean", {
   description: "Remove the processes and containers left behind by finished runs and tasks",
   options: {
     all: {
-      summary: "yes: also remove those of runs that were kept on purpose",
+      summary: "yes: also remove runs that were kept on purpose",
       default: "no",
       check: yesOrNo,
     },
@@ -61,13 +61,13 @@ const clean = task("clean", {
     if (noCluster) note(`can't check pods: ${noCluster.message}`);
     const chosen = runs.filter(({ state }) => state === "leftover" || (options["all"] === "yes" && state === "kept"));
     for (const { runId, inCluster } of chosen) {
-      progress(`ending ${runId}`);
+      progress(`removing ${runId}`);
       const removal = await removeRun(runId, engine, clock, { inCluster });
       note(`${runId}: ${removalText(removal) ?? "nothing was left"}`);
       const left = leftOf(removal);
       if (left.length === 0) continue;
       const rest = left.map(({ what }) => what).join(", ");
-      throw new CodedError("NR-TASK-FAILED", `${runId} could not be removed completely; still there: ${rest}`, {
+      throw new CodedError("NR-TASK-FAILED", `${runId} could not be removed completely; remaining: ${rest}`, {
         hint: `Remove the rest with: ${left.map(({ remove }) => remove).join("; ")}`,
       });
     }

@@ -41,7 +41,7 @@ export async function contentDigest(
   return `sha256:${hash.digest("hex")}`;
 }
 
-/** Folders in inputs that are generated from the rest; a task may change them itself. */
+/** Generated folders, which are left out of input digests because the task itself may change them. */
 const DERIVED: ReadonlySet<string> = new Set([".git", "node_modules", "target"]);
 
 /**
@@ -57,6 +57,6 @@ export async function inputDigest(path: string, signal: AbortSignal): Promise<st
   });
   if (digest !== null) return digest;
   throw new CodedError("NR-TASK-INPUT", `${path} doesn't exist`, {
-    hint: "Check the path: it is an input of the task.",
+    hint: "The task needs this file or folder as an input. Check the path.",
   });
 }

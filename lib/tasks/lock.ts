@@ -4,7 +4,7 @@ import { dirname } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { must, systemCode } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
-import { writeError } from "../host/files/disk-errors.ts";
+import { orWriteError, writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { identify, lookAt } from "../host/processes/processes.ts";
 
@@ -53,12 +53,10 @@ export async function withLock<T>(
   const { path, clock, timeoutMs, signal, onWait } = options;
   const own = `${ownMark()}@${hostname()}`;
   let hasNotified = false;
-  await makeFolder(dirname(path)).catch((error: unknown) => {
-    throw writeError(path, error, "task");
-  });
+  await orWriteError(makeFolder(dirname(path)), path, "task");
   await waitFor({
     clock,
-    what: `the lock ${path} of another process with the same task`,
+    what: `another process to release the task's lock ${path}`,
     timeoutMs,
     intervalMs: POLL_MS,
     signal,
@@ -79,7 +77,7 @@ export async function withLock<T>(
   }
 }
 
-/** Takes the lock and returns null, or returns its owner. */
+/** Tries to acquire the lock. Returns null on success, or else the current owner. */
 async function take(path: string, own: string): Promise<string | null> {
   for (;;) {
     try {

@@ -23,14 +23,14 @@ export interface Staging {
   readonly out: Outputs;
   /** An empty folder for the task's own use. */
   readonly scratch: string;
-  /** Removes everything that wasn't moved to its final path. */
+  /** Deletes all temporary files that weren't moved into place. */
   remove(): Promise<void>;
 }
 
 const PART = "part";
 
 /**
- * Creates temporary folders for new outputs, and removes what dead processes left. Needs the task's lock.
+ * Creates temporary folders for new outputs, and removes those of dead processes. The caller must hold the task's lock.
  * @throws CodedError NR-HOST-WRITE, NR-HOST-DISK-FULL
  */
 export async function stage(task: string, outputs: Outputs): Promise<Staging> {
@@ -68,7 +68,7 @@ export async function stage(task: string, outputs: Outputs): Promise<Staging> {
 export async function commit(
   { task: { name: task }, outputs }: PreparedTask,
   staging: Staging,
-  { inputs, makings: before }: { readonly inputs: string; readonly makings: readonly Making[] },
+  { inputs, makings: before }: { readonly inputs: string; readonly makings: readonly Build[] },
   signal: AbortSignal,
 ): Promise<void> {
   const digests: Record<string, string> = {};
@@ -82,11 +82,11 @@ export async function commit(
     }
     digests[name] = digest;
   }
-  const making: Making = { inputs, outputs: digests };
+  const build: Build = { inputs, outputs: digests };
   // From here on, signals are ignored: a partial set of outputs would be useless.
-  await writeRecord(task, outputs, [making, ...before]);
+  await writeRecord(task, outputs, [build, ...before]);
   for (const [name, path] of Object.entries(outputs)) await place(staging.out[name] as string, path);
-  await writeRecord(task, outputs, [making]);
+  await writeRecord(task, outputs, [build]);
   for (const path of Object.values(outputs)) await sweep(path);
 }
 
@@ -117,7 +117,7 @@ async function freeVersion(path: string): Promise<string> {
 
 /**
  * Removes unused hidden folders of an output: those that it doesn't point to and whose processes have ended. Also removes
- * links and records that a killed process was about to move into place; the task's lock keeps others from making any.
+ * links and records that a killed process was about to move into place; the task's lock keeps others from creating any.
  */
 async function sweep(path: string): Promise<void> {
   const current = (await ifExists(lstat(path)))?.isSymbolicLink() ? await readlink(path) : null;
@@ -139,14 +139,14 @@ function isTemporary(name: string, start: string): boolean {
   return name.startsWith(start) && /^\d+\.[0-9a-f]{8}$/.test(name.slice(start.length));
 }
 
-const making = v.object({
+const build = v.object({
   /** Digest of everything that affected the result. */
   inputs: v.string(),
   /** Content digest of each output, by name. */
   outputs: v.record(v.string(), v.string()),
 });
 /** One build of a task's outputs. */
-export type Making = v.InferOutput<typeof making>;
+export type Build = v.InferOutput<typeof build>;
 
 const record = v.object({
   v: v.literal(1),
@@ -155,7 +155,7 @@ const record = v.object({
    * The build that the outputs come from. There are two while outputs are being replaced, since some may still be from
    * the previous build.
    */
-  makings: v.array(making),
+  makings: v.array(build),
 });
 
 /** Returns the path of a hidden file beside an output, named after it. */
@@ -169,12 +169,12 @@ export function taskFile(outputs: Outputs, kind: "json" | "lock"): string {
 }
 
 /** Reads the builds that the outputs come from; empty if this task didn't make them or the record is invalid. */
-export async function readRecord(task: string, outputs: Outputs): Promise<readonly Making[]> {
+export async function readRecord(task: string, outputs: Outputs): Promise<readonly Build[]> {
   const text = await ifExists(readFile(taskFile(outputs, "json"), "utf8"));
   const read = v.safeParse(record, jsonOrNull(text ?? ""));
   return read.success && read.output.task === task ? read.output.makings : [];
 }
 
-async function writeRecord(task: string, outputs: Outputs, makings: readonly Making[]): Promise<void> {
+async function writeRecord(task: string, outputs: Outputs, makings: readonly Build[]): Promise<void> {
   await writeFileAtomically(taskFile(outputs, "json"), `${JSON.stringify({ v: 1, task, makings }, null, 2)}\n`);
 }

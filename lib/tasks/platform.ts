@@ -5,11 +5,11 @@ import { linuxProgram } from "../host/programs/elf.ts";
 export type Platform = (typeof PLATFORMS)[number];
 export const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-x86_64", "macos-aarch64"] as const;
 
-/** Returns this machine's platform; null if there are no releases for it. */
-export function hostPlatform(): Platform | null {
+/** Returns this machine's platform, or linux-x86_64 if there are no releases for this machine. */
+export function defaultPlatform(): Platform {
   const os = process.platform === "darwin" ? "macos" : process.platform;
   const processor = { x64: "x86_64", arm64: "aarch64" }[process.arch as string];
-  return PLATFORMS.find((platform) => platform === `${os}-${processor}`) ?? null;
+  return PLATFORMS.find((platform) => platform === `${os}-${processor}`) ?? "linux-x86_64";
 }
 
 /** Architecture names by the Mach-O field cputype (mach/machine.h). */

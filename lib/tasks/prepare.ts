@@ -65,14 +65,6 @@ export function secretsOf({ options }: Task, given: TaskGiven): readonly string[
 }
 
 /**
- * An option's value and its source: `command line`, a variable's name or `default`. Both are null if it has no value.
- */
-interface OptionValue {
-  readonly value: string | null;
-  readonly from: string | null;
-}
-
-/**
  * Returns a task's configuration for `--print-config`: its options and their sources, inputs, outputs, tools and steps.
  * @throws CodedError as {@link prepareTask}
  */
@@ -90,7 +82,7 @@ export function stepsOf(task: Task, given: TaskGiven, hide: PreparedTask["hide"]
 }
 
 /**
- * Calls a function from the task's definition, which may have a bug.
+ * Calls a user-supplied function from the task's definition, and turns its exceptions into coded errors.
  * @throws CodedError NR-TASK-FAILED, or the task's own error
  */
 function callDefinition<T>(task: Task, hide: PreparedTask["hide"], call: () => T): T {
@@ -129,7 +121,7 @@ function readOptions(
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown !== undefined) {
     const hint =
-      names.length === 0 ? "It takes no options." : `${theNearest(unknown, names)}It has ${names.join(", ")}.`;
+      names.length === 0 ? "It takes no options." : `${theNearest(unknown, names)}Options: ${names.join(", ")}.`;
     throw new CodedError("NR-TASK-OPTION", `task ${task.name} has no option ${unknown}`, { hint });
   }
   const read = Object.entries(known).map(([name, option]) => {
@@ -137,7 +129,7 @@ function readOptions(
     const secret = isSecret(name, option);
     const wrong = value === null ? undefined : objection(option, value);
     if (wrong !== undefined) {
-      const shown = secret ? "as it is" : JSON.stringify(value);
+      const shown = secret ? "with this secret value" : JSON.stringify(value);
       throw new CodedError("NR-TASK-OPTION", `task ${task.name} can't use ${name} ${shown}: it ${wrong}`, {
         at: !secret && (from === "command line" || from === "default") ? `${name}=${value}` : (from ?? name),
         hint: `${name} is: ${option.summary}.`,
@@ -148,15 +140,16 @@ function readOptions(
   return Object.fromEntries(read);
 }
 
+/** Returns an option's value and its source: `command line`, a variable's name or `default`. Both are null if unset. */
 function optionValue(
   task: Task,
   name: string,
   given: Readonly<Record<string, string>>,
   { variables, env }: TaskPlace,
-): OptionValue {
+): { readonly value: string | null; readonly from: string | null } {
   const { variable, default: defaultValue, secret = false } = task.options[name] ?? {};
   const written = given[name];
-  // A scenario that passes an unset variable yields an empty string.
+  // Treat an empty secret as missing: the scenario probably passed a variable that isn't set.
   const isGiven = written !== undefined && !(secret && written === "");
   const meant = !isGiven ? null : meaningOf(task, name, written);
   if (meant !== null) return { value: meant, from: "command line" };
@@ -171,7 +164,7 @@ function optionValue(
   });
 }
 
-/** Reads a variable that the task's author named. The program's own variables are read elsewhere. */
+/** Reads an environment variable declared by a custom task. nomos-run's own variables are read elsewhere. */
 function ownVariable(name: string, env: TaskPlace["env"]): { value: string; from: string } | undefined {
   const value = env[name] ?? "";
   return value === "" || ENVIRONMENT.some((known) => known.name === name) ? undefined : { value, from: name };
@@ -184,7 +177,7 @@ export interface AskedTask {
 }
 
 interface TaskRequest extends AskedTask {
-  /** True if the task was requested itself; false if it is only a dependency. */
+  /** True if the task was requested directly; false if it is only a dependency. */
   readonly asked: boolean;
 }
 

@@ -6,19 +6,19 @@ import { checkSha256, checkUrl } from "./option-checks.ts";
 /** Hosts that may receive GITHUB_TOKEN. */
 const GITHUB = new Set(["github.com", "raw.githubusercontent.com"]);
 
-/** Returns the options that say where a task gets a release from. */
+/** Returns the task options that select the source of a release. */
 export function releaseOptions(defaultUrl: string) {
   return {
     url: { summary: "base URL of the releases, without version and file name", default: defaultUrl, check: checkUrl },
-    archive: { summary: "a release's tar.gz on this machine, instead of a download" },
-    sha256: { summary: "expected SHA-256 of that file", check: checkSha256 },
+    archive: { summary: "path of a local release archive (tar.gz) to use instead of downloading" },
+    sha256: { summary: "expected SHA-256 of the release archive", check: checkSha256 },
   };
 }
 
 /** A file whose SHA-256 has been computed, and verified if one was expected. */
 export interface ReleaseFile {
   readonly path: string;
-  /** The path or URL that it came from. */
+  /** The path or URL that the file came from. */
   readonly from: string;
   readonly sha256: string;
 }

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import type { Clock } from "../core/clock.ts";
 import { formatDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
-import type { Task, TaskEvent } from "../model/task.ts";
+import type { Task, TaskEvent, TaskOutcome } from "../model/task.ts";
 import { type Freshness, freshnessOf } from "./freshness.ts";
 import { isAbandoned, withLock } from "./lock.ts";
 import { commit, type Staging, stage, taskFile } from "./outputs.ts";
@@ -28,12 +28,12 @@ export interface TaskRunner extends TaskPlace {
   readonly signal: AbortSignal;
   /** Id that marks the tasks' processes as part of a run. */
   readonly runId: string;
-  /** Runs the requested tasks even if they are up to date, but doesn't force their dependencies. */
+  /** True to run the requested tasks even if they are up to date. Doesn't apply to their dependencies. */
   readonly force: boolean;
   report(event: TaskEvent): void;
 }
 
-/** Says whether a task would run, and why. */
+/** A dry run's prediction of whether a task would run, and why. */
 export interface TaskOutlook {
   readonly prepared: PreparedTask;
   readonly runs: boolean;
@@ -41,21 +41,21 @@ export interface TaskOutlook {
 }
 
 /**
- * Predicts what {@link runTasks} would do now. A task whose inputs another task has yet to make would run.
+ * Predicts what {@link runTasks} would do now. A task counts as stale if an earlier task would rebuild its inputs.
  * @throws CodedError like {@link runTasks} before it starts a task
  */
 export async function taskOutlooks(asked: readonly AskedTask[], runner: TaskRunner): Promise<readonly TaskOutlook[]> {
   const outlooks: TaskOutlook[] = [];
   for (const prepared of prepareAll(asked, runner)) {
-    const awaited = prepared.task.needs.filter((need) =>
-      outlooks.some(({ prepared: { task }, runs }) => runs && task.name === need),
-    );
-    const madeFirst = outlooks.some(
-      ({ prepared: { outputs }, runs }) =>
-        runs && Object.values(outputs).some((path) => prepared.inputs.files.includes(path)),
-    );
-    if (madeFirst) {
-      outlooks.push({ prepared, runs: true, why: `${awaited.join(" and ") || "another task"} makes its inputs first` });
+    const earlier = outlooks.filter(({ runs }) => runs).map((outlook) => outlook.prepared);
+    const pending = earlier.flatMap(({ outputs }) => Object.values(outputs));
+    if (pending.some((path) => prepared.inputs.files.includes(path))) {
+      const awaited = prepared.task.needs.filter((need) => earlier.some(({ task }) => task.name === need));
+      outlooks.push({
+        prepared,
+        runs: true,
+        why: `${awaited.join(" and ") || "another task"} has to produce its inputs first`,
+      });
       continue;
     }
     const { fresh, why } = await freshness(prepared, runner);
@@ -94,11 +94,9 @@ async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void>
   const { task, outputs, given } = prepared;
   const { clock, signal } = runner;
   const startedAt = clock.now();
-  const options = Object.entries(given.options).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, value]],
-  );
+  const options = Object.entries(given.options).filter(([, value]) => value !== undefined);
   runner.report({ type: "started", task: task.name, options: Object.fromEntries(options) as Record<string, string> });
-  const ended = (outcome: "done" | "skipped" | "failed" | "cancelled", why: string) =>
+  const ended = (outcome: TaskOutcome, why: string) =>
     runner.report({ type: "ended", task: task.name, outcome, why, ms: Math.round(clock.now() - startedAt), outputs });
   try {
     signal.throwIfAborted();
@@ -111,7 +109,7 @@ async function runOne(prepared: PreparedTask, runner: TaskRunner): Promise<void>
   }
 }
 
-/** Aborts `work` at the task's deadline, but resolves only after it has cleaned up. */
+/** Aborts `work` at the task's deadline, and then still waits for it to clean up. */
 async function within<T>(
   { name, timeoutMs }: Task,
   { clock, signal }: TaskRunner,

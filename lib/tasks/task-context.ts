@@ -21,7 +21,7 @@ interface OpenContext {
   explain(thrown: unknown): unknown;
 }
 
-/** Creates the context that a task's code gets. */
+/** Creates the context that is passed to a task's `run` function. */
 export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { out, scratch }: Staging): OpenContext {
   const { given } = prepared;
   const task = prepared.task.name;
@@ -53,7 +53,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
     explain: (thrown) => commandError(thrown, command) ?? thrown,
     async close() {
       await shell.close();
-      // Commands may have left their process groups.
+      // Also kill any commands that escaped from their process groups.
       await sweepProcesses({ runId, clock, except: (found) => found.role !== "runner" || found.node !== label });
     },
     context: {
@@ -68,7 +68,8 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
       progress,
       note,
       async download(url, path, { sha256, headers } = {}) {
-        const name = fileName(url);
+        // The query is left out, because it may contain a signature.
+        const name = URL.parse(url)?.pathname.split("/").at(-1) || "a file";
         progress(`downloading ${name}`, 0, null);
         const fetched = await download({
           url,
@@ -86,11 +87,7 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
       async unpack(tar, folder, { strip = 0 } = {}) {
         await makeFolder(folder);
         let entries = 0;
-        await unpackTar(tar, folder, {
-          strip,
-          onEntry: () => progress("unpacking", ++entries, null),
-          writer: "task",
-        });
+        await unpackTar(tar, folder, { strip, onEntry: () => progress("unpacking", ++entries, null), writer: "task" });
       },
       async pack(tar, folder, names) {
         progress("packing", undefined, null);
@@ -98,11 +95,6 @@ export function openTaskContext(prepared: PreparedTask, runner: TaskRunner, { ou
       },
     },
   };
-}
-
-/** Returns the last part of a URL's path, without the query, which may contain a signature. */
-function fileName(url: string): string {
-  return URL.parse(url)?.pathname.split("/").at(-1) || "a file";
 }
 
 type Variables = Readonly<Record<string, string | undefined>>;

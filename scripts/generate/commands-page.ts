@@ -1,7 +1,7 @@
 import { COMMON_OPTIONS, type Command, loadCommand, type OptionSpec } from "../../lib/cli/command.ts";
 import { COMMANDS } from "../../lib/cli/commands.ts";
 
-/** A flag that at least this many commands share is listed in the table of shared flags. */
+/** Flags used by at least this many commands are listed once, in a shared table. */
 const SHARED_FROM = 3;
 
 /** Returns `docs/commands.md`: every command with its flags and examples, as `--help` shows them. */

@@ -18,11 +18,11 @@ export function fillTables(page: string, text: string, tables: Tables): string {
   const missing = new Set(Object.keys(tables));
   const result = text.replace(/(<!-- table: ([\w-]+) -->\n)[\s\S]*?(<!-- \/table -->)/g, (_, open, name, close) => {
     const make = tables[name];
-    if (!make) throw new Error(`${page} has a mark for an unknown table "${name}"`);
+    if (!make) throw new Error(`${page} has a marker for an unknown table "${name}"`);
     missing.delete(name);
     return `${open}${make()}\n${close}`;
   });
-  if (missing.size > 0) throw new Error(`${page} has no mark for: ${[...missing].join(", ")}`);
+  if (missing.size > 0) throw new Error(`${page} has no marker for these tables: ${[...missing].join(", ")}`);
   return result;
 }
 

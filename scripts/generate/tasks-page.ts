@@ -36,7 +36,7 @@ function optionTable(name: string): string {
 function row([name, option]: readonly [string, TaskOption]): readonly string[] {
   // Some summaries end with a default that isn't a value: "(its default)".
   const [, summary = "", described = ""] = /^(.*?)(?: \(([^)]*)\))?$/.exec(option.summary) ?? [];
-  // The default depends on the machine, and this page must not.
+  // This default depends on the machine, but the generated page must be the same everywhere.
   const usual =
     name === "platform" ? "this machine's" : option.default === undefined ? described : code(option.default);
   return [code(name), summary, usual, option.variable === undefined ? "" : code(option.variable)];

@@ -2,7 +2,7 @@ import { lstat } from "node:fs/promises";
 import { join } from "node:path";
 import { create, extract } from "tar";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
-import { type Writer, writeError } from "./disk-errors.ts";
+import { orWriteError, type Writer, writeError } from "./disk-errors.ts";
 
 /** Limits on what an archive may hold: a small archive could otherwise fill the disk. */
 const MAX_BYTES = 64 * 2 ** 30;
@@ -31,7 +31,7 @@ export async function unpackTar(
       file: path,
       cwd: folder,
       strip,
-      // Turns warnings into errors: otherwise the library would silently change what the archive contains.
+      // Treat warnings as errors, or the tar library would silently skip or rename entries.
       strict: true,
       preserveOwner: false,
       filter: (name, entry) => {
@@ -42,7 +42,7 @@ export async function unpackTar(
         }
         if (entries > MAX_ENTRIES) problem ??= `it has more than ${MAX_ENTRIES} entries`;
         if (bytes > MAX_BYTES) problem ??= `it unpacks to more than ${MAX_BYTES} bytes`;
-        // Nobody would catch an error thrown here, so skip all further entries instead.
+        // An error thrown in this callback would go uncaught, so skip the remaining entries instead.
         if (problem !== null) return false;
         onEntry?.(name);
         return true;
@@ -71,16 +71,12 @@ export async function packTar(
 ): Promise<void> {
   for (const name of names) await lstat(join(folder, name));
   const options = { file: path, cwd: folder, gzip: { level: 6 }, portable: true, noMtime: true, strict: true };
-  try {
-    await create(options, [...names]);
-  } catch (error) {
-    throw writeError(path, error, writer);
-  }
+  await orWriteError(create(options, [...names]), path, writer);
 }
 
 function refused(path: string, why: string, cause?: unknown): CodedError {
   return new CodedError("NR-HOST-ARCHIVE", `${path} can't be unpacked: ${why}`, {
-    hint: "Download or pack it again. Nothing from it was used.",
+    hint: "Download or create the archive again. None of its contents were used.",
     cause,
   });
 }

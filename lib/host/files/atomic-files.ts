@@ -1,10 +1,10 @@
 import { lstat, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
-import { writeError } from "./disk-errors.ts";
+import { orWriteError, writeError } from "./disk-errors.ts";
 import { ifExists } from "./paths.ts";
 
 async function moveIntoPlace(path: string, make: (temporary: string) => Promise<void>): Promise<void> {
-  // Use the same folder, because a rename can't move files between disks.
+  // Put the temporary file in the same folder, because a rename can't cross file systems.
   const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
   try {
     await make(temporary);
@@ -29,9 +29,7 @@ export async function writeFileAtomically(path: string, content: string | Uint8A
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function linkAtomically(target: string, path: string): Promise<void> {
-  const existing = await ifExists(lstat(path)).catch((error: unknown) => {
-    throw writeError(path, error);
-  });
+  const existing = await orWriteError(ifExists(lstat(path)), path);
   if (existing && !existing.isSymbolicLink()) throw writeError(path, new Error("it exists and is not a symbolic link"));
   await moveIntoPlace(path, (temporary) => symlink(target, temporary));
 }

@@ -3,9 +3,9 @@ import { basename, dirname, join } from "node:path";
 
 /** A line of a checksum file. */
 export interface Checksum {
-  /** Lowercase hexadecimal digits. */
+  /** The digest, in lowercase hexadecimal. */
   readonly sha256: string;
-  /** The name of the file; null when the line has none. */
+  /** The file name; null if the line contains only a checksum. */
   readonly name: string | null;
 }
 
@@ -17,7 +17,7 @@ const TAGGED = /^SHA256 \((.+)\) = ([0-9a-f]{64})$/i;
 /** Suffixes that mark a duplicate file: `name (1).tgz`, `name(1).tgz`, `name - Copy.tgz`. */
 const COPY_MARK = / ?\(\d+\)| - Copy| copy(?: \d+)?/;
 
-/** Usual names of a checksum file for many files. */
+/** Common names for a file that lists the checksums of several files. */
 const LISTS = ["SHA256SUMS", "SHA256SUMS.txt", "sha256sums.txt"];
 
 /** Returns the checksum files next to a file: first `NAME.sha256`, then lists such as SHA256SUMS. */

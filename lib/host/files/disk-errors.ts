@@ -1,6 +1,6 @@
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 
-/** For each writer, how the user can make it write to another disk. */
+/** Advice on writing to another location, for each part of the program that writes files. */
 const ELSEWHERE = {
   run: "choose another folder with --out DIR",
   task: "choose another path if the task has an option for it (see nomos-run task --list)",
@@ -12,7 +12,7 @@ export type Writer = keyof typeof ELSEWHERE;
 /**
  * Returns the error for a failed write: NR-HOST-DISK-FULL if the disk or the quota is full, else NR-HOST-WRITE.
  * @param path the file or folder being written
- * @param writer a run, a task, or a command whose user named the file
+ * @param writer `run`, `task`, or `file` for a path that the user chose
  */
 export function writeError(path: string, thrown: unknown, writer: Writer = "run"): CodedError {
   const reason = systemCode(thrown) ?? "";
@@ -26,5 +26,12 @@ export function writeError(path: string, thrown: unknown, writer: Writer = "run"
   return new CodedError("NR-HOST-WRITE", `${path} can't be written: ${errorText(thrown)}`, {
     hint: `Check that the folder exists and is writable, or ${elsewhere}.`,
     cause: thrown,
+  });
+}
+
+/** Awaits a file system call that writes to `path`. If it fails, throws the error of {@link writeError}. */
+export function orWriteError<T>(call: Promise<T>, path: string, writer?: Writer): Promise<T> {
+  return call.catch((thrown: unknown) => {
+    throw writeError(path, thrown, writer);
   });
 }

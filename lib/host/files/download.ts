@@ -4,18 +4,18 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import { writeError } from "./disk-errors.ts";
+import { orWriteError } from "./disk-errors.ts";
 import { verifyDigest } from "./file-digest.ts";
 
-/** Maximum number of attempts. Later attempts resume the download if the server supports it. */
+/** Maximum number of download attempts. Retries resume where they left off if the server supports it. */
 const ATTEMPTS = 6;
 /** Delay before the first retry. It doubles with each further retry. */
 const FIRST_BACKOFF_MS = 500;
 /** Upper limit on the delay that a server can request with Retry-After. */
 const MAX_RETRY_AFTER_MS = 60_000;
-/** An attempt fails after this long without data. */
+/** A download attempt times out after this long without data. */
 const SILENCE_MS = 30_000;
-/** Status codes worth another attempt: timeouts, too many requests, server errors (RFC 9110 and 6585). */
+/** HTTP status codes that are worth a retry: timeouts, too many requests, server errors (RFC 9110 and 6585). */
 const RETRYABLE_STATUSES = new Set([408, 425, 429, 500, 502, 503, 504]);
 
 export interface DownloadOptions {
@@ -47,9 +47,7 @@ export interface DownloadOptions {
  */
 export async function download(options: DownloadOptions): Promise<{ bytes: number; sha256: string }> {
   const { url, path, clock, signal, timeoutMs = 30 * 60_000 } = options;
-  await using file = await open(path, "w").catch((error: unknown) => {
-    throw writeError(path, error, "task");
-  });
+  await using file = await orWriteError(open(path, "w"), path, "task");
   const part = new Part(file, path);
   await withDeadline({ clock, what: `fetching ${url}`, timeoutMs, signal, seen: () => part.seen }, (inner) =>
     withRetries({ ...options, signal: inner }, part),
@@ -78,13 +76,9 @@ class Part {
   }
 
   async append(chunk: Uint8Array): Promise<void> {
-    try {
-      for (let at = 0; at < chunk.length; ) {
-        const { bytesWritten } = await this.#file.write(chunk, at, chunk.length - at, this.bytes + at);
-        at += bytesWritten;
-      }
-    } catch (error) {
-      throw writeError(this.#path, error, "task");
+    for (let at = 0; at < chunk.length; ) {
+      const write = this.#file.write(chunk, at, chunk.length - at, this.bytes + at);
+      at += (await orWriteError(write, this.#path, "task")).bytesWritten;
     }
     this.#hash.update(chunk);
     this.bytes += chunk.length;
@@ -123,7 +117,7 @@ async function withRetries(options: DownloadOptions, part: Part): Promise<void> 
       part.problem = thrown.message;
       if (attempt === ATTEMPTS) {
         throw new CodedError("NR-HOST-DOWNLOAD", `${url} can't be fetched: ${thrown.message} (${ATTEMPTS} attempts)`, {
-          hint: "Check the connection and the URL, or download the file yourself and give its path.",
+          hint: "Check the connection and the URL, or download the file yourself and pass its path.",
           cause: thrown,
         });
       }
@@ -139,14 +133,7 @@ async function fetchOnce(options: DownloadOptions, part: Part): Promise<void> {
   const own = new AbortController();
   const given = AbortSignal.any([signal, own.signal]);
   const inTime = <T>(work: Promise<T>) =>
-    withDeadline({ clock, what: "an answer", timeoutMs: silenceMs, signal: given }, () => work).catch(
-      (error: unknown) => {
-        if (error instanceof CodedError && error.code === "NR-CORE-DEADLINE") {
-          throw new RetryableError(`no data received for ${formatDuration(silenceMs)}`);
-        }
-        throw error;
-      },
-    );
+    withDeadline({ clock, what: "an answer", timeoutMs: silenceMs, signal: given }, () => work);
   const resumes = part.bytes > 0 && part.validator !== null;
   if (part.bytes > 0 && !resumes) await part.restart();
   try {
@@ -171,6 +158,9 @@ async function fetchOnce(options: DownloadOptions, part: Part): Promise<void> {
       onProgress?.(part.bytes, part.total);
     }
   } catch (thrown) {
+    if (thrown instanceof CodedError && thrown.code === "NR-CORE-DEADLINE") {
+      throw new RetryableError(`no data received for ${formatDuration(silenceMs)}`);
+    }
     if (thrown instanceof CodedError || thrown instanceof RetryableError) throw thrown;
     signal.throwIfAborted();
     throw new RetryableError(networkText(thrown), 0, thrown);
@@ -192,7 +182,7 @@ async function checkResponse(
   const { status } = response;
   if (url.startsWith("https:") && !response.url.startsWith("https:")) {
     throw new CodedError("NR-HOST-DOWNLOAD", `${url} redirects to ${response.url}, which is not encrypted`, {
-      hint: "If you trust the network, use that URL instead.",
+      hint: "If you trust the network, use the unencrypted URL directly.",
     });
   }
   if (RETRYABLE_STATUSES.has(status)) throw new RetryableError(`the server answered ${status}`, retryAfterMs(response));
@@ -203,7 +193,7 @@ async function checkResponse(
   }
   if (status === 416 && resumes) {
     await part.restart();
-    throw new RetryableError("the file on the server has changed");
+    throw new RetryableError("the file changed on the server during the download");
   }
   if (!response.ok) {
     throw new CodedError("NR-HOST-DOWNLOAD", `${url} can't be fetched: the server answered ${status}`, {

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { CodedError } from "../../core/errors.ts";
 
-/** With Node's default of 64 KiB, a large file takes twice as long. */
+/** Read size for hashing. With Node's default of 64 KiB, a large file takes twice as long. */
 const CHUNK_BYTES = 2 ** 20;
 
 /**
@@ -20,6 +20,6 @@ export async function checkedDigest(path: string, expected?: string): Promise<st
 export function verifyDigest(source: string, sha256: string, expected: string | undefined): string {
   if (expected === undefined || expected.toLowerCase() === sha256) return sha256;
   throw new CodedError("NR-HOST-CHECKSUM", `the SHA-256 of ${source} is ${sha256}, not ${expected} as expected`, {
-    hint: "The file was changed, or the checksum belongs to another file. Find out which before you use it.",
+    hint: "Either the file was modified or the checksum is for a different file. Don't use the file until you know which.",
   });
 }

@@ -14,10 +14,10 @@ const STICKY = 0o1000;
 export function isPrivateFolder(path: string): boolean {
   const isPrivate = attempt(() => {
     makeFolder(path);
-    // Anyone who can write to the folder above could have put a link here.
+    // Reject a symbolic link: anyone who can write to the parent folder could have planted it.
     if (!lstatSync(path).isDirectory()) return false;
     const real = realpathSync(path);
-    // Links further up are safe if the folders that contain them are, so check both paths.
+    // A link in a parent path is safe only if its own folder is, so check both the given path and the real one.
     return isWriteProtected(lstatSync(real)) && [...foldersAbove(path), ...foldersAbove(real)].every(protectsEntries);
   });
   return isPrivate ?? false;

@@ -29,7 +29,7 @@ export function readText(path: string): string {
  */
 export function decodeText(bytes: Uint8Array, path: string): string {
   const { encoding, markLength } = encodingOf(bytes);
-  if (encoding.startsWith("UTF-32")) throw otherEncoding(path, `the file is ${encoding}, which can't be read`);
+  if (encoding.startsWith("UTF-32")) throw otherEncoding(path, `the file is ${encoding}, which is not supported`);
   const content = bytes.subarray(markLength);
   try {
     const text = new TextDecoder(encoding, { fatal: true, ignoreBOM: true }).decode(content);
@@ -68,7 +68,7 @@ function encodingOf(bytes: Uint8Array): { readonly encoding: string; readonly ma
   return marked ? { encoding: marked[0], markLength: marked[1].length } : { encoding: unmarked(bytes), markLength: 0 };
 }
 
-/** Recognises UTF-16 by its zeros: code and JSON are mostly ASCII, so every other byte is zero. */
+/** Detects UTF-16 without a byte-order mark: code and JSON are mostly ASCII, so every other byte is zero. */
 function unmarked(bytes: Uint8Array): string {
   const sample = bytes.subarray(0, SAMPLE_BYTES);
   if (!sample.includes(0)) return "UTF-8";
@@ -81,14 +81,14 @@ function unmarked(bytes: Uint8Array): string {
 
 function notUtf8(content: Uint8Array, path: string): CodedError {
   if (content.includes(0)) return notText(path);
-  // Western text has single non-ASCII letters; other scripts have several in a row.
+  // In Western European text, non-ASCII letters are isolated; in other scripts they come in runs.
   const isWestern = !/[\x80-\xff]{3}/.test(Buffer.from(content).toString("latin1"));
   const seems = isWestern ? "probably Windows-1252" : "a regional encoding, such as Windows-1251 or Shift JIS";
   const { line, byte } = firstMisread(content);
   return otherEncoding(`${path}:${line}`, `the file is not UTF-8 but ${seems}: it has the byte ${byte}`);
 }
 
-/** Returns true if a file is full of NUL bytes, as after a crash or in UTF-32. Code may contain a few. */
+/** Returns true if a file is full of NUL bytes, as after a crash or in UTF-32. A few are allowed in source code. */
 function isMostlyZero(content: Uint8Array): boolean {
   const sample = content.subarray(0, SAMPLE_BYTES);
   return sample.includes(0) && sample.filter((byte) => byte === 0).length > sample.length / 4;
@@ -108,7 +108,7 @@ function firstMisread(content: Uint8Array): { readonly line: number; readonly by
     if (found.subarray(0, 3).toString("hex") === "efbfbd") continue;
     return { line: before.split(LINE_BREAK).length, byte: found.toString("hex", 0, 1).toUpperCase() };
   }
-  throw new CodedError("NR-CORE-INTERNAL", "text that is not UTF-8 was decoded as UTF-8");
+  throw new CodedError("NR-CORE-INTERNAL", "UTF-8 decoding failed, but no invalid byte was found");
 }
 
 function otherEncoding(at: string, message: string): CodedError {

@@ -1,13 +1,20 @@
 import type { ChildProcess } from "node:child_process";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { Exit, SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/spawner.ts";
+import type { SpawnedProcess, Spawner, SpawnListener, SpawnSpec } from "../../model/spawner.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../processes/processes.ts";
 import { isKeeper, type ProcessIdentity } from "../processes/run-marks.ts";
 import { permissionError } from "../runtime/permission.ts";
 import { selfCommand } from "../runtime/self.ts";
 import { type GuardianOptions, launchGuardian } from "./launch.ts";
-import { type GuardianMessage, type GuardianReport, type GuardianRequest, lineSplitter, named } from "./protocol.ts";
+import {
+  type GuardedExit,
+  type GuardianMessage,
+  type GuardianReport,
+  lineSplitter,
+  named,
+  type RequestBody,
+} from "./protocol.ts";
 
 /** Timeout for the guardian's start and for each of its replies. */
 const ANSWER_TIMEOUT_MS = 15_000;
@@ -17,11 +24,6 @@ const EXIT_TIMEOUT_MS = 5_000;
 /** A process that the guardian started. */
 export interface GuardedProcess extends SpawnedProcess, ProcessIdentity {
   readonly exited: Promise<GuardedExit>;
-}
-
-export interface GuardedExit extends Exit {
-  /** Wall time in ms since 1970 when the guardian reaped it. */
-  readonly wallMs: number;
 }
 
 /** The runner's connection to its guardian. When the runner exits, for any reason, the guardian cleans up the run. */
@@ -43,8 +45,6 @@ export interface Guardian extends Spawner, ProcessIdentity {
   keep(): Promise<void>;
 }
 
-type RequestBody = GuardianRequest extends infer R ? (R extends GuardianRequest ? Omit<R, "id"> : never) : never;
-
 /** A request that the guardian hasn't answered yet. */
 interface PendingRequest {
   readonly body: RequestBody;
@@ -53,7 +53,7 @@ interface PendingRequest {
 }
 
 /**
- * Starts the guardian of a run in its own session. It detects that the runner has exited when its pipe closes.
+ * Starts a run's guardian in its own session. The guardian knows that the runner has exited when their pipe closes.
  * @throws CodedError NR-HOST-GUARDIAN-START
  */
 export async function startGuardian(options: GuardianOptions): Promise<Guardian> {
@@ -72,7 +72,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
   }
 
   const pending = new Map<number, PendingRequest>();
-  /** The exit of every process that the guardian has reported as started, by pid. */
+  /** An exit promise for each process that the guardian has started, by pid. */
   const exits = new Map<number, PromiseWithResolvers<GuardedExit>>();
   const listeners = new Map<string, SpawnListener>();
   const ready = Promise.withResolvers<ProcessIdentity>();
@@ -106,7 +106,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
   const onGone = (how: string) => {
     if (over) return;
     over = new CodedError("NR-HOST-GUARDIAN-DIED", `the guardian of run ${runId} ended: ${how}`, {
-      hint: `See its log: ${logFile}. \`nomos-run clean ${runId}\` removes what is left of the run.`,
+      hint: `See its log: ${logFile}. \`nomos-run clean ${runId}\` removes the run's leftovers.`,
     });
     reportUnansweredStarts(runId, [...pending.values()], exits);
     gone.resolve();
@@ -117,7 +117,7 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
   };
   const onLine = (line: string) => receive(JSON.parse(line) as GuardianMessage);
   child.stdout?.setEncoding("utf8").on("data", lineSplitter(onLine));
-  // Writing fails when the guardian has ended; `close` reports the reason.
+  // Ignore write errors: they mean that the guardian has exited, and the `close` event reports why.
   child.stdin?.on("error", () => undefined);
   child.once("error", (error) => onGone(errorText(error)));
   // `close` is emitted after all output has been read.
@@ -129,12 +129,12 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     const answer = Promise.withResolvers<GuardianMessage>();
     pending.set(id, { body, answer, listener });
     child.stdin?.write(`${JSON.stringify({ ...body, id })}\n`);
-    const what = `the guardian's answer to ${body.type}`;
+    const what = `the guardian's reply to the ${body.type} request`;
     return withDeadline({ clock, what, timeoutMs: ANSWER_TIMEOUT_MS }, () => answer.promise);
   };
 
   const identity = await withDeadline(
-    { clock, what: "the start of the guardian", timeoutMs: ANSWER_TIMEOUT_MS },
+    { clock, what: "starting the guardian", timeoutMs: ANSWER_TIMEOUT_MS },
     () => ready.promise,
   ).catch((error: unknown) => {
     child.kill("SIGKILL");
@@ -183,12 +183,12 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
         child.kill("SIGKILL");
         failure = error;
       }
-      // It has done its work, so nothing is lost if it has to be killed.
+      // The guardian has finished cleaning up, so it is safe to kill it if it doesn't exit.
       await withDeadline({ clock, what: "the guardian's exit", timeoutMs: EXIT_TIMEOUT_MS }, () => gone.promise).catch(
         () => child.kill("SIGKILL"),
       );
       await gone.promise;
-      // From here on, nothing can start another process of the run.
+      // With the guardian gone, no new process can be started for this run.
       const sweep = await sweepProcesses({ runId, clock });
       const left = sweep.left.map(named);
       if (failure !== undefined && left.length === 0) throw failure;
@@ -206,7 +206,7 @@ const SPAWN_HINTS: Readonly<Record<string, (spec: SpawnSpec) => string>> = {
 };
 
 function spawnError(spec: SpawnSpec, answer: GuardianMessage): CodedError {
-  if (answer.type !== "refused") return new CodedError("NR-CORE-INTERNAL", `unexpected answer ${answer.type} to spawn`);
+  if (answer.type !== "refused") return new CodedError("NR-CORE-INTERNAL", `unexpected spawn reply: ${answer.type}`);
   const hint = SPAWN_HINTS[answer.errno]?.(spec);
   return new CodedError("NR-HOST-SPAWN", `could not start ${spec.name}: ${answer.message}`, hint ? { hint } : {});
 }

@@ -21,7 +21,7 @@ export interface GuardianOptions {
 /** The environment variable that holds the shell command for replacing a killed guardian. */
 export const SUCCESSOR = "NOMOS_RUN_SUCCESSOR";
 
-/** Starts a guardian with the run's marks in its own session. It runs until its standard input closes. */
+/** Starts a guardian in its own session, marked as part of the run. It runs until its standard input closes. */
 export function launchGuardian({ runId, logFile, cwd, self = selfCommand }: GuardianOptions): ChildProcess {
   const runner = identify(process.pid);
   const { command, args } = self(["guardian", "--log", logFile]);

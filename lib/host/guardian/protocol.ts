@@ -1,24 +1,21 @@
-import type { ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
+import type { Exit, ProcessSignal, SpawnSpec } from "../../model/spawner.ts";
 import type { MarkedProcess } from "../processes/process-table.ts";
+import type { SelfCommand } from "../runtime/self.ts";
 
-/** A request from the runner: a line of JSON on the guardian's standard input. */
-export type GuardianRequest =
-  | ({ readonly type: "spawn"; readonly id: number } & SpawnSpec)
-  | { readonly type: "signal"; readonly id: number; readonly pid: number; readonly signal: ProcessSignal }
+/** A request from the runner: a line of JSON on the guardian's standard input. The reply has the same `id`. */
+export type GuardianRequest = RequestBody & { readonly id: number };
+
+export type RequestBody =
+  | ({ readonly type: "spawn" } & SpawnSpec)
+  | { readonly type: "signal"; readonly pid: number; readonly signal: ProcessSignal }
   /** Delete this path (a socket, a file, a folder) when the run is removed. */
-  | { readonly type: "remove-at-end"; readonly id: number; readonly path: string }
-  /** Run this command when the run is removed after the runner has died or the guardian was terminated. */
-  | {
-      readonly type: "at-end";
-      readonly id: number;
-      readonly command: string;
-      readonly args: readonly string[];
-      readonly env: Readonly<Record<string, string>>;
-    }
+  | { readonly type: "remove-at-end"; readonly path: string }
+  /** Run this command during cleanup if the runner has died or the guardian was terminated. */
+  | ({ readonly type: "at-end"; readonly env: Readonly<Record<string, string>> } & SelfCommand)
   /** Outlive the runner and keep the nodes running until SIGTERM. */
-  | { readonly type: "keep"; readonly id: number }
+  | { readonly type: "keep" }
   /** Clean up everything and exit. */
-  | { readonly type: "stop"; readonly id: number };
+  | { readonly type: "stop" };
 
 /** A process as listed in a {@link GuardianReport}. */
 export interface NamedProcess {
@@ -44,16 +41,14 @@ export type GuardianMessage =
   | { readonly type: "done"; readonly id: number; readonly delivered?: boolean; readonly report?: GuardianReport }
   /** This node's log was truncated for the first time, which dropped its oldest lines. */
   | { readonly type: "log-cut"; readonly name: string }
-  /** `wallMs` is when the guardian reaped the process, in ms since 1970. */
-  | {
-      readonly type: "exited";
-      readonly pid: number;
-      readonly code: number | null;
-      readonly signal: string | null;
-      readonly wallMs: number;
-    };
+  | ({ readonly type: "exited" } & GuardedExit);
 
-/** Splits a stream of text into lines. Drops an unfinished last line, whose writer has died. */
+export interface GuardedExit extends Exit {
+  /** The time at which the guardian reaped the process, in ms since 1970. */
+  readonly wallMs: number;
+}
+
+/** Splits a stream of text into lines. Drops an unterminated last line, which means that the writer died. */
 export function lineSplitter(onLine: (line: string) => void): (chunk: string) => void {
   let rest = "";
   return (chunk) => {

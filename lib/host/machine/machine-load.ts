@@ -40,7 +40,7 @@ export function measureProcessors(): () => EventData<"machine.load"> | null {
 function processorTimes(): ProcessorTimes | null {
   const lines = readSystemFile("/proc/stat")?.split("\n");
   if (!lines) return null;
-  // The fields after these, for guests, are already part of user and nice.
+  // Skip the guest fields, because user and nice already include them.
   const ticks = (lines[0] ?? "").trim().split(/\s+/).slice(1, 9).map(Number);
   const [idle = 0, waiting = 0, , , stolen = 0] = ticks.slice(3);
   const all = ticks.reduce((sum, each) => sum + each, 0);

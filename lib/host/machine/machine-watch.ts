@@ -10,21 +10,21 @@ import { measureProcessors, processesOfContainers, threadsOf, waitedMs } from ".
 import { systemClock, wallNow } from "./system-clock.ts";
 import { readSystemFile } from "./system-file.ts";
 
-/** Interval at which clocks are compared. */
+/** How often the clocks are compared to detect stalls and jumps. */
 const BEAT_MS = 100;
-/** The shortest stall that is recorded. Garbage collection takes less. */
+/** The shortest stall that is recorded. Garbage collection pauses are shorter than this. */
 const MIN_STALL_MS = 250;
-/** The smallest jump of the wall clock that is recorded. Reading the clocks one after the other causes smaller ones. */
+/** The smallest wall-clock jump that is recorded. Smaller ones are noise from reading the clocks in sequence. */
 const MIN_STEP_MS = 100;
-/** Maximum number of attempts to read all clocks without an interruption, which a busy machine can cause. */
+/** Maximum number of attempts to read all clocks without being preempted. */
 const MAX_READS = 5;
 /** Interval at which nodes and the disk are checked. */
 const CHECK_MS = 1_000;
-/** Maximum number of nodes whose waiting time is measured: a sample is enough. */
+/** Maximum number of nodes whose CPU wait time is measured; a sample is enough. */
 const MAX_NODES = 32;
-/** The smallest share of waiting time that is recorded. */
+/** CPU wait time is recorded only when it reaches this percentage. */
 const MIN_WAITING_PERCENT = 25;
-/** If less than this is free, a test file shows whether the disk is really full. */
+/** Below this much free space, a test file is written to check whether the disk is really full. */
 const NEARLY_FULL_BYTES = 256 * 1024;
 
 /** Monitors the host for stalls, clock jumps, and shortages of CPU time, disk space or memory. */
@@ -92,7 +92,7 @@ export function watchMachine(options: {
   };
 }
 
-/** Compares the clocks at each beat and checks the nodes' waiting time every second, until the signal aborts. */
+/** Compares the clocks every 100 ms and checks the nodes' CPU wait time every second, until the signal aborts. */
 async function follow(
   signal: AbortSignal,
   run: {
@@ -125,7 +125,7 @@ async function follow(
     const ms = Math.round(next.now - checkedAt);
     if (ms < CHECK_MS) continue;
     checkedAt = next.now;
-    // A wait is counted when it ends, so some of it may belong to the previous second.
+    // The kernel counts a CPU wait when it ends, so part of it may belong to the previous second.
     const share = meanWaitedMs([...nodes.values()].slice(0, MAX_NODES), waiting) / ms;
     const percent = Math.round(100 * Math.min(1, share));
     waited.ms += share * ms;
@@ -139,9 +139,9 @@ async function follow(
 interface Clocks {
   readonly now: number;
   readonly wall: number;
-  /** Continues while the machine sleeps, unlike `now`. */
+  /** System uptime, which keeps counting during suspend, unlike `now`. */
   readonly up: number;
-  /** Time in which this process ran, or waited for a processor. */
+  /** Time that this process has spent running or waiting for a CPU. */
   readonly busy: number;
 }
 
@@ -176,7 +176,7 @@ function meanWaitedMs(handles: readonly string[], known: Map<string, number>): n
   known.clear();
   const waits = nodes.map(({ handle, id, isContainer }) => {
     const pids = isContainer ? (inContainers.get(id) ?? []) : [Number(id)];
-    // Take the maximum: some threads only sleep, such as the main one of real nodes.
+    // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
     return Math.max(
       0,
       ...pids.flatMap(threadsOf).map((thread) => {

@@ -18,7 +18,7 @@ export function checkOpenFiles(nodes: number): void {
   try {
     while (files.length < needed) files.push(openSync(devNull, "r"));
   } catch (error) {
-    // Each file gets the lowest free number, so the last one is just below the limit.
+    // File descriptors are allocated lowest first, so the last one is just below the limit.
     const limit = Math.max(0, ...files) + 1;
     const figures = `${limit}, but a run with ${nodes} nodes needs ${limit - files.length + needed}`;
     throw openFilesError(error, `the limit of open files of this process is ${figures}`) ?? error;
@@ -32,7 +32,7 @@ export function openFilesError(
   thrown: unknown,
   message = "this process has reached its limit of open files",
 ): CodedError | null {
-  // Loaders and child processes pass on the message without the code.
+  // Errors from module loaders and child processes have the code only in their message.
   const code = /\b(EMFILE|ENFILE)\b/.exec(errorText(thrown))?.[1] ?? systemCode(thrown);
   if (code === "EMFILE") {
     return new CodedError("NR-HOST-OPEN-FILES", message, {

@@ -1,9 +1,9 @@
 import type { Clock } from "../../core/clock.ts";
 
-/** The longest delay of a timer (2^31 - 1 ms). Longer sleeps use several timers. */
+/** The maximum delay of `setTimeout` (2^31 - 1 ms). Longer sleeps use several timers. */
 const LONGEST_TIMER_MS = 2_147_483_647;
 
-/** Returns the time since this process started. Doesn't use `performance`, which takes long to load. */
+/** Returns the time since this process started. Avoids `performance`, which is slow to load. */
 const now = () => process.uptime() * 1_000;
 
 /** The machine's monotonic clock. Its origin is the start of this process. */
@@ -36,7 +36,7 @@ export const systemClock: Clock = {
   },
 };
 
-/** Returns wall time in ms since 1970. It may jump, so never measure durations with it. */
+/** Returns wall-clock time in ms since 1970. It may jump, so never measure durations with it. */
 export function wallNow(): number {
   return Date.now();
 }

@@ -3,9 +3,9 @@ import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { wallNow } from "./system-clock.ts";
 
-/** Size of a message without extensions (RFC 5905, section 7.3). */
+/** Size of an NTP message without extensions (RFC 5905, section 7.3). */
 const MESSAGE_BYTES = 48;
-/** Seconds from 1900, where the protocol's time begins, to 1970. */
+/** Seconds from the NTP epoch (1900) to the Unix epoch (1970). */
 const SECONDS_TO_1970 = 2_208_988_800;
 /** The value of the mode field in a server's reply. */
 const SERVER = 4;

@@ -1,4 +1,4 @@
-import { CHANCES, composeRunId, readRunId } from "../run-folder/run-id.ts";
+import { composeRunId, readRunId, SUFFIX_COUNT } from "../run-folder/run-id.ts";
 
 /**
  * Marks a process and its descendants as part of a run, using the soft and hard limits on file locks. Linux keeps these
@@ -20,17 +20,17 @@ const LAST_MS = 253_402_300_799_999;
 /** Returns the mark of a run; null if this program didn't create the run's id. */
 export function birthMark(runId: string): BirthMark | null {
   const parts = readRunId(runId);
-  return parts && { soft: SOFT_BOTTOM + BigInt(parts.chance), hard: HARD_TOP - BigInt(parts.wallMs) };
+  return parts && { soft: SOFT_BOTTOM + BigInt(parts.suffix), hard: HARD_TOP - BigInt(parts.wallMs) };
 }
 
-/** Finds the run whose mark is in the text of `/proc/PID/limits`; null when there is none. */
+/** Decodes the run id from the text of `/proc/PID/limits`; null if the process isn't marked. */
 export function readBirthMark(limits: string): string | null {
   const [, soft, hard] = /^Max file locks +(\d+) +(\d+)/m.exec(limits) ?? [];
   if (soft === undefined || hard === undefined) return null;
   const wallMs = Number(HARD_TOP - BigInt(hard));
-  const chance = Number(BigInt(soft) - SOFT_BOTTOM);
-  if (wallMs <= 0 || wallMs > LAST_MS || chance < 0 || chance >= CHANCES) return null;
-  return composeRunId({ wallMs, chance });
+  const suffix = Number(BigInt(soft) - SOFT_BOTTOM);
+  if (wallMs <= 0 || wallMs > LAST_MS || suffix < 0 || suffix >= SUFFIX_COUNT) return null;
+  return composeRunId({ wallMs, suffix });
 }
 
 /**

@@ -11,10 +11,10 @@ import { cleanRun, listRuns, type RunOnMachine } from "./runs.ts";
 export interface PresentRun extends Omit<RunOnMachine, "state"> {
   /** `elsewhere` if the run belongs to another machine that uses the same engine or cluster. */
   readonly state: RunOnMachine["state"] | "elsewhere";
-  /** Its containers and networks in the engine. */
+  /** The run's containers and networks in the Docker Engine. */
   readonly things: readonly ListedThing[];
   readonly inCluster?: ClusterRun;
-  /** The name of the machine that runs it; absent if that is this machine. */
+  /** The name of the machine that owns the run; absent for this machine. */
   readonly from?: string;
 }
 
@@ -23,9 +23,9 @@ export interface PresentRuns {
   readonly runs: readonly PresentRun[];
   /** Null if no Docker Engine is available. */
   readonly engine: Engine | null;
-  /** The error of an engine that is configured but can't be reached. */
+  /** Set if a Docker Engine is configured but unreachable. */
   readonly unreachable?: CodedError;
-  /** The error of a cluster that is configured but can't be reached. */
+  /** Set if a Kubernetes cluster is configured but unreachable. */
   readonly noCluster?: CodedError;
 }
 
@@ -43,7 +43,7 @@ export async function presentRuns(env: Variables, clock: Clock): Promise<Present
   }
   for (const inCluster of inClusters) {
     const { runId } = inCluster.place;
-    all.set(runId, { ...(all.get(runId) ?? withoutProcesses(runId, inCluster.heldBy)), inCluster });
+    all.set(runId, { ...(all.get(runId) ?? withoutProcesses(runId, inCluster.heldBy || null)), inCluster });
   }
   const runs = [...all.values()].sort((a, b) => (a.runId < b.runId ? -1 : 1));
   return { runs, engine, ...(unreachable && { unreachable }), ...(noCluster && { noCluster }) };
@@ -76,8 +76,7 @@ async function searchEngine(
   try {
     const { presentEngine } = await import("../docker/engine/engine.ts");
     const engine = await presentEngine(env, clock);
-    if (!engine) return { engine, found: [] };
-    return { engine, found: await engineRuns(engine) };
+    return { engine, found: engine ? await engineRuns(engine) : [] };
   } catch (thrown) {
     if (thrown instanceof CodedError) return { engine: null, found: [], unreachable: thrown };
     throw thrown;
@@ -94,9 +93,9 @@ export interface Removed {
 /** The result of removing a run. */
 export interface Removal {
   readonly processes: Removed;
-  /** Containers and networks. */
+  /** The result for Docker containers and networks. */
   readonly things: Removed;
-  /** Objects in a cluster. */
+  /** The result for Kubernetes objects. */
   readonly objects: Removed;
 }
 
@@ -131,7 +130,7 @@ async function removeThings(runId: string, engine: Engine, clock: Clock, isSettl
   };
 }
 
-/** Returns everything that is still there after a removal. */
+/** Returns the resources that could not be removed. */
 export function leftOf({ processes, things, objects }: Removal): Removed["left"] {
   return [...objects.left, ...things.left, ...processes.left];
 }

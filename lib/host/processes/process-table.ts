@@ -4,25 +4,23 @@ import { attempt } from "../files/attempt.ts";
 import { readBirthMark } from "./birth-mark.ts";
 import { type ProcessIdentity, type RunMarks, readMarks } from "./run-marks.ts";
 
-/** A live process that was started for a run. */
-export interface MarkedProcess extends ProcessIdentity, RunMarks {
+/** The state of a process at one moment. */
+export interface ProcessState extends ProcessIdentity {
   readonly parent: number;
-  /** True if a signal such as SIGSTOP has stopped it. */
+  /** True if a signal such as SIGSTOP has stopped the process. */
   readonly paused: boolean;
-  /** Its command line, arguments separated by spaces. */
-  readonly command: string;
 }
 
-/** The state of a process at one moment. */
-export interface ProcessLook extends ProcessIdentity {
-  readonly parent: number;
-  readonly paused: boolean;
+/** A live process that was started for a run. */
+export interface MarkedProcess extends ProcessState, RunMarks {
+  /** The command line, with arguments separated by spaces. */
+  readonly command: string;
 }
 
 /** Reads the machine's processes on every call, without caching. Ignores zombies. */
 export interface ProcessTable {
   /** Returns the process with this pid, or null. */
-  look(pid: number): ProcessLook | null;
+  look(pid: number): ProcessState | null;
   /** Returns every process with the marks of a run, except this process. */
   marked(): MarkedProcess[];
 }
@@ -44,10 +42,10 @@ export const procTable: ProcessTable = {
   look(pid) {
     const stat = readProc(pid, "stat");
     if (stat === null) return null;
-    // The second field is the program's name in parentheses and may hold anything, so count from its end.
+    // The second field is the program's name in parentheses and may contain any character, so parse from after it.
     const [state, parent, ...rest] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     if (state === "Z" || state === "X") return null;
-    // Field 22 of proc(5), starttime; `rest` begins at field 5.
+    // starttime is field 22 in proc(5); `rest` starts at field 5.
     return { pid, startTicks: Number(rest[17]), parent: Number(parent), paused: state === "T" };
   },
 
@@ -66,7 +64,7 @@ export const procTable: ProcessTable = {
   },
 };
 
-/** Finds the marks of a program that cleared its environment, or overwrote it with its title. */
+/** Identifies the run of a program that cleared its environment or overwrote it by setting its process title. */
 function marksOfBirth(pid: number): RunMarks | null {
   const runId = readBirthMark(readProc(pid, "limits") ?? "");
   if (runId === null) return null;
@@ -85,7 +83,7 @@ function nodeByPlaces(pid: number, runId: string): string | undefined {
 /** Matches paths in a run's folder that belong to a node. */
 const PLACE_OF_NODE = /^nodes\/([^/ ]+)|^logs\/([^/ ]+)\.log/;
 
-/** Detects a node between fork and exec, when it still has its guardian's marks. This can take a while under load. */
+/** Detects a node between fork and exec, when it still looks like its guardian. Under load, that window is long. */
 function isForkedNode({ role, runId, parent }: MarkedProcess, all: readonly MarkedProcess[]): boolean {
   return (
     role === "guardian" && all.some((other) => other.pid === parent && other.role === role && other.runId === runId)
@@ -119,7 +117,7 @@ export const psTable: ProcessTable = {
 const PS_COLUMNS = "pid=,ppid=,stat=,lstart=,command=";
 const PS_ROW = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(\w{3}\s+\w{3}\s+\d+\s+[\d:]+\s+\d{4})\s(.*)$/;
 
-function psRows(args: string[]): (ProcessLook & { command: string })[] {
+function psRows(args: string[]): (ProcessState & { command: string })[] {
   let text: string;
   try {
     text = execFileSync("ps", args, {

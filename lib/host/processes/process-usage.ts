@@ -21,7 +21,7 @@ export function processUsage(pid: number): ProcessUsage | null {
   const stat = readProc(pid, "stat");
   const memory = readProc(pid, "smaps_rollup");
   if (stat === null || memory === null) return null;
-  // Fields 14 and 15 of proc(5), utime and stime. The slice begins with field 3.
+  // utime and stime are fields 14 and 15 in proc(5); the slice starts at field 3.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   return {
     cpuSeconds: (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND,

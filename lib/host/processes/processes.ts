@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import { attempt } from "../files/attempt.ts";
-import { type MarkedProcess, type ProcessLook, type ProcessTable, processTable } from "./process-table.ts";
+import { type MarkedProcess, type ProcessState, type ProcessTable, processTable } from "./process-table.ts";
 import type { ProcessIdentity } from "./run-marks.ts";
 
 /** Poll interval while waiting for processes to exit. */
@@ -9,7 +9,7 @@ const POLL_INTERVAL_MS = 20;
 const SEARCH_INTERVAL_MS = 200;
 
 /** Returns the current state of a process; null if it has ended, even if another process has its pid now. */
-export function lookAt(identity: ProcessIdentity, table: ProcessTable = processTable): ProcessLook | null {
+export function lookAt(identity: ProcessIdentity, table: ProcessTable = processTable): ProcessState | null {
   const look = table.look(identity.pid);
   return look && look.startTicks === identity.startTicks ? look : null;
 }
@@ -21,8 +21,8 @@ export function identify(pid: number, table: ProcessTable = processTable): Proce
 }
 
 /**
- * Sends a signal to exactly this process, never to a later one with the same pid.
- * @returns false if it had ended
+ * Sends a signal to this process, unless its pid has been reused.
+ * @returns false if the process has already exited
  */
 export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals, table = processTable): boolean {
   if (!lookAt(identity, table)) return false;
@@ -39,9 +39,9 @@ export function processesOf(runId: string, table: ProcessTable = processTable): 
   return [...found.filter(isDeputy), ...found.filter((process) => !isDeputy(process))];
 }
 
-/** The result of a sweep. */
+/** The result of killing a run's processes. */
 export interface Sweep {
-  /** Processes that have ended. */
+  /** Processes that were terminated. */
   readonly removed: readonly MarkedProcess[];
   /** Processes that were still running at the deadline, for example because they belong to another user. */
   readonly left: readonly MarkedProcess[];
@@ -70,7 +70,7 @@ export async function sweepProcesses(options: SweepOptions): Promise<Sweep> {
     const found = processesOf(runId, table).filter((process) => !except(process));
     for (const process of found) {
       const id = `${process.pid}@${process.startTicks}`;
-      // EPERM means that it belongs to another user. The sweep reports it as left.
+      // EPERM means that the process belongs to another user. It is then reported as still running.
       for (const signal of signalsFor(!seen.has(id))) attempt(() => signalProcess(process, signal, table), ["EPERM"]);
       seen.set(id, process);
     }

@@ -1,9 +1,9 @@
 /** The role of a process in its run. */
 export type RunRole =
-  /** Started by the runner for its own use: a tool, a task's command. */
+  /** A process that the runner started for itself, such as a tool or a task's command. */
   | "runner"
   | "guardian"
-  /** Starts another guardian when the first one is killed. */
+  /** Starts a replacement if the guardian is killed. */
   | "deputy"
   | "node";
 
@@ -17,7 +17,7 @@ export interface ProcessIdentity {
   readonly startTicks: number;
 }
 
-/** Marks in the environment of every process that was started for a run. */
+/** Environment markers that identify a process as part of a run. */
 export interface RunMarks {
   readonly runId: string;
   readonly role: RunRole;
@@ -50,7 +50,7 @@ export function isKeeper({ role }: Pick<RunMarks, "role">): boolean {
   return role === "guardian" || role === "deputy";
 }
 
-/** Finds the marks among `NAME=value` strings; null if they name no run. */
+/** Parses a run's markers from `NAME=value` strings; null if there is no run id among them. */
 export function readMarks(variables: Iterable<string>): RunMarks | null {
   const found = new Map<string, string>();
   for (const variable of variables) {

@@ -13,11 +13,11 @@ export interface RunOnMachine {
   readonly state: "running" | "kept" | "leftover";
   readonly runner: ProcessIdentity | null;
   readonly guardian: MarkedProcess | null;
-  /** All processes except the guardian: nodes first, by name. */
+  /** All of the run's processes except the guardian, with nodes first and sorted by name. */
   readonly processes: readonly MarkedProcess[];
 }
 
-/** Lists the runs that have a process on this machine, oldest first. Uses process marks, not files. */
+/** Lists the runs that have a process on this machine, oldest first. Reads the process table, not files. */
 export function listRuns(): RunOnMachine[] {
   const byRun = Map.groupBy(processTable.marked(), (found) => found.runId);
   return [...byRun]

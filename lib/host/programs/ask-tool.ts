@@ -35,7 +35,7 @@ export async function askTool(
   const answer = await withDeadline({ clock, what: path, timeoutMs }, () => ended).catch(() => null);
   const { pid } = child;
   if (answer === null && pid !== undefined) {
-    // It may have exited just now.
+    // The process may have exited in the meantime.
     attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);
     // A process that left the group may still hold the pipes; don't wait for it.
     child.stdout.destroy();

@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 
-/** Characters with a meaning in shells. `=` has one only in the first word, so it is checked separately. */
+/** Shell metacharacters. `=` is special only in the first word, so it is checked separately. */
 const SHELL_ONLY = /[|&;<>()$`"\\*?[\]{}#~!\n]/;
 
 /** Quotes a word for POSIX shells, if it needs quotes. */
@@ -27,8 +27,8 @@ export function commandWords(command: string): readonly string[] {
 }
 
 function needsShell(command: string, what: string): CodedError {
-  return new CodedError("NR-HOST-NO-SHELL", `only a shell understands ${what}, but neither bash nor sh is installed`, {
+  return new CodedError("NR-HOST-NO-SHELL", `${what} requires a shell, but neither bash nor sh is installed`, {
     at: command.trim(),
-    hint: "Write a single program with its arguments, with ${...} for values that vary, or install a shell.",
+    hint: "Install a shell, or run a single program with plain arguments and use ${...} to insert values.",
   });
 }

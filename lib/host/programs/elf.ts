@@ -11,7 +11,7 @@ const PT_INTERP = 3;
 export interface LinuxProgram {
   /** `x86_64`, `aarch64`, or `other`. */
   readonly processor: string;
-  /** True if it needs shared C libraries. */
+  /** True if the program is dynamically linked. */
   readonly dynamic: boolean;
 }
 

@@ -9,7 +9,7 @@ export function findTool(name: string, env: Readonly<Record<string, string | und
   return folders.map((folder) => join(folder, name)).find(isExecutable) ?? null;
 }
 
-/** Returns the path of the best shell: bash, or sh if there is no bash; null without any. */
+/** Returns the path of bash, falling back to sh; null if neither is installed. */
 export function findShell(env: Readonly<Record<string, string | undefined>>): string | null {
   return findTool("bash", env) ?? findTool("sh", env) ?? findTool("/bin/sh", env);
 }

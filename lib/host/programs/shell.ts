@@ -32,7 +32,7 @@ export interface ShellOptions {
 }
 
 /**
- * Opens zx for the commands of a task or workload. They run in bash, or in sh if there is no bash. Without any shell, a
+ * Sets up zx to run a task's or workload's commands in bash, or in sh if there is no bash. Without any shell, a
  * single program with its arguments runs directly, and any other command is refused.
  */
 export function openShell({ folder, env, clock, signal, onLine }: ShellOptions): OpenShell {
@@ -138,7 +138,7 @@ export function commandError(thrown: unknown, command: string): CodedError | nul
   const lines = output.stdall.trim().split("\n").slice(-SHOWN_LINES).join("\n    ");
   const shown = lines === "" ? " and printed nothing" : `:\n    ${lines}`;
   return new CodedError("NR-HOST-COMMAND", `${command} ${how}${shown}`, {
-    hint: "Use --verbose to see all of its output.",
+    hint: "Use --verbose to see the command's full output.",
     cause: thrown,
   });
 }

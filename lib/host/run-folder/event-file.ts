@@ -1,14 +1,14 @@
 import { createHash } from "node:crypto";
-import { closeSync, fstatSync, readSync } from "node:fs";
+import { fstatSync, readSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { EventReader, RESTORE } from "../../evidence/stream/event-reader.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
-import { openRegular } from "./regular-file.ts";
+import { withRegular } from "./regular-file.ts";
 
 /** Larger chunks use more memory but are not faster (measured from 1 to 16 MiB). */
 const CHUNK_BYTES = 1 << 20;
-/** More than the longest possible last line of a stream. */
+/** Enough bytes to contain the last line of any event stream. */
 const TAIL_BYTES = 4_096;
 const NEWLINE = 10;
 
@@ -24,33 +24,8 @@ export interface RecordedStream {
  * @throws CodedError NR-EVIDENCE-CUT, NR-EVIDENCE-LINE, NR-EVIDENCE-ORDER, NR-EVIDENCE-ALTERED
  */
 export function readEventFile(path: string): RecordedStream {
-  const file = open(path);
   try {
-    const sealed = lastLineStart(file);
-    const reader = new EventReader(path);
-    const digest = createHash("sha256");
-    const decoder = new StringDecoder("utf8");
-    const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
-    let rest = "";
-    let position = 0;
-    for (let length = readSync(file, buffer); length > 0; length = readSync(file, buffer)) {
-      digest.update(buffer.subarray(0, Math.max(0, Math.min(length, sealed - position))));
-      position += length;
-      const lines = (rest + decoder.write(buffer.subarray(0, length))).split("\n");
-      rest = lines.pop() ?? "";
-      reader.take(lines);
-    }
-    const stream = reader.end(rest + decoder.end());
-    checkSeal(stream, digest.digest("hex"), path);
-    return stream;
-  } finally {
-    closeSync(file);
-  }
-}
-
-function open(path: string): number {
-  try {
-    return openRegular(path);
+    return withRegular(path, (file) => readEvents(file, path));
   } catch (cause) {
     if (systemCode(cause) !== "ENOENT") throw cause;
     throw new CodedError("NR-EVIDENCE-CUT", "the run folder has no events.ndjson", {
@@ -61,7 +36,27 @@ function open(path: string): number {
   }
 }
 
-/** Returns the offset of the last line, which is not part of its own checksum. */
+function readEvents(file: number, path: string): RecordedStream {
+  const sealed = lastLineStart(file);
+  const reader = new EventReader(path);
+  const digest = createHash("sha256");
+  const decoder = new StringDecoder("utf8");
+  const buffer = Buffer.allocUnsafe(CHUNK_BYTES);
+  let rest = "";
+  let position = 0;
+  for (let length = readSync(file, buffer); length > 0; length = readSync(file, buffer)) {
+    digest.update(buffer.subarray(0, Math.max(0, Math.min(length, sealed - position))));
+    position += length;
+    const lines = (rest + decoder.write(buffer.subarray(0, length))).split("\n");
+    rest = lines.pop() ?? "";
+    reader.take(lines);
+  }
+  const stream = reader.end(rest + decoder.end());
+  checkSeal(stream, digest.digest("hex"), path);
+  return stream;
+}
+
+/** Returns the offset of the last line, which contains the checksum of everything before it. */
 function lastLineStart(file: number): number {
   const { size } = fstatSync(file);
   const tail = Buffer.alloc(Math.min(size, TAIL_BYTES));

@@ -2,7 +2,7 @@ import { appendFileSync, statSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { CodedError } from "../../core/errors.ts";
 import { attempt } from "../files/attempt.ts";
-import { writeError } from "../files/disk-errors.ts";
+import { orWriteError, writeError } from "../files/disk-errors.ts";
 
 /** Limit on queued characters (64 MiB). A longer queue means that the disk is too slow. */
 const MAX_QUEUED = 64 * 1_024 * 1_024;
@@ -23,14 +23,12 @@ export interface LineWriter {
 }
 
 /**
- * Opens a file that doesn't exist yet for appending, in batches in the background.
- * @param options.atOnce writes each line before `append` returns: virtual time can't outrun the disk
+ * Creates a file and appends lines to it in batches, in the background.
+ * @param options.atOnce writes each line synchronously, so that a simulation can't outrun the disk
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE, also when the file exists
  */
 export async function openLineWriter(path: string, { atOnce = false } = {}): Promise<LineWriter> {
-  const file = await open(path, "ax").catch((error: unknown) => {
-    throw writeError(path, error);
-  });
+  const file = await orWriteError(open(path, "ax"), path);
   let waiting: string[] = [];
   let waitingLength = 0;
   let written = 0;
@@ -69,7 +67,7 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
       if (atOnce) return writeNow(line);
       if (waitingLength > MAX_QUEUED) {
         const mebibytes = Math.round(waitingLength / 1_024 / 1_024);
-        failure = new CodedError("NR-HOST-WRITE", `the disk of ${path} is too slow: ${mebibytes} MiB are waiting`, {
+        failure = new CodedError("NR-HOST-WRITE", `the disk of ${path} is too slow: ${mebibytes} MiB are queued`, {
           hint: "Choose a folder on a faster disk with --out DIR.",
         });
         throw failure;
@@ -91,7 +89,7 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
           ? `has ${found.size} bytes instead of ${written}`
           : "was replaced by another file";
       throw new CodedError("NR-HOST-WRITE", `another program changed ${path} during the run: it ${what}`, {
-        hint: "Don't change a run's folder before the run has ended.",
+        hint: "Don't modify a run's folder while the run is in progress.",
       });
     },
   };

@@ -1,8 +1,8 @@
-import { closeSync, fstatSync, readdirSync, readSync } from "node:fs";
+import { fstatSync, readdirSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { attempt } from "../files/attempt.ts";
-import { openRegular } from "./regular-file.ts";
+import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
 /** An RFC 3339 timestamp. Loggers put it near the start of a line. */
@@ -16,7 +16,7 @@ export interface LogLine {
   readonly text: string;
 }
 
-/** Returns the nodes that have a log. */
+/** Returns the names of the nodes that have a log file. */
 export function logNames(runFolder: string): string[] {
   // The folder is missing if the run started no node or the logs were moved.
   const files = attempt(() => readdirSync(join(runFolder, "logs")), ["ENOENT", "ENOTDIR"]) ?? [];
@@ -26,7 +26,7 @@ export function logNames(runFolder: string): string[] {
     .sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
 }
 
-/** Reads a growing log. Opens it only for each read, because a run may have more nodes than the limit of open files. */
+/** Reads a growing log. Reopens the file for each read, because a run may have more nodes than the open-file limit. */
 export class LogReader {
   readonly #node: string;
   readonly #path: string;
@@ -43,19 +43,19 @@ export class LogReader {
 
   /** Skips ahead to the first complete line in the last `bytes` bytes. Returns true if it skipped anything. */
   keepLast(bytes: number): boolean {
-    this.#position = Math.max(0, this.#opened((file) => fstatSync(file).size) - bytes);
+    this.#position = Math.max(0, this.#size() - bytes);
     this.#isInsideLine = this.#position > 0;
     return this.#isInsideLine;
   }
 
   /** Yields the lines written since the last call. @param isLast true to yield an unfinished last line too */
   *lines(isLast: boolean): Generator<LogLine> {
-    const size = this.#opened((file) => fstatSync(file).size);
+    const size = this.#size();
     // The file is shorter than before, so it was replaced.
     if (size < this.#position) this.#position = 0;
     while (this.#position < size) {
       const buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, size - this.#position));
-      const length = this.#opened((file) => readSync(file, buffer, 0, buffer.length, this.#position));
+      const length = withRegular(this.#path, (file) => readSync(file, buffer, 0, buffer.length, this.#position));
       if (length === 0) break;
       this.#position += length;
       const texts = (this.#rest + this.#decoder.write(buffer.subarray(0, length))).split("\n");
@@ -75,13 +75,8 @@ export class LogReader {
     return { node: this.#node, time: this.#time, text };
   }
 
-  #opened<T>(use: (file: number) => T): T {
-    const file = openRegular(this.#path);
-    try {
-      return use(file);
-    } finally {
-      closeSync(file);
-    }
+  #size(): number {
+    return withRegular(this.#path, (file) => fstatSync(file).size);
   }
 }
 

@@ -26,12 +26,17 @@ export function openRegular(path: string): number {
   throw new CodedError("NR-EVIDENCE-ALTERED", `${basename(path)} is not a regular file`, { at: path, hint: RESTORE });
 }
 
-/** Returns the text of a file in a run folder. @throws the errors of {@link openRegular} */
-export function readRegular(path: string): string {
+/** Opens a file of a run folder for the duration of `use`. @throws the errors of {@link openRegular} */
+export function withRegular<T>(path: string, use: (file: number) => T): T {
   const file = openRegular(path);
   try {
-    return readFileSync(file, "utf8");
+    return use(file);
   } finally {
     closeSync(file);
   }
+}
+
+/** Returns the text of a file in a run folder. @throws the errors of {@link openRegular} */
+export function readRegular(path: string): string {
+  return withRegular(path, (file) => readFileSync(file, "utf8"));
 }

@@ -4,9 +4,9 @@ import { join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
 import { linkAtomically, writeFileAtomically } from "../files/atomic-files.ts";
 import { attempt } from "../files/attempt.ts";
-import { writeError } from "../files/disk-errors.ts";
+import { orWriteError, writeError } from "../files/disk-errors.ts";
 import { makeFolder } from "../files/paths.ts";
-import { CHANCES, composeRunId } from "./run-id.ts";
+import { composeRunId, SUFFIX_COUNT } from "./run-id.ts";
 
 /** The folder with a run's evidence. */
 export interface RunFolder {
@@ -28,7 +28,7 @@ export interface RunFolder {
  */
 export function newRunId(wallMs: number): string {
   const [random = 0] = crypto.getRandomValues(new Uint32Array(1));
-  return composeRunId({ wallMs, chance: random % CHANCES });
+  return composeRunId({ wallMs, suffix: random % SUFFIX_COUNT });
 }
 
 /**
@@ -39,11 +39,7 @@ export function newRunId(wallMs: number): string {
 export async function createRunFolder(options: { root: string; nextId: () => string }): Promise<RunFolder> {
   const root = resolve(options.root);
   const runs = join(root, "runs");
-  try {
-    await makeFolder(runs);
-  } catch (error) {
-    throw writeError(runs, error);
-  }
+  await orWriteError(makeFolder(runs), runs);
   for (;;) {
     const runId = options.nextId();
     const path = join(runs, runId);

@@ -6,7 +6,7 @@ export function finishCompiling(): void {
   if (process.versions["deno"] !== undefined) return;
   try {
     process.getBuiltinModule("node:v8").setFlagsFromString("--allow-natives-syntax");
-    // The collection makes room for the baseline compiler, which can't be awaited.
+    // There is no way to wait for the baseline compiler, so collect garbage now to leave it enough memory.
     process.getBuiltinModule("node:vm").runInThisContext("%WaitForBackgroundOptimization(); %CollectGarbage(0)");
   } catch {
     // Another version of V8 may lack these functions, and the process must exit anyway.

@@ -3,7 +3,7 @@ declare const NOMOS_RUN_COMMIT: string | null;
 /** Set by the build: the first digits of the digest of the sources. */
 declare const NOMOS_RUN_INPUTS: string | undefined;
 
-/** Repeats the version in package.json, which the single executable doesn't contain. */
+/** Must match the version in package.json, which isn't included in the single executable. */
 export const VERSION = "0.1.0";
 
 /** Version, commit and digest of the sources: `0.1.0 (54d1002ab3c4, 1f2e3d4c5b6a)`; `0.1.0 (source)` in a checkout. */

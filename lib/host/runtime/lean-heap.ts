@@ -1,7 +1,7 @@
 import { setFlagsFromString } from "node:v8";
 
 /**
- * Saves memory at the expense of garbage collection, for processes with many instances. Under steady allocation the
+ * Trades more garbage collection for less memory, for processes that run in large numbers. Under steady allocation the
  * process keeps 21 MiB of dirty pages instead of 84 (Node 24.21), and isn't measurably slower.
  *
  * Call it after all code is loaded: V8 rejects code that was cached under other flags, and compiling it again takes 15

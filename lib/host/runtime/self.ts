@@ -25,7 +25,7 @@ function fileIdentity(path: string): string | undefined {
   }
 }
 
-/** Linux's link to the file that this process runs, valid even after another file took its path. */
+/** Linux's link to this process's executable. It stays valid even after the file has been replaced. */
 const OWN_FILE = "/proc/self/exe";
 const startedFrom = fileIdentity(OWN_FILE) ?? fileIdentity(process.execPath);
 
@@ -38,7 +38,7 @@ function ownFile(): string {
   if (fileIdentity(process.execPath) === startedFrom) return process.execPath;
   if (fileIdentity(OWN_FILE) === startedFrom) return `/proc/${process.pid}/exe`;
   throw new CodedError("NR-HOST-REPLACED", `${process.execPath} was replaced while it was running`, {
-    hint: "Start the run again, and don't replace the file before the run has ended.",
+    hint: "Start the run again, and don't replace the executable until it has finished.",
   });
 }
 

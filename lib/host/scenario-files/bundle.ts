@@ -33,7 +33,7 @@ interface Manifest {
 
 interface PackOptions {
   readonly path: string;
-  /** Files read to load the scenario. It may import others while it runs. */
+  /** The files that were read to load the scenario. It may import more at run time. */
   readonly files: readonly string[];
   readonly assets: readonly string[];
   readonly out: string;
@@ -46,7 +46,7 @@ interface PackOptions {
  * @throws CodedError NR-HOST-BUNDLE
  */
 export async function packScenario(options: PackOptions): Promise<readonly string[]> {
-  // Imports are relative to the file itself, not to a link to it.
+  // Resolve symbolic links first, because imports are relative to the real file.
   const path = realpathSync(options.path);
   const imported = [...new Set([...options.files, ...importsOf({ ...options, path })])];
   const root = commonFolder([...imported, ...options.assets]);
@@ -59,7 +59,9 @@ export async function packScenario(options: PackOptions): Promise<readonly strin
     cpSync(join(root, place), join(staging, place), { recursive: true, dereference: true });
   }
   const files = Object.fromEntries(
-    places.filter((place) => isFile(staging, place)).map((place) => [place, sha256(join(staging, place))]),
+    places
+      .filter((place) => statSync(join(staging, place)).isFile())
+      .map((place) => [place, sha256(join(staging, place))]),
   );
   const manifest: Manifest = { v: 1, scenario: relative(root, path), files };
   writeFileSync(join(staging, MANIFEST), `${JSON.stringify(manifest, null, 2)}\n`);
@@ -87,7 +89,7 @@ export async function openBundle(archive: string, cacheFolder: string | null): P
   await unpackTar(archive, fresh.path);
   if (intactScenario(fresh.path) === null) {
     throw new CodedError("NR-HOST-BUNDLE", `${archive} is not a packed scenario, or is incomplete`, {
-      hint: "Pack it again: nomos-run bundle FILE.",
+      hint: "Create the archive again with: nomos-run bundle FILE",
     });
   }
   rmSync(folder, { recursive: true, force: true });
@@ -133,10 +135,6 @@ function importsOf({ path, files, cacheFolder }: PackOptions): string[] {
   throw new CodedError("NR-HOST-BUNDLE", `the imports of ${path} can't be resolved: ${problems.join("; ")}`, {
     hint: "Run nomos-run plan to see what is wrong with the file.",
   });
-}
-
-function isFile(folder: string, place: string): boolean {
-  return statSync(join(folder, place)).isFile();
 }
 
 function sha256(path: string): string {

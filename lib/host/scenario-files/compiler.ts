@@ -18,11 +18,11 @@ export interface ScenarioCompiler {
    * @throws CodedError NR-HOST-SCENARIO-SYNTAX, NR-HOST-SCENARIO-COMPILE
    */
   compile(path: string, source: string): string;
-  /** Finds the error in a file that compiled but that V8 rejected; undefined if esbuild finds none. */
+  /** Asks esbuild why V8 rejected a file; undefined if esbuild finds no error. */
   explain(path: string, source: string): CodedError | undefined;
 }
 
-/** Matches what looks like a decorator. */
+/** Matches anything that looks like a decorator. */
 const DECORATOR = /(^|[\s{(;])@[A-Za-z_$]/m;
 /** Matches comments, and also string literals, because `/*` doesn't begin a comment in them. */
 const TEXT_OR_COMMENT =
@@ -39,7 +39,7 @@ export function scenarioCompiler(cacheFolder: string | null, settings = new Sett
       const blanked = known ?? (decorators === "none" ? strip(path, source, "strip") : null);
       const code = blanked ?? transform(path, source, decorators, cacheFolder);
       if (known === null) cache.put(key, code);
-      // Only if needed: source maps make every stack trace slower.
+      // Enable source maps only when needed, because they slow down every stack trace.
       if (code.includes("//# sourceMappingURL=data:")) process.setSourceMapsEnabled(true);
       return code;
     },
@@ -82,9 +82,8 @@ function strip(path: string, source: string, mode: "strip" | "transform"): strin
  * Without it, Deno maps positions in a .ts file as if it had compiled the file itself, even if a loader hook did.
  */
 function sameLinesMap(url: string, code: string): string {
-  const lines = code.split("\n").length;
   // Each segment is relative to the previous one: AAAA is the first line of the only source, AACA the next line.
-  const mappings = ["AAAA", ...Array.from({ length: lines - 1 }, () => "AACA")].join(";");
+  const mappings = `AAAA${";AACA".repeat(code.split("\n").length - 1)}`;
   const map = { version: 3, sources: [url], names: [], mappings };
   return `//# sourceMappingURL=data:application/json;base64,${Buffer.from(JSON.stringify(map)).toString("base64")}`;
 }
@@ -134,7 +133,7 @@ interface Place {
   readonly column: number;
 }
 
-/** Returns a compiler's error with its place and an excerpt of the line. */
+/** Creates a syntax error with its location and an excerpt of the source line. */
 function syntaxError(
   path: string,
   source: string,
@@ -165,7 +164,7 @@ function placeOfStripper(stack: string, source: string): Place | undefined {
   return { line, column };
 }
 
-/** Returns the place and message of the first error in esbuild's output. */
+/** Returns the location and message of the first error in esbuild's output. */
 function firstOfEsbuild(stderr: string, source: string): { message: string; place: Place | undefined } {
   const [, message = stderr.trim()] = /\[ERROR\] (.+)/.exec(stderr) ?? [];
   const found = /^ {4}.+?:(\d+):(\d+):$/m.exec(stderr);
@@ -219,7 +218,7 @@ function headOf(key: string, code: string): string {
   return `// ${checksum(code)} ${key}`;
 }
 
-/** Returns the FNV-1a checksum of a text. Loading `node:crypto` for a digest would take longer than all the rest. */
+/** Returns the FNV-1a checksum of a text. Avoids `node:crypto`, which takes longer to load than the cache saves. */
 function checksum(text: string): string {
   let sum = 0x811c9dc5;
   for (let i = 0; i < text.length; i++) sum = Math.imul(sum ^ text.charCodeAt(i), 0x01000193);
@@ -228,6 +227,6 @@ function checksum(text: string): string {
 
 function dropSurplus(folder: string): void {
   const names = readdirSync(folder);
-  // Names are checksums, so the first ones are a random choice.
+  // File names are checksums, so deleting the first ones amounts to random eviction.
   for (const name of names.slice(0, Math.max(0, names.length - MAX_FILES))) rmSync(join(folder, name), { force: true });
 }

@@ -12,7 +12,7 @@ const ASSET = "declarations.br";
 /** File that marks a folder as created by this program, which may therefore replace it. */
 const MARK = ".made-by-nomos-run";
 
-/** Path of the declarations in an author's folder. */
+/** Path of the type declarations, relative to the user's scenario folder. */
 export const DECLARATIONS_FOLDER = ".nomos/node_modules";
 
 /**
@@ -25,12 +25,12 @@ function declarationFiles(): ReadonlyMap<string, string> {
   if (packed)
     return new Map(Object.entries(JSON.parse(brotliDecompressSync(packed).toString()) as Record<string, string>));
   throw new CodedError("NR-HOST-DECLARATIONS", "the type declarations have not been built", {
-    hint: "Build them: node build.mjs.",
+    hint: "Run node build.mjs to build them.",
   });
 }
 
 /**
- * Writes the declarations into `.nomos/node_modules` of an author's folder and replaces older ones.
+ * Writes the declarations to `.nomos/node_modules` in the user's scenario folder, replacing older ones.
  * @returns the number of files
  * @throws CodedError NR-HOST-DECLARATIONS if something else has this path; NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
@@ -66,6 +66,6 @@ async function refuseForeign(target: string): Promise<void> {
 
 function foreign(path: string, what: string): CodedError {
   return new CodedError("NR-HOST-DECLARATIONS", `${path} ${what}, so it was not replaced`, {
-    hint: "Move it elsewhere and try again.",
+    hint: "Move it out of the way and try again.",
   });
 }

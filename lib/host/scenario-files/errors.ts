@@ -25,7 +25,7 @@ export function scenarioError(thrown: unknown, modules: ScenarioModules, api: re
   const method = /\.(\w+) is not a function$/.exec(what)?.[1];
   const meant = method === undefined ? "" : didYouMean(method, builderMethods());
   return new CodedError("NR-HOST-SCENARIO-THREW", `the scenario file threw ${what}`, {
-    ...(at === undefined ? {} : { at }),
+    at,
     hint: `${meant}The error comes from the file's own code, which runs when it is loaded.`,
     cause: thrown,
   });
@@ -89,7 +89,7 @@ function dependenciesIn(manifest: string): readonly string[] {
       Object.keys(read[kind] ?? {}),
     );
   } catch {
-    // A missing or unreadable package.json lists nothing.
+    // Treat a missing or unreadable package.json as having no dependencies.
     return [];
   }
 }
@@ -110,7 +110,7 @@ function manifestError(cause: unknown): CodedError {
   return new CodedError("NR-HOST-SCENARIO-IMPORT", errorText(cause), { at: path, hint, cause });
 }
 
-/** Returns the name of the file in Node's error. */
+/** Extracts the JSON file's name from Node's error message. */
 function jsonFile({ message }: Error): string {
   const file = /Module "(file:[^"]+)"/.exec(message)?.[1];
   return file === undefined ? "" : basename(fileURLToPath(file));
@@ -120,7 +120,7 @@ function jsonError(name: string, cause: unknown, modules: ScenarioModules): Code
   const importer = [...modules.sources].find(([, source]) => source.includes(name));
   const line = importer ? importer[1].split("\n").findIndex((text) => text.includes(name)) + 1 : 0;
   return new CodedError("NR-HOST-SCENARIO-IMPORT", `the import of ${name} is missing the JSON type attribute`, {
-    ...(importer ? { at: `${importer[0]}:${line}` } : {}),
+    at: importer && `${importer[0]}:${line}`,
     hint: `Write: import data from "./${name}" with { type: "json" };`,
     cause,
   });
@@ -139,7 +139,7 @@ function linkError(error: SyntaxError, modules: ScenarioModules, api: readonly s
   const at = file === undefined ? lastFile(modules) : `${fileURLToPath(file)}:${line}`;
   const types = 'If it is a type, use "import type".';
   return new CodedError("NR-HOST-SCENARIO-IMPORT", `${module} has no export named ${name}`, {
-    ...(at === undefined ? {} : { at }),
+    at,
     hint: module === "nomos-run" && api.length > 0 ? `${theNearest(name, api)}${types}` : types,
     cause: error,
   });
@@ -151,7 +151,7 @@ function refusedByEngine(error: SyntaxError, modules: ScenarioModules): CodedErr
   const explained = last && modules.compiler.explain(...last);
   if (explained) return explained;
   return new CodedError("NR-HOST-SCENARIO-SYNTAX", errorText(error), {
-    ...(last ? { at: last[0] } : {}),
+    at: last?.[0],
     hint: "Fix the file; an editor with TypeScript support will highlight the error.",
     cause: error,
   });

@@ -15,14 +15,14 @@ import { writeCacheFile } from "./cache-file.ts";
 export function* esbuildBinaries(cacheFolder: string | null): Generator<string, void, void> {
   const embedded = embeddedFile("esbuild");
   if (embedded === null) {
-    // Some package managers install it where it can't be resolved.
+    // Some package managers install the binary where it can't be resolved.
     const path = attempt(installedEsbuild, ["MODULE_NOT_FOUND"]);
     if (path !== null) yield path;
     return;
   }
   if (cacheFolder !== null && isPrivateFolder(cacheFolder)) {
     const path = join(cacheFolder, "esbuild");
-    // Compare every byte: only our own copy may run.
+    // Compare the cached binary byte for byte, so that a modified one is never run.
     const isCached = attempt(() => readFileSync(path))?.equals(embedded);
     if (isCached || writeCacheFile(path, embedded, 0o700)) yield path;
   }

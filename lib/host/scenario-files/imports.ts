@@ -42,7 +42,7 @@ function aliasesOf(specifier: string, parent: string, settings: SettingsReader):
   try {
     return settings.settingsFor(parent).aliases(specifier);
   } catch (error) {
-    // Node may still resolve it. If not, this error is reported as the reason.
+    // Node may still resolve the import. If it can't, this tsconfig.json error is reported as the cause.
     if (error instanceof CodedError) return [];
     throw error;
   }
@@ -65,7 +65,7 @@ function mainOf(folder: string): string | undefined {
     const { main } = JSON.parse(readText(manifest)) as { main?: unknown };
     return typeof main === "string" ? join(folder, main) : undefined;
   } catch (error) {
-    // If Node needs the file too, it reports the error.
+    // Ignore an invalid package.json here; Node reports it if it matters.
     if (error instanceof SyntaxError || error instanceof CodedError) return undefined;
     throw error;
   }
@@ -75,7 +75,7 @@ function isFile(path: string): boolean {
   return existsSync(path) && statSync(path).isFile();
 }
 
-/** Returns the URL of a module by its real path, as Node does: a file with two names is one module. */
+/** Returns a module's URL after resolving symbolic links, as Node does, so that each file is loaded only once. */
 export function moduleUrl(path: string): string {
   return pathToFileURL(realpathSync(path)).href;
 }

@@ -4,7 +4,7 @@ import { dirname, join, relative } from "node:path";
 import { textRedactor } from "../../core/redaction.ts";
 import { isSecret } from "../../plan/task.ts";
 import { attempt } from "../files/attempt.ts";
-import { writeError } from "../files/disk-errors.ts";
+import { orWriteError } from "../files/disk-errors.ts";
 import { isInPackage } from "./imports.ts";
 import { commonFolder, settingsAbove } from "./layout.ts";
 import type { LoadedScenario } from "./loader.ts";
@@ -44,7 +44,7 @@ export function sourcesOf(
   const redact = sourceRedactor(loaded, env, keys);
   const files = new Map<string, string>();
   for (const path of new Set([own, ...imported, ...imported.flatMap((path) => settingsAbove(path, root))])) {
-    // Skip settings that can't be read: the scenario has loaded without them.
+    // Skip unreadable configuration files, since the scenario loaded without them.
     const text = texts.get(path) ?? attempt(() => readFileSync(path, "utf8"));
     if (text !== null) files.set(placeOf(path), isInPackage(placeOf(path)) ? text : redact(text));
   }
@@ -86,11 +86,7 @@ function sourceRedactor(
 export async function writeSources(runFolder: string, { files }: KeptSources): Promise<void> {
   for (const [place, text] of files) {
     const path = join(runFolder, place);
-    try {
-      await mkdir(dirname(path), { recursive: true });
-      await writeFile(path, text);
-    } catch (error) {
-      throw writeError(path, error);
-    }
+    await orWriteError(mkdir(dirname(path), { recursive: true }), path);
+    await orWriteError(writeFile(path, text), path);
   }
 }

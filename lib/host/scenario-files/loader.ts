@@ -18,7 +18,7 @@ import { type ScenarioModules, scenarioModules } from "./modules.ts";
 const LOAD_TIMEOUT_MS = 60_000;
 
 const ENDING = ".scenario.ts";
-/** Extensions of files that can be loaded. A file without one is JavaScript. */
+/** Supported file extensions. A file without an extension is treated as JavaScript. */
 const LANGUAGES = [".ts", ".mts", ".cts", ".js", ".mjs", ".cjs", ""];
 
 type Exports = Readonly<Record<string, unknown>>;
@@ -28,7 +28,7 @@ export interface LoadOptions {
   readonly written: string;
   /** The folder that a relative FILE is relative to. */
   readonly folder: string;
-  /** The exports of `nomos-run` for the file's imports. */
+  /** The exports that the file gets when it imports `nomos-run`. */
   readonly api: Readonly<Record<string, unknown>>;
   /** Folder for compiled files; null for no cache. */
   readonly cacheFolder: string | null;
@@ -43,11 +43,11 @@ export interface LoadedScenario {
   readonly plan: WrittenPlan;
   /** `sha256:<hex>` of the file and everything that it imports. */
   readonly digest: string;
-  /** Paths of all files read to load it: its imports, and the tsconfig.json files that apply to them. */
+  /** Paths of all files that were read: the scenario, its imports, and their tsconfig.json files. */
   readonly files: readonly string[];
   /** The text of the file and of each import as it was loaded, by path. */
   readonly texts: ReadonlyMap<string, string>;
-  /** Other plans in the file that `build()` refused. */
+  /** Other plans in the file that failed validation in `build()`. */
   readonly refused: readonly RefusedPlan[];
 }
 
@@ -86,7 +86,7 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
   };
 }
 
-/** Collects the custom tasks that a plan's setup may name. Loads `nomos.tasks.ts` only if one is missing. */
+/** Collects the custom tasks available to a plan's setup. Loads `nomos.tasks.ts` only if the scenario lacks one. */
 async function tasksFor(
   { document, customs }: WrittenPlan,
   exports: Exports,
@@ -117,7 +117,7 @@ function scenarioPath({ file, path }: ScenarioTarget): string {
     throw fileError(`${file} doesn't have a TypeScript or JavaScript extension`, `Name a scenario NAME${ENDING}.`);
   }
   if (!found.isDirectory()) {
-    const hint = "Write it to a file first: imports and stack traces need its path.";
+    const hint = "Save the scenario to a file first, because imports and stack traces need a path.";
     throw fileError(`${file} is a pipe or a device, but a scenario must be a file`, hint);
   }
   const scenarios = scenariosIn(path).join(", ");
@@ -258,6 +258,6 @@ export function readTarget(written: string, folder: string): ScenarioTarget {
   const hash = written.lastIndexOf("#");
   if (hash < 0 || existsSync(whole.path)) return whole;
   const split = { ...at(written.slice(0, hash)), name: written.slice(hash + 1) };
-  // An export can't have a name like `b/c.scenario.ts`.
+  // If the part after `#` looks like a path, such as `b/c.scenario.ts`, it can't be an export name.
   return existsSync(split.path) || !/[./]/.test(split.name) ? split : whole;
 }

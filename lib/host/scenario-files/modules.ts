@@ -17,7 +17,7 @@ const API_SPECIFIER = "nomos-run";
 const API_URL = "nomos-run:api";
 /** Global property that holds the API's exports. */
 const API = Symbol.for("nomos-run.api");
-/** A module that only imports others. */
+/** A virtual module that lets the single executable import files. */
 const IMPORTER = "nomos-run:import";
 
 /** The modules of one scenario. */
@@ -25,7 +25,7 @@ export interface ScenarioModules {
   /** Imports a file and everything that it imports. @throws any error from loading or running them */
   import(path: string): Promise<Readonly<Record<string, unknown>>>;
   /** Returns the import that `error` is about, if it couldn't be resolved. */
-  importOf(error: unknown): FailedImport | undefined;
+  importOf(error: Error): FailedImport | undefined;
   readonly compiler: ScenarioCompiler;
   /** Path and text of every loaded file, in loading order. */
   readonly sources: ReadonlyMap<string, string>;
@@ -50,9 +50,8 @@ export function scenarioModules(options: {
   const settings = new SettingsReader();
   const compiler = scenarioCompiler(options.cacheFolder, settings);
   const sources = new Map<string, string>();
-  /** The text of each file for the digest. */
+  /** Each file's text as it is hashed for the scenario's digest. */
   const digested = new Map<string, string>();
-  const failed = new WeakMap<Error, FailedImport>();
   const errors = new HookErrors();
   /** URLs of the scenario's modules. The hooks must leave all others alone. */
   const ours = new Set<string>();
@@ -69,39 +68,35 @@ export function scenarioModules(options: {
       if (specifier === IMPORTER) return { url: IMPORTER, format: "commonjs", shortCircuit: true };
       if (!ours.has(specifier) && !ours.has(context.parentURL ?? "")) return next(specifier, context);
       const parent = context.parentURL?.startsWith("file:") ? fileURLToPath(context.parentURL) : undefined;
-      return errors.during(() => {
-        try {
-          const isUrl = ours.has(specifier) || parent === undefined;
-          const file = isUrl ? specifier : importedFile(specifier, parent, settings);
-          if (file !== undefined && isTypeScript(file)) {
-            ours.add(file);
-            return { url: file, format: "module", shortCircuit: true };
-          }
-          // `require` doesn't accept URLs.
-          const isRequired = file !== undefined && context.conditions.includes("require");
-          const resolved = next(isRequired ? fileURLToPath(file) : (file ?? specifier), context);
-          assertExists(resolved.url);
-          // Other code imports Node's built-in modules too, so only files count as part of the scenario.
-          if (resolved.url.startsWith("file:")) ours.add(resolved.url);
-          // A .ts file is an ES module even if package.json says "commonjs", as `npm init` writes it.
-          return isTypeScript(resolved.url) ? { ...resolved, format: "module" } : resolved;
-        } catch (error) {
-          if (error instanceof Error && parent !== undefined) failed.set(error, { specifier, path: parent });
-          throw error;
+      const imported = parent === undefined ? undefined : { specifier, path: parent };
+      return errors.during(imported, () => {
+        const isUrl = ours.has(specifier) || parent === undefined;
+        const file = isUrl ? specifier : importedFile(specifier, parent, settings);
+        if (file !== undefined && isTypeScript(file)) {
+          ours.add(file);
+          return { url: file, format: "module", shortCircuit: true };
         }
+        // `require` doesn't accept URLs.
+        const isRequired = file !== undefined && context.conditions.includes("require");
+        const resolved = next(isRequired ? fileURLToPath(file) : (file ?? specifier), context);
+        assertExists(resolved.url);
+        // Other code imports Node's built-in modules too, so only files count as part of the scenario.
+        if (resolved.url.startsWith("file:")) ours.add(resolved.url);
+        // A .ts file is an ES module even if package.json says "commonjs", as `npm init` writes it.
+        return isTypeScript(resolved.url) ? { ...resolved, format: "module" } : resolved;
       });
     },
     load(url, context, next) {
       if (url === API_URL) return { format: "module", source: apiSource(options.api), shortCircuit: true };
       if (url === IMPORTER)
         return { format: "commonjs", source: "module.exports = (s) => import(s)", shortCircuit: true };
-      // Once there are hooks, Deno loads JSON files as scripts when a package requires them.
+      // When loader hooks are registered, Deno loads JSON files as scripts when a package requires them.
       if (RUNTIME.name === "Deno" && url.startsWith("file:") && url.endsWith(".json") && !ours.has(url)) {
         return { format: "json", source: readFileSync(fileURLToPath(url), "utf8"), shortCircuit: true };
       }
       if (!ours.has(url) || !url.startsWith("file:")) return next(url, context);
       const path = fileURLToPath(url);
-      return errors.during(() => {
+      return errors.during(undefined, () => {
         if (isTypeScript(url)) {
           const source = readSource(readFileSync(path), path);
           keep(path, source);
@@ -120,7 +115,7 @@ export function scenarioModules(options: {
     compiler,
     sources,
     settings,
-    importOf: (error) => (error instanceof Error ? failed.get(error) : undefined),
+    importOf: (error) => errors.importOf(error),
     async import(path) {
       const url = moduleUrl(path);
       ours.add(url);
@@ -139,7 +134,7 @@ export function scenarioModules(options: {
   };
 }
 
-/** Imports a module. The executable's own code can't import files, so there a virtual module from the hooks does it. */
+/** Imports a module. Code in the single executable can't import files directly, so it uses a virtual module. */
 function importModule(url: string): Promise<Readonly<Record<string, unknown>>> {
   if (!insideExecutable()) return import(url) as Promise<Record<string, unknown>>;
   const importer = createRequire(import.meta.url)(IMPORTER) as (url: string) => Promise<Record<string, unknown>>;
@@ -169,22 +164,26 @@ export function isUnresolved(error: unknown): boolean {
 
 /** Remembers errors that loader hooks throw. Deno replaces them with new errors that contain the same message. */
 class HookErrors {
-  readonly #thrown = new Set<Error>();
+  readonly #thrown = new Map<Error, FailedImport | undefined>();
 
-  /** Runs a hook. */
-  during<T>(hook: () => T): T {
+  /** Runs a hook. @param imported the import that the hook resolves, if any */
+  during<T>(imported: FailedImport | undefined, hook: () => T): T {
     try {
       return hook();
     } catch (error) {
-      if (error instanceof Error && error.message !== "") this.#thrown.add(error);
+      if (error instanceof Error && error.message !== "") this.#thrown.set(error, imported);
       throw error;
     }
   }
 
-  /** Returns the hook's error that `error` was made from, or `error` itself. */
+  importOf(error: Error): FailedImport | undefined {
+    return this.#thrown.get(error);
+  }
+
+  /** Returns the original hook error that Deno replaced with `error`, or else `error` itself. */
   original(error: unknown): unknown {
     if (!(error instanceof Error) || this.#thrown.has(error)) return error;
-    return [...this.#thrown].findLast(({ message }) => error.message.includes(message)) ?? error;
+    return [...this.#thrown.keys()].findLast(({ message }) => error.message.includes(message)) ?? error;
   }
 }
 
@@ -194,7 +193,7 @@ interface Source {
   readonly text: string;
   /** The text that goes into the scenario's digest: for UTF-8 the whole file, including a byte-order mark. */
   readonly digested: string;
-  /** True if Node itself reads the same text. */
+  /** True if the file is UTF-8, so that Node can load it without conversion. */
   readonly isPlain: boolean;
 }
 

@@ -31,10 +31,10 @@ export interface TypeCheckResult {
   readonly text: string;
 }
 
-/** Returns the error of `check` if there is no compiler. */
+/** Returns the error that `nomos-run check` reports when no compiler is installed. */
 export function noCompiler(): CodedError {
   return new CodedError("NR-HOST-COMPILER", "there is no TypeScript compiler to check types with", {
-    hint: "Install one beside the scenario: npm install typescript. `nomos-run plan` checks everything except types.",
+    hint: "Install one next to the scenario: npm install typescript. `nomos-run plan` checks everything except types.",
   });
 }
 

@@ -43,7 +43,7 @@ export class SettingsReader {
   }
 }
 
-/** Explains the error. get-tsconfig doesn't check the types of settings, so its own message doesn't help then. */
+/** Explains a tsconfig.json error. get-tsconfig throws an unhelpful TypeError if a setting has the wrong type. */
 function reasonOf(cause: unknown): string {
   return cause instanceof TypeError
     ? "a setting has the wrong type; each entry in paths must be an array"

@@ -19,7 +19,7 @@ export function startSigningAhead(rows: readonly SigningRow[], ahead = AHEAD): S
   return new SigningThread(rows, ahead);
 }
 
-/** A reference to a transfer in a batch. It is small because garbage collections copy it. */
+/** A reference to a transfer in a batch. It is kept small because the garbage collector copies it. */
 interface Waiting {
   readonly index: number;
   readonly batch: Pick<SigningBatch, "ids" | "bytes" | "ends">;
@@ -54,7 +54,7 @@ class SigningThread implements SignAhead {
 
   take(row: number, index: number): SignedAhead | undefined {
     const queue = this.#queues[row] ?? [];
-    // Drop transfers that came too late: the caller has already signed them itself.
+    // Drop transfers that arrived too late: the caller has already signed them itself.
     while (queue[0] && queue[0].index < index) queue.shift();
     if (index >= Atomics.load(this.#wanted, row)) this.#passed(row, index);
     const [first] = queue;
@@ -93,7 +93,7 @@ class SigningThread implements SignAhead {
     const message = `the thread that signs transactions in advance has stopped: ${why}`;
     this.#failure.abort(
       new CodedError("NR-HOST-SIGNER", message, {
-        hint: "Run it again. Loads below 200 transactions per second don't need this thread.",
+        hint: "Try the run again. This thread is used only at 200 transactions per second or more.",
         cause,
       }),
     );
@@ -128,7 +128,7 @@ export interface SigningJob {
   readonly wanted: Int32Array;
 }
 
-/** Number of characters in an id. */
+/** Length of a transaction id or note id in hexadecimal. */
 const ID_LENGTH = 64;
 
 /** Signed transfers from the worker, packed into a few arrays so that the message is cheap to pass. */
@@ -141,6 +141,6 @@ export interface SigningBatch {
   readonly ids: string;
   /** The JSON of all transfers, concatenated. */
   readonly bytes: Uint8Array;
-  /** The end of each transfer in `bytes`. */
+  /** The end offset of each transfer in `bytes`. */
   readonly ends: Int32Array;
 }

@@ -16,35 +16,27 @@ const BATCH = 16;
 /** Tracks how far one wallet's chain of transfers has been signed. */
 class Row {
   readonly #owner: Wallet;
-  readonly #value: bigint;
+  readonly #output: Note;
   #note: NoteId;
-  #index = 0;
+  /** Index of the next transfer. */
+  index = 0;
 
   constructor(row: SigningRow) {
     this.#owner = walletWithKeys(row);
-    this.#value = row.value;
+    this.#output = { value: row.value, pk: this.#owner.pk };
     this.#note = row.note;
   }
 
-  /** Index of the next transfer. */
-  get index(): number {
-    return this.#index;
-  }
-
   skip(): void {
-    const [made] = outputNotes({ inputs: [this.#note], outputs: [this.#output()] });
+    const [made] = outputNotes({ inputs: [this.#note], outputs: [this.#output] });
     this.#note = must(made, "the note of a self transfer").id;
-    this.#index++;
+    this.index++;
   }
 
   sign() {
-    const { signed, tx, note } = signRowTransfer(this.#owner, this.#note, this.#output());
+    const { signed, tx, note } = signRowTransfer(this.#owner, this.#note, this.#output);
     this.#note = note;
-    return { index: this.#index++, tx, note, bytes: encodeTx(signed) };
-  }
-
-  #output(): Note {
-    return { value: this.#value, pk: this.#owner.pk };
+    return { index: this.index++, tx, note, bytes: encodeTx(signed) };
   }
 }
 
@@ -52,7 +44,7 @@ class Row {
 function signAhead(port: MessagePort, { rows, ahead, wanted }: SigningJob): never {
   const states = rows.map((row) => new Row(row));
   const wakes = wanted.length - 1;
-  let made: Made[] = [];
+  let made: SignedTransfer[] = [];
   const send = () => {
     if (made.length === 0) return;
     const batch = batchOf(made);
@@ -74,10 +66,9 @@ function signAhead(port: MessagePort, { rows, ahead, wanted }: SigningJob): neve
   }
 }
 
-/** A signed transfer. */
-type Made = { readonly row: number } & ReturnType<Row["sign"]>;
+type SignedTransfer = { readonly row: number } & ReturnType<Row["sign"]>;
 
-function batchOf(made: readonly Made[]): SigningBatch {
+function batchOf(made: readonly SignedTransfer[]): SigningBatch {
   let length = 0;
   return {
     rows: Int32Array.from(made, ({ row }) => row),
@@ -88,7 +79,7 @@ function batchOf(made: readonly Made[]): SigningBatch {
   };
 }
 
-// There is no port during the build, which loads every part once outside any thread.
+// The build loads this module once on the main thread, where there is no parent port.
 if (parentPort) {
   const port = parentPort;
   // Sending transfers matters more than signing in advance. Only Linux sets priorities per thread.

@@ -7,14 +7,14 @@ import type { TaskContext, TaskGiven } from "../../model/task.ts";
 import { checkRevision, META_FILE, metaText, revisionIn, TAR_FOLDER } from "../../nodes/nomos/bundle-meta.ts";
 import { task } from "../../plan/task.ts";
 import { matching, nameList, oneOf, yesOrNo } from "../option-checks.ts";
-import { hostPlatform, PLATFORMS, programPlatform } from "../platform.ts";
+import { defaultPlatform, PLATFORMS, programPlatform } from "../platform.ts";
 
 /** Provides binaries of real nodes, built from a checkout or restored from a bundle. */
 export const buildBundle = task("build-bundle", {
   description: "Build node binaries from a checkout, or restore them from a bundle",
   options: {
-    path: { summary: "checkout of the node to build from", variable: "NOMOS_NODE_PATH" },
-    tar: { summary: "bundle to restore instead", variable: "NOMOS_BINARIES_TAR" },
+    path: { summary: "path of the node's source checkout to build", variable: "NOMOS_NODE_PATH" },
+    tar: { summary: "existing bundle to restore instead of building", variable: "NOMOS_BINARIES_TAR" },
     rev: {
       summary: "required revision of the node",
       variable: "NOMOS_NODE_REV",
@@ -23,7 +23,7 @@ export const buildBundle = task("build-bundle", {
     dir: { summary: "folder for the binaries", default: ".nomos-run/bundle" },
     output: { summary: "bundle to write after a build", default: ".nomos-run/nomos-binaries.tar.gz" },
     packages: {
-      summary: "packages whose programs the bundle contains",
+      summary: "cargo packages to include in the bundle",
       default: "nomos-node,nomos-executor",
       check: nameList,
     },
@@ -42,7 +42,7 @@ export const buildBundle = task("build-bundle", {
     circuits: { summary: "folder of circuits to include in a build" },
     platform: {
       summary: "platform that the binaries must be built for",
-      default: hostPlatform() ?? "linux-x86_64",
+      default: defaultPlatform(),
       check: oneOf(PLATFORMS),
     },
   },
@@ -73,7 +73,7 @@ function sourceOf({ options: { path, tar } }: TaskGiven): { path: string | undef
   if ((path === undefined) !== (tar === undefined)) return { path, tar };
   const message = path === undefined ? "needs a checkout or a bundle" : "can't use both a checkout and a bundle";
   throw new CodedError("NR-TASK-OPTION", `task build-bundle ${message}`, {
-    hint: "Give path=CHECKOUT to build, or tar=FILE to restore.",
+    hint: "Pass path=CHECKOUT to build from source, or tar=FILE to restore a bundle.",
   });
 }
 
@@ -129,12 +129,12 @@ async function restore(ctx: TaskContext, tar: string): Promise<void> {
   for (const name of (packages as string).split(",")) {
     if (!existsSync(join(dir, name))) {
       throw new CodedError("NR-TASK-BUNDLE", `${tar} doesn't contain ${name}`, {
-        hint: "Use packages= to name the programs that it contains.",
+        hint: "Set packages= to the programs that the bundle contains.",
       });
     }
     const is = await programPlatform(join(dir, name));
     if (is !== platform) {
-      const message = `${name} in ${tar} is for ${is ?? "no known system"}, not for ${platform}`;
+      const message = `${name} in ${tar} is for ${is ?? "an unknown platform"}, not for ${platform}`;
       throw new CodedError("NR-TASK-BUNDLE", message, { hint: "Use a bundle that was built for this platform." });
     }
     await chmod(join(dir, name), 0o755);
@@ -148,7 +148,7 @@ async function revisionOf(ctx: TaskContext, checkout: string): Promise<{ head: s
   if (head.exitCode !== 0) return { head: "", dirty: false };
   const status = await ctx.$`git -C ${checkout} status --porcelain --untracked-files=no`;
   const dirty = status.stdout.trim() !== "";
-  if (dirty) ctx.note(`${checkout} has changes that are not in ${head.stdout.trim().slice(0, 12)}`);
+  if (dirty) ctx.note(`${checkout} has uncommitted changes on top of ${head.stdout.trim().slice(0, 12)}`);
   return { head: head.stdout.trim(), dirty };
 }
 
@@ -193,7 +193,7 @@ async function cargoBuild(ctx: TaskContext): Promise<ReadonlyMap<string, string>
   const missing = packages.filter((name) => !programs.has(name));
   if (missing.length > 0) {
     throw new CodedError("NR-TASK-BUNDLE", `${checkout} doesn't build the program ${missing.join(" or ")}`, {
-      hint: `It builds ${[...programs.keys()].join(", ") || "none"}. Choose with packages=.`,
+      hint: `It builds ${[...programs.keys()].join(", ") || "no programs"}. Select programs with packages=.`,
     });
   }
   return programs;

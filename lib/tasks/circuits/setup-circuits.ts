@@ -4,12 +4,12 @@ import { CodedError } from "../../core/errors.ts";
 import type { TaskContext, TaskGiven } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
 import { checkSha256, checkUrl, matching, oneOf } from "../option-checks.ts";
-import { hostPlatform, PLATFORMS, type Platform } from "../platform.ts";
+import { defaultPlatform, PLATFORMS, type Platform } from "../platform.ts";
 import { localFile, type ReleaseFile, releaseOptions, remoteFile, shownFolder } from "../releases.ts";
 
 /** The last release with KZG parameters that the Rust testing framework used. */
 const VERSION = "v0.3.1";
-/** The node's revision from the same time; its tests contain the parameters. */
+/** The node revision that matches this release. Its test folder contains the KZG parameters. */
 const NODE_REV = "ad104981ca79da20183550b5aced9e49773fb6d5";
 const RELEASES = "https://github.com/logos-co/nomos-circuits/releases/download";
 const NODE_FILES = "https://raw.githubusercontent.com/logos-co/nomos-node";
@@ -35,20 +35,20 @@ export const setupCircuits = task("setup-circuits", {
     },
     dir: { summary: "folder to create", default: "~/.nomos-circuits", variable: "NOMOS_CIRCUITS" },
     platform: {
-      summary: "platform to download them for",
-      default: hostPlatform() ?? "linux-x86_64",
+      summary: "platform to download the circuits for",
+      default: defaultPlatform(),
       variable: "NOMOS_CIRCUITS_PLATFORM",
       check: oneOf(PLATFORMS),
     },
     ...releaseOptions(RELEASES),
-    kzg: { summary: "a file of KZG parameters on this machine, or none", check: matching(/./s, "is empty") },
+    kzg: { summary: "path of a local KZG parameter file, or none to skip it", check: matching(/./s, "is empty") },
     "kzg-url": {
-      summary: "base URL of the node's files, without revision and path",
+      summary: "base URL of the node's repository files, without the revision and path",
       default: NODE_FILES,
       check: checkUrl,
     },
     "kzg-rev": {
-      summary: "revision of the node with the KZG parameters",
+      summary: "node revision to download the KZG parameters from",
       default: NODE_REV,
       variable: "NOMOS_NODE_REV",
       check: matching(/^[\w.-]+$/, "is not a revision"),
@@ -58,14 +58,11 @@ export const setupCircuits = task("setup-circuits", {
   inputs: ({ options: { archive, kzg } }) =>
     [archive, kzg === "none" ? undefined : kzg].filter((path) => path !== undefined),
   outputs: ({ options }) => ({ circuits: options["dir"] as string }),
-  steps: (given) => [
-    given.options["archive"]
-      ? `unpack ${given.options["archive"]}`
-      : `download and unpack ${archiveUrl(given, platformOf(given))}`,
-    ...(given.options["kzg"] === "none"
-      ? []
-      : [`take the KZG parameters from ${given.options["kzg"] ?? kzgUrl(given)}`]),
-  ],
+  steps: (given) => {
+    const { archive, kzg } = given.options;
+    const unpack = archive ? `unpack ${archive}` : `download and unpack ${archiveUrl(given, platformOf(given))}`;
+    return kzg === "none" ? [unpack] : [unpack, `take the KZG parameters from ${kzg ?? kzgUrl(given)}`];
+  },
   timeout: "1h",
   recipe: "1",
   async run(ctx) {
@@ -84,7 +81,7 @@ export const setupCircuits = task("setup-circuits", {
       kzg,
     };
     await writeFile(join(circuits, "sources.json"), `${JSON.stringify(sources, null, 2)}\n`);
-    ctx.note(`for real nodes: NOMOS_CIRCUITS=${shownFolder(ctx)}`);
+    ctx.note(`to use these circuits with real nodes, set NOMOS_CIRCUITS=${shownFolder(ctx)}`);
   },
 });
 
@@ -135,7 +132,7 @@ async function kzgOf(ctx: TaskContext, path: string): Promise<Omit<ReleaseFile, 
   return { from, sha256 };
 }
 
-/** Checks that a release contains what a node needs to start. */
+/** Checks that a release contains the witness generator, without which a node can't start. */
 async function checkCircuits(folder: string, from: string): Promise<void> {
   const path = join(folder, "zksign", "witness_generator");
   const there = await stat(path).catch(() => null);

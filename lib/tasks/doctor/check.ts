@@ -9,9 +9,9 @@ export type Backend = (typeof BACKENDS)[number];
 export interface CheckResult {
   readonly what: string;
   readonly found: boolean;
-  /** True if the backend can't run without it. */
+  /** True if the backend can't run unless this check passes. */
   readonly needed: boolean;
-  /** Its version or location, or the problem if it wasn't found. */
+  /** The version or location that was found, or a description of the problem. */
   readonly detail: string;
   /** The command that fixes the problem; null if there is no problem or no such command. */
   readonly mend: string | null;
@@ -48,12 +48,12 @@ export function missing(what: string, detail: string, mend: string | null): Chec
   return { what, found: false, needed: true, detail, mend };
 }
 
-/** Marks a finding as one that the backend can run without. */
+/** Marks a check as optional: the backend can run even if it fails. */
 export function optional(finding: CheckResult): CheckResult {
   return { ...finding, needed: false };
 }
 
-/** Returns doctor's name for a backend. `--deployer` calls one of them `k8s`. */
+/** Normalises a backend's name: `--deployer` says `k8s` where doctor says `kubernetes`. */
 export function doctorName(backend: string | undefined): string {
   return backend === "k8s" ? "kubernetes" : (backend ?? "local");
 }

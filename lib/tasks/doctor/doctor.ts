@@ -22,7 +22,7 @@ import {
 import { checkKubernetes } from "./kubernetes.ts";
 import { checkLocal } from "./local.ts";
 
-/** The findings for one backend or purpose. */
+/** The check results for one backend, or for real nodes. */
 export interface Diagnosis {
   /** A backend, or `real nodes`. */
   readonly of: string;
@@ -47,7 +47,7 @@ export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[
   return await Promise.all([...backends, realNodes]);
 }
 
-/** Checks what containers need: the Docker Engine's API. */
+/** Checks what the compose backend needs, which is mainly access to the Docker Engine's API. */
 async function checkDocker(place: Surroundings): Promise<readonly CheckResult[]> {
   return await Promise.all([engine(place), faultTools(place).then(optional), commandLine(place).then(optional)]);
 }
@@ -60,23 +60,20 @@ async function engine({ env, clock }: Surroundings): Promise<CheckResult> {
     return found(what, `${version}, API ${api}, ${architecture}, at ${place}`);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    return missing(what, error.message, mendOf(error.code));
+    return missing(what, error.message, engineFixes()[error.code] ?? null);
   }
 }
 
-function mendOf(code: CodedError["code"]): string | null {
-  switch (code) {
-    case "NR-DOCKER-ABSENT":
-    case "NR-DOCKER-OLD":
-    case "NR-DOCKER-OTHER":
-      return install("docker.io", "--cask docker");
-    case "NR-DOCKER-RIGHTS":
-      return "sudo usermod -aG docker $USER && newgrp docker";
-    case "NR-DOCKER-SILENT":
-      return process.platform === "darwin" ? "open -a Docker" : "sudo systemctl restart docker";
-    default:
-      return null;
-  }
+/** Returns the commands that fix problems with the engine, by error code. */
+function engineFixes(): Partial<Record<CodedError["code"], string>> {
+  const installDocker = install("docker.io", "--cask docker");
+  return {
+    "NR-DOCKER-ABSENT": installDocker,
+    "NR-DOCKER-OLD": installDocker,
+    "NR-DOCKER-OTHER": installDocker,
+    "NR-DOCKER-RIGHTS": "sudo usermod -aG docker $USER && newgrp docker",
+    "NR-DOCKER-SILENT": process.platform === "darwin" ? "open -a Docker" : "sudo systemctl restart docker",
+  };
 }
 
 /**
@@ -86,16 +83,16 @@ function mendOf(code: CodedError["code"]): string | null {
 async function faultTools({ clock }: Surroundings): Promise<CheckResult> {
   const what = "iptables and tc";
   const use = "for partitions, losses and slow links between containers";
-  const mend = "sudo apt-get install iptables iproute2";
+  const fix = "sudo apt-get install iptables iproute2";
   if (process.platform !== "linux") {
     return missing(what, `this machine runs ${process.platform}; load the image nomos-run-tools ${use}`, null);
   }
   try {
     const tools = await toolsFiles(clock);
-    return "files" in tools ? found(what, use) : missing(what, `${tools.lacks}; ${use}`, mend);
+    return "files" in tools ? found(what, use) : missing(what, `${tools.lacks}; ${use}`, fix);
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
-    return missing(what, `${error.message}; ${use}`, mend);
+    return missing(what, `${error.message}; ${use}`, fix);
   }
 }
 
@@ -113,13 +110,13 @@ async function commandLine(place: Surroundings): Promise<CheckResult> {
 const SETUP = "nomos-run task setup-circuits";
 const BUILD = "nomos-run task build-bundle path=CHECKOUT";
 
-/** Checks what real nodes need, and the tasks that install them. The embedded node needs none of it. */
+/** Checks the prerequisites of real nodes, and suggests tasks that install them. The embedded node has none. */
 async function checkRealNodes(place: Surroundings): Promise<readonly CheckResult[]> {
   const { env, folder } = place;
   const circuits = env["NOMOS_CIRCUITS"] || join(env["HOME"] ?? "", ".nomos-circuits");
   const kzg = env["NOMOS_KZGRS_PARAMS_PATH"] || join(circuits, "kzgrs_test_params");
-  const has = (what: string, path: string, of: string, mend: string) =>
-    existsSync(path) ? found(what, of) : missing(what, `${path} doesn't exist`, mend);
+  const has = (what: string, path: string, of: string, fix: string) =>
+    existsSync(path) ? found(what, of) : missing(what, `${path} doesn't exist`, fix);
   return [
     await logosNode(place),
     has("circuits", join(circuits, "zksign", "witness_generator"), circuits, SETUP),
@@ -157,9 +154,9 @@ function binary(name: string, env: Surroundings["env"], folder: string): CheckRe
   return existsSync(path) ? found(name, path) : missing(name, `${path} doesn't exist`, BUILD);
 }
 
-async function tool(name: string, place: Surroundings, mend: string, why: string): Promise<CheckResult> {
+async function tool(name: string, place: Surroundings, fix: string, why: string): Promise<CheckResult> {
   const path = findTool(name, place.env);
-  if (path === null) return missing(name, `not on the PATH; ${why}`, mend);
+  if (path === null) return missing(name, `not on the PATH; ${why}`, fix);
   const version = await versionOf(path, place);
   return version === null ? missing(name, `${path} --version timed out`, null) : found(name, version ?? path);
 }

@@ -11,7 +11,7 @@ export async function checkKubernetes({ env, clock }: Surroundings): Promise<rea
   const paths = kubeconfigPaths(env);
   if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
   const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];
-  // Most machines have no cluster, and the library takes long to load.
+  // Imported lazily: most machines have no cluster, and the Kubernetes client is slow to load.
   const { KubeApi } = await import("../../host/kubernetes/api.ts");
   const namespace = env["K8S_RUNNER_NAMESPACE"] || undefined;
   const check = async () => {
@@ -22,12 +22,12 @@ export async function checkKubernetes({ env, clock }: Surroundings): Promise<rea
     await checkRights(api, namespace ?? "nomos-run", { ownsNamespace: namespace === undefined, startsJob: false });
   };
   try {
-    await withDeadline({ clock, what: "the cluster's answer", timeoutMs: CHECK_TIMEOUT_MS }, check);
+    await withDeadline({ clock, what: "checking the cluster", timeoutMs: CHECK_TIMEOUT_MS }, check);
     const scope = namespace === undefined ? "for a new namespace for each run" : `in the namespace ${namespace}`;
     return [...findings, found("rights", `enough ${scope}`)];
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
-    const mend = thrown.code === "NR-K8S-RIGHTS" ? "nomos-run task k8s-rbac" : (thrown.hint ?? "kubectl cluster-info");
-    return [...findings, missing(findings.length === 1 ? "cluster" : "rights", thrown.message, mend)];
+    const fix = thrown.code === "NR-K8S-RIGHTS" ? "nomos-run task k8s-rbac" : (thrown.hint ?? "kubectl cluster-info");
+    return [...findings, missing(findings.length === 1 ? "cluster" : "rights", thrown.message, fix)];
   }
 }

@@ -3,8 +3,8 @@ import { accessSync, constants, existsSync, readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { createServer } from "node:net";
 import { arch, availableParallelism, freemem, platform, release } from "node:os";
-import { dirname } from "node:path";
 import { errorText } from "../../core/errors.ts";
+import { foldersAbove } from "../../host/files/paths.ts";
 import { findShell, findTool } from "../../host/programs/find-tool.ts";
 import { type CheckResult, found, install, missing, optional, type Surroundings } from "./check.ts";
 
@@ -28,7 +28,7 @@ function system(): CheckResult {
   return runs ? found("system", detail) : missing("system", `${detail}: runs need Linux or macOS`, null);
 }
 
-/** Checks that leftovers of runs can be found. */
+/** Checks that processes can be listed, which is how leftovers of runs are found. */
 function processes(): CheckResult {
   if (platform() !== "linux") {
     return findTool("ps", { PATH: "/bin:/usr/bin" })
@@ -62,7 +62,7 @@ function openFiles(): CheckResult {
 }
 
 async function disk({ out }: Surroundings): Promise<CheckResult> {
-  const existing = nearestFolder(out);
+  const existing = [out, ...foldersAbove(out)].find((folder) => existsSync(folder)) ?? out;
   try {
     accessSync(existing, constants.W_OK);
   } catch (error) {
@@ -75,32 +75,16 @@ async function disk({ out }: Surroundings): Promise<CheckResult> {
   return missing("run folders", `${detail}, but ${MIN_DISK / MIB} MiB are needed`, "nomos-run run FILE --out DIR");
 }
 
-function nearestFolder(path: string): string {
-  return existsSync(path) || dirname(path) === path ? path : nearestFolder(dirname(path));
-}
-
 function memory(): CheckResult {
-  const free = availableMemory();
+  // On Linux, this includes caches that the kernel can reclaim.
+  const free = freemem();
   const detail = `${Math.floor(free / MIB)} MiB available, ${availableParallelism()} processors`;
   if (free >= MIN_MEMORY) return found("memory", detail);
-  return missing("memory", `${detail}; that may not be enough for a network`, null);
-}
-
-/**
- * Returns the memory available without swapping. On Linux that is more than the free memory, since caches can shrink.
- */
-function availableMemory(): number {
-  if (platform() !== "linux" || !existsSync("/proc/meminfo")) return freemem();
-  const kib = /^MemAvailable:\s+(\d+) kB/m.exec(readFileSync("/proc/meminfo", "utf8"))?.[1];
-  return kib === undefined ? freemem() : Number(kib) * 1024;
+  return missing("memory", `${detail}; that may be too little memory for a testnet`, null);
 }
 
 function shell({ env }: Surroundings): CheckResult {
   const path = findShell(env);
   if (path !== null) return found("shell", `${path}, for tasks and commands in scenarios`);
-  return missing(
-    "shell",
-    "neither bash nor sh found; tasks and commands in scenarios need one",
-    install("bash", "bash"),
-  );
+  return missing("shell", "neither bash nor sh found; tasks and scenario commands need one", install("bash", "bash"));
 }

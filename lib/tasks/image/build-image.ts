@@ -12,19 +12,19 @@ const BUNDLE_NAME = "logos-blockchain-testing:local";
 
 export type Option = "tag" | "archive" | "bundle" | "tar" | "packages" | "base" | "circuits" | "kzg" | "testnet-image";
 
-/** Builds an image of nodes in the engine that will start its containers. */
+/** Builds a node image in the Docker Engine that will run the containers. */
 export const buildImageTask = task<Option>("build-image", {
   description: "Build an image of the embedded node or of real nodes in the Docker Engine",
   options: {
     tag: {
-      summary: "image name; without a tag it gets a digest of the contents (nomos-run-node)",
+      summary: "image name; if it has no tag, a digest of the contents is used (nomos-run-node)",
       check: checkImageName,
     },
     archive: { summary: "a release's image, nomos-run-image-linux-*.tar, to load instead of building one" },
     bundle: { summary: "yes: build an image of real nodes from a bundle", default: "no", check: yesOrNo },
     tar: { summary: "path of the bundle", variable: "NOMOS_BINARIES_TAR" },
     packages: {
-      summary: "programs from the bundle; the image runs the first",
+      summary: "programs to take from the bundle; the first is the image's entry point",
       default: "nomos-node,nomos-executor",
       check: nameList,
     },
@@ -39,7 +39,7 @@ export const buildImageTask = task<Option>("build-image", {
       variable: "NOMOS_KZGRS_PARAMS_PATH",
     },
     "testnet-image": {
-      summary: "name of a bundle's image if tag isn't set",
+      summary: "name of an image built from a bundle, if tag isn't set",
       default: BUNDLE_NAME,
       variable: "NOMOS_TESTNET_IMAGE",
       check: checkImageName,
@@ -53,7 +53,7 @@ export const buildImageTask = task<Option>("build-image", {
     }
     return [
       `take ${options.packages?.replaceAll(",", " and ")} from ${options.tar ?? "the bundle given with tar="}`,
-      options.base === "scratch" ? "find the C libraries that they need" : `add them to ${options.base}`,
+      options.base === "scratch" ? "find the C libraries that these programs need" : `add them to ${options.base}`,
       `build ${name} with circuits and KZG parameters, unless the engine already has it`,
     ];
   },
@@ -64,7 +64,7 @@ export const buildImageTask = task<Option>("build-image", {
     checkFits(options);
     const engine = await engineFor(context);
     progress(`building in ${engine.address.url}`);
-    const make = options.bundle === "yes" ? bundleImage : nodeImage;
+    const make = options.bundle === "yes" ? (await import("./bundle-image.ts")).buildBundleImage : nodeImage;
     const { name, id, skipped } = await make(engine, context);
     note(`${name} ${skipped ? "already exists" : "is ready"}: ${id}`);
   },
@@ -82,14 +82,9 @@ function checkFits({ bundle, archive, base }: TaskContext<Option>["options"]): v
   });
 }
 
-/** Provides the embedded node's image, built from this program or loaded. */
+/** Builds the embedded node's image from this program, or loads it from an archive. */
 async function nodeImage(engine: Engine, { clock, folder, options, forced }: TaskContext<Option>): Promise<BuiltImage> {
   const { buildNodeImage } = await import("../../host/docker/images/node-image.ts");
   const archive = options.archive === undefined ? undefined : resolve(folder, options.archive);
   return await buildNodeImage(engine, { clock, name: options.tag, archive, force: forced });
-}
-
-async function bundleImage(engine: Engine, context: TaskContext<Option>): Promise<BuiltImage> {
-  const { buildBundleImage } = await import("./bundle-image.ts");
-  return await buildBundleImage(engine, context);
 }

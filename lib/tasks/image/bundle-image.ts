@@ -37,7 +37,7 @@ export async function buildBundleImage(engine: Engine, context: TaskContext<Opti
   progress(`unpacking ${tar}`);
   const folder = join(scratch, TAR_FOLDER);
   await context.unpack(tar, folder, { strip: 1 });
-  await metaIn(folder, tar); // Refuses any other archive.
+  await metaIn(folder, tar); // Throws if the archive isn't a bundle.
   const programs = packages.map((each) => ({ file: join(folder, each), path: `${PROGRAMS}/${each}` }));
   for (const name of packages) await checkProgram(engine, join(folder, name), `${name} in ${tar}`);
   const circuits = await filesAt(absolute(options.circuits) ?? join(folder, "circuits"), CIRCUITS);
@@ -77,7 +77,8 @@ export async function buildBundleImage(engine: Engine, context: TaskContext<Opti
 }
 
 async function checkProgram({ architecture }: Engine, file: string, what: string): Promise<void> {
-  if (!existsSync(file)) throw noBundle(`${what} is missing`, "Use packages= to name the programs that it contains.");
+  if (!existsSync(file))
+    throw noBundle(`${what} is missing`, "Set packages= to the programs that the bundle contains.");
   const program = await linuxProgram(file);
   if (!program) throw noBundle(`${what} is not a Linux program`, "Build the bundle on Linux.");
   if (ARCHITECTURES[program.processor] === architecture) return;
@@ -87,7 +88,7 @@ async function checkProgram({ architecture }: Engine, file: string, what: string
   );
 }
 
-/** Finds the file of KZG parameters: the given file, the one in the given folder, or the circuits' own. */
+/** Finds the KZG parameter file: at the given path, inside the given folder, or among the circuits. */
 async function kzgOf(kzg: string | null, circuits: readonly RootFile[]): Promise<string> {
   if (kzg !== null) {
     const file = (await stat(kzg).catch(() => null))?.isDirectory() ? join(kzg, KZG_FILE) : kzg;

@@ -6,7 +6,7 @@ import { task } from "../../plan/task.ts";
 import { engineFor } from "../engine.ts";
 import { checkImageName, matching, oneOf } from "../option-checks.ts";
 
-/** Cluster tools, each with the program that loads images into it. */
+/** The command that loads images, for each kind of cluster. */
 const TOOLS = { kind: "kind", k3d: "k3d", minikube: "minikube", containerd: "ctr" } as const;
 type Target = keyof typeof TOOLS;
 const TARGETS = Object.keys(TOOLS) as readonly Target[];
@@ -23,7 +23,7 @@ export const loadImageTask = task<Option>("load-image", {
       summary: "an image in the Docker Engine (the embedded node's image, which needs no engine)",
       check: checkImageName,
     },
-    program: { summary: "a node's program on this machine, to load an image of it instead" },
+    program: { summary: "path of a node binary to package as an image and load instead" },
     archive: { summary: "an image archive, such as nomos-run-image-linux-*.tar, instead of an image in the engine" },
     to: {
       summary: `${TARGETS.join(", ")} (the one that is installed)`,
@@ -79,15 +79,15 @@ function targetFound({ env }: TaskContext<Option>): Target {
 }
 
 /** Refuses options that don't apply to this tool. @throws CodedError NR-TASK-OPTION */
-function checkFits(target: Target, { options: { cluster, address } }: TaskContext<Option>): void {
-  const [misplaced] = target === "containerd" ? [cluster && "cluster"] : [address && "address"];
-  if (misplaced === undefined) return;
+function checkFits(target: Target, { options }: TaskContext<Option>): void {
+  const misplaced = target === "containerd" ? "cluster" : "address";
+  if (options[misplaced] === undefined) return;
   throw new CodedError("NR-TASK-OPTION", `task load-image can't use ${misplaced} for ${target}`, {
-    hint: "cluster works with kind, k3d and minikube, and address with containerd.",
+    hint: "The option cluster applies to kind, k3d and minikube; address applies only to containerd.",
   });
 }
 
-/** Provides the image as a file, which every tool accepts. */
+/** Returns the image as an archive file, since every cluster tool can load one. */
 async function archiveOf({ options, folder, scratch, env, clock, progress }: TaskContext<Option>) {
   if (options.archive !== undefined) return { file: resolve(folder, options.archive), name: options.archive };
   // Imported lazily: every plan loads this task, but few run it.
@@ -99,7 +99,7 @@ async function archiveOf({ options, folder, scratch, env, clock, progress }: Tas
     const path = options.program === undefined ? null : resolve(folder, options.program);
     if (path !== null && findTool(path, env) === null) {
       throw new CodedError("NR-TASK-OPTION", `task load-image can't find the program ${path}`, {
-        hint: "Give the path of an executable file.",
+        hint: "Set program= to the path of an executable file.",
       });
     }
     const recipe = path === null ? await ownRecipe(clock) : await programRecipe({ path }, clock);

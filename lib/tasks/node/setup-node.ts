@@ -4,12 +4,12 @@ import { CodedError } from "../../core/errors.ts";
 import type { TaskGiven } from "../../model/task.ts";
 import { task } from "../../plan/task.ts";
 import { matching, oneOf } from "../option-checks.ts";
-import { hostPlatform } from "../platform.ts";
+import { defaultPlatform } from "../platform.ts";
 import { localFile, releaseOptions, remoteFile, shownFolder } from "../releases.ts";
 
 const RELEASES = "https://github.com/logos-blockchain/logos-blockchain/releases/download";
 const PROGRAM = "logos-blockchain-node";
-/** There are no releases for other platforms. */
+/** The platforms for which the node is released. */
 const PLATFORMS = ["linux-x86_64", "linux-aarch64", "macos-aarch64"];
 
 /** Installs the binary that real nodes run. */
@@ -23,8 +23,8 @@ export const setupNode = task("setup-node", {
     },
     dir: { summary: "folder to create", default: `~/.${PROGRAM}` },
     platform: {
-      summary: "platform to download it for",
-      default: hostPlatform() ?? "linux-x86_64",
+      summary: "platform to download the node for",
+      default: defaultPlatform(),
       check: oneOf(PLATFORMS),
     },
     ...releaseOptions(RELEASES),
@@ -43,7 +43,7 @@ export const setupNode = task("setup-node", {
         : await localFile(ctx, archive, sha256);
     await ctx.unpack(path, folder);
     await checkProgram(join(folder, PROGRAM), path);
-    ctx.note(`to run scenarios on it: LOGOS_BLOCKCHAIN_NODE_BIN=${shownFolder(ctx)}/${PROGRAM}`);
+    ctx.note(`to run scenarios on this node, set LOGOS_BLOCKCHAIN_NODE_BIN=${shownFolder(ctx)}/${PROGRAM}`);
   },
 });
 

@@ -1,17 +1,11 @@
 import { DATA_SOURCE, dashboardFiles } from "./dashboards.ts";
 
-/** A server with metrics. */
+/** An endpoint that Prometheus scrapes. */
 export interface Target {
   /** The label that graphs show for this target. */
   readonly node: string;
   /** Host and port, such as `127.0.0.1:18080`. */
   readonly address: string;
-}
-
-/** A file in a container, with its absolute path. */
-interface ConfigurationFile {
-  readonly path: string;
-  readonly content: string;
 }
 
 const PROMETHEUS_FILE = "/etc/prometheus/prometheus.yml";
@@ -54,19 +48,8 @@ function receiverFlag(version: string): string {
 
 /** Returns Grafana's environment and files, with its data source and dashboards. */
 export function grafana(options: { readonly prometheusUrl: string; readonly host: string; readonly port: number }) {
-  const sources = {
-    apiVersion: 1,
-    datasources: [
-      {
-        name: "Prometheus",
-        uid: DATA_SOURCE,
-        type: "prometheus",
-        access: "proxy",
-        url: options.prometheusUrl,
-        isDefault: true,
-      },
-    ],
-  };
+  const source = { name: "Prometheus", uid: DATA_SOURCE, type: "prometheus", access: "proxy" };
+  const sources = { apiVersion: 1, datasources: [{ ...source, url: options.prometheusUrl, isDefault: true }] };
   const providers = {
     apiVersion: 1,
     providers: [{ name: "nomos-run", folder: "Nomos", type: "file", options: { path: DASHBOARDS } }],
@@ -81,6 +64,6 @@ export function grafana(options: { readonly prometheusUrl: string; readonly host
   };
 }
 
-function file(path: string, content: unknown): ConfigurationFile {
+function file(path: string, content: unknown) {
   return { path, content: `${JSON.stringify(content, null, 1)}\n` };
 }

@@ -7,7 +7,7 @@ interface Graph {
   readonly unit?: string;
 }
 
-/** Time window of a rate, which covers several scrapes. */
+/** Time window for `rate()` queries. It must cover several scrapes. */
 const WINDOW = "30s";
 
 const level = (title: string, metric: string): Graph => ({ title, query: metric });
@@ -101,12 +101,8 @@ const HEIGHT = 8;
 
 /** Returns the dashboards as files for Grafana: JSON by file name. */
 export function dashboardFiles(): ReadonlyMap<string, string> {
-  return new Map(
-    Object.entries(DASHBOARDS).map(([name, graphs]) => [
-      `${name}.json`,
-      JSON.stringify(dashboard(name, graphs), null, 1),
-    ]),
-  );
+  const json = (name: string, graphs: readonly Graph[]) => JSON.stringify(dashboard(name, graphs), null, 1);
+  return new Map(Object.entries(DASHBOARDS).map(([name, graphs]) => [`${name}.json`, json(name, graphs)]));
 }
 
 function dashboard(name: string, graphs: readonly Graph[]) {

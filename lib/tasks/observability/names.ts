@@ -1,4 +1,4 @@
-/** Names of the containers; an engine has at most one of each. */
+/** Fixed container names, so that a Docker Engine runs at most one Prometheus and one Grafana. */
 export const PROMETHEUS = "nomos-run-prometheus";
 export const GRAFANA = "nomos-run-grafana";
 

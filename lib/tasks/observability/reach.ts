@@ -8,14 +8,14 @@ import { projectOf } from "../../host/docker/runs/labels.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { Target } from "./configuration.ts";
 
-/** Fields of an engine's answer that the library's types lack. */
+/** Fields of `docker info` that are missing from dockerode's types. */
 interface EngineMachine {
   readonly OperatingSystem?: string;
   readonly KernelVersion?: string;
   readonly SecurityOptions?: readonly string[];
 }
 
-/** The network of the servers, and the addresses that they scrape from there. */
+/** The network that Prometheus and Grafana run in, and the nodes' addresses as seen from there. */
 export interface Reach {
   readonly place: ServicePlace;
   /** Set if the servers join a run's network; they are then removed with that run. */

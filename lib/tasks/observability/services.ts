@@ -17,7 +17,7 @@ import { reachOf } from "./reach.ts";
 
 type Context = TaskContext<ObservabilityOption>;
 
-/** Removes both servers with their data. */
+/** Removes the Prometheus and Grafana containers and their data. */
 export async function endObservability(engine: Engine, { note }: Context): Promise<void> {
   for (const name of [GRAFANA, PROMETHEUS]) {
     note(`${name} ${(await removeService(engine, name)) ? "was removed" : "was not running"}`);
@@ -50,7 +50,8 @@ export async function beginObservability(engine: Engine, context: Context): Prom
     version: await versionOf(engine, images.prometheus, context),
   });
   await start({ ...scraper, name: PROMETHEUS, image: images.prometheus, env: {}, place, readyUrl: `${url}/-/ready` });
-  if (ends.runId !== undefined) note(`Prometheus is in the network of run ${ends.runId} and ends with that run`);
+  if (ends.runId !== undefined)
+    note(`Prometheus is in the network of run ${ends.runId} and will be removed with that run`);
   note(`Prometheus scrapes ${targets.length === 0 ? "nothing yet" : targets.map(({ node }) => node).join(", ")}`);
   note(`NOMOS_METRICS_QUERY_URL=${url}`);
   note(`NOMOS_METRICS_OTLP_INGEST_URL=${url}/api/v1/otlp/v1/metrics`);
@@ -92,7 +93,7 @@ async function bindingOf(path: string): Promise<Binding> {
     return v.parse(BindingSchema, JSON.parse(await readFile(path, "utf8")));
   } catch (cause) {
     throw new CodedError("NR-TASK-INPUT", `${path} is not a valid record of a run's nodes: ${errorText(cause)}`, {
-      hint: "Use the folder of a run whose nodes are still up, such as one from nomos-run up FILE.",
+      hint: "Pass the folder of a run whose nodes are still running, such as one started with nomos-run up FILE.",
       cause,
     });
   }

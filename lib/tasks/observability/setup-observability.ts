@@ -40,15 +40,12 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
       check: matching(/^[1-9]\d{1,6}$/, "must be a number of milliseconds from 10 to 9999999"),
     },
   },
-  steps: ({ options }) =>
-    options.action === "down"
-      ? [`remove ${PROMETHEUS} and ${GRAFANA} with their data`]
-      : [
-          `start ${PROMETHEUS} from ${options.prometheus} on port ${options["prometheus-port"]}`,
-          ...(options.grafana === "none"
-            ? []
-            : [`start ${GRAFANA} from ${options.grafana} on port ${options["grafana-port"]}, with dashboards`]),
-        ],
+  steps: ({ options }) => {
+    if (options.action === "down") return [`remove ${PROMETHEUS} and ${GRAFANA} with their data`];
+    const prometheus = `start ${PROMETHEUS} from ${options.prometheus} on port ${options["prometheus-port"]}`;
+    const grafana = `start ${GRAFANA} from ${options.grafana} on port ${options["grafana-port"]}, with dashboards`;
+    return options.grafana === "none" ? [prometheus] : [prometheus, grafana];
+  },
   timeout: "10m",
   recipe: "1",
   async run(context) {
@@ -64,7 +61,6 @@ function checkImage(value: string): string | undefined {
 }
 
 function checkPort(value: string): string | undefined {
-  return /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= 65_535
-    ? undefined
-    : "must be a port from 1 to 65535";
+  const isPort = /^\d{1,5}$/.test(value) && Number(value) >= 1 && Number(value) <= 65_535;
+  return isPort ? undefined : "must be a port from 1 to 65535";
 }

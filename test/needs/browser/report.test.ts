@@ -38,7 +38,7 @@ const rowsOf = async (page: Page, name: string) =>
 const seconds = (ms = Number.NaN) => `${(ms / 1_000).toFixed(3)}s`;
 const pageOf = (folder: string) => pathToFileURL(join(folder, "report.html")).href;
 
-test("the report of a chaos run", async (t) => {
+test("the HTML report of a chaos run works in a browser", async (t) => {
   const cwd = scratch(t);
   await nomosRun(t, [scenario("chaos"), "--deployer", "sim", "--seed", "page"], { cwd });
   const events = readEvents(latestRun(cwd));
@@ -56,7 +56,7 @@ test("the report of a chaos run", async (t) => {
   const due = new Map(all("tx.submitted").map(({ tx, intended }) => [tx, intended]));
   const { page, troubles } = await open(t, pageOf(latestRun(cwd)), { viewport: { width: 1280, height: 800 } });
 
-  await t.test("shows the same values as the recorded events", async () => {
+  await t.test("the report shows the same values as the recorded events", async () => {
     assert.equal(await page.locator("h1").innerText(), "passed chaos");
     const figures = all("expectation.judged").flatMap((one) => [
       ...Object.values(one.figures),
@@ -109,7 +109,7 @@ test("the report of a chaos run", async (t) => {
     );
   });
 
-  await t.test("draws lines in every chart", async () => {
+  await t.test("every chart in the report has visible lines", async () => {
     // Axes are grey and bands are translucent, so only lines have solid colours.
     const coloured = await page.evaluate<number[]>(`[...document.querySelectorAll("canvas")].map((canvas) =>
       canvas.getContext("2d").getImageData(0, 0, canvas.width, canvas.height).data
@@ -120,7 +120,7 @@ test("the report of a chaos run", async (t) => {
     );
   });
 
-  await t.test("the keyboard alone can jump from an id to the matching logs and filter them", async () => {
+  await t.test("a user can look up an id, jump to its logs and filter them using only the keyboard", async () => {
     const tabTo = async (selector: string, key = "Tab") => {
       for (
         let presses = 0;
@@ -155,7 +155,7 @@ test("the report of a chaos run", async (t) => {
     assert.ok(Math.abs(Number(await page.locator("[type=range]").inputValue()) - closed.t / 2) < 1_000);
   });
 
-  await t.test("fits narrow and wide screens in both light and dark mode", async () => {
+  await t.test("the report fits narrow and wide screens in both light and dark mode", async () => {
     for (const [colorScheme, paper] of [
       ["dark", "rgb(15, 19, 24)"],
       ["light", "rgb(255, 255, 255)"],
@@ -174,12 +174,12 @@ test("the report of a chaos run", async (t) => {
     }
   });
 
-  await t.test("has no errors, and makes no requests", () => assert.deepEqual(troubles, []));
+  await t.test("the report logs no errors and makes no network requests", () => assert.deepEqual(troubles, []));
 });
 
 const MARKUP = `</script><!--<img src=x onerror="throw 1">&amp;'`;
 
-test("escapes markup when it compares two runs side by side", async (t) => {
+test("the report escapes HTML when it compares two runs side by side", async (t) => {
   const cwd = scratch(t);
   const source = `import { scenario } from "nomos-run";
 const text = ${JSON.stringify(MARKUP)};
@@ -201,7 +201,7 @@ export default scenario("texts").topologyWith((t) => t.validators(2)).withExpect
   assert.deepEqual([await page.locator("img").count(), troubles], [0, []]);
 });
 
-test("shows a run in progress, after a reload, and after it has finished", async (t) => {
+test("the live report follows a run to its end and survives page reloads", async (t) => {
   const cwd = scratch(t);
   // The task blocks the run until the test has inspected the page, however slow the machine is.
   const source = `import { existsSync } from "node:fs";

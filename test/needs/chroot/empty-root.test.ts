@@ -45,7 +45,7 @@ function nomosRun(...args: string[]) {
 }
 
 describe("in an empty root", () => {
-  test("init and plan work, and check reports the missing compiler", () => {
+  test("in an empty chroot, init and plan work, and check reports the missing compiler", () => {
     const init = nomosRun("init", "work");
     assert.deepEqual([init.status, init.stderr], [0, ""]);
     const plan = nomosRun("plan", "work/first.scenario.ts");

@@ -16,7 +16,7 @@ function allowed(t: TestContext, permissions: readonly string[], args: readonly 
 const ENOUGH_TO_PLAN = ["--allow-env", "--allow-read", "--allow-sys", "--allow-write"];
 
 for (const [i, flag] of ENOUGH_TO_PLAN.entries()) {
-  test(`without ${flag}, the error names that flag`, (t) => {
+  test(`if Deno runs without ${flag}, the error names that flag`, (t) => {
     const { status, said } = allowed(t, ENOUGH_TO_PLAN.slice(0, i), ["plan", scenario("smoke")]);
     assert.equal(status, 3, said);
     assert.match(said, /^error NR-HOST-PERMISSION: Deno denied a permission: Requires \w+ access/);
@@ -24,7 +24,7 @@ for (const [i, flag] of ENOUGH_TO_PLAN.entries()) {
   });
 }
 
-test("a run without permission to list processes says so", (t) => {
+test("a run reports a clear error if Deno denies permission to list processes", (t) => {
   const { status, said } = allowed(t, ENOUGH_TO_PLAN, ["run", scenario("smoke")]);
   assert.equal(status, 3, said);
   assert.match(said, /error NR-HOST-PERMISSION in preflight: Deno denied a permission:/);

@@ -23,7 +23,7 @@ function lab(t: TestContext, cwd = scratch(t)) {
   return { cwd, env: denoAlone(cwd), program: UNDER_DENO };
 }
 
-test("smoke passes and can be rechecked with only Deno on the PATH", (t) =>
+test("the smoke scenario passes and can be rechecked with only Deno on the PATH", (t) =>
   undisturbed(t, async (cwd) => {
     const options = lab(t, cwd);
     const run = start(t, ["run", scenario("smoke"), "--reporter", "plain"], options);
@@ -50,10 +50,15 @@ test("smoke passes and can be rechecked with only Deno on the PATH", (t) =>
     assert.match(again.stdout, /the verdict is as recorded: passed/);
   }));
 
-test("a killed run leaves nothing behind, and clean removes it if its guardian was killed first", async (t) => {
+test("under Deno, a killed run leaves nothing behind, and clean removes a run whose guardian was killed", async (t) => {
   const { env, program } = lab(t);
-  for (let n = 0; n < 3; n++) await t.test(`kill ${n}`, (inner) => killRunner(inner, n, { env, program }));
-  await t.test("the guardian is killed first", (inner) => killGuardianFirst(inner, 0, { env, program }));
+  for (let n = 0; n < 3; n++)
+    await t.test(`killing the runner leaves nothing behind (attempt ${n + 1})`, (inner) =>
+      killRunner(inner, n, { env, program }),
+    );
+  await t.test("clean removes a run whose guardian was killed", (inner) =>
+    killGuardianFirst(inner, 0, { env, program }),
+  );
 });
 
 test("Ctrl-C to the process group ends the run cleanly", async (t) => {
@@ -83,7 +88,7 @@ test("`up` leaves a network running, `ps` lists it and `down` removes it", async
   assert.deepEqual(markedProcesses(runId), []);
 });
 
-test("tasks can use zx's shell", async (t) => {
+test("tasks can run shell commands with zx under Deno", async (t) => {
   const { cwd, env, program } = lab(t);
   writeFileSync(
     join(cwd, "nomos.tasks.ts"),
@@ -117,7 +122,7 @@ async function lookOften(root: number, programs: Map<string, string>, signal: Ab
       try {
         programs.set(String(pid), readlinkSync(`/proc/${pid}/exe`));
       } catch {
-        // It has ended since the listing.
+        // The process has exited since /proc was listed.
       }
     }
     await systemClock.sleep(100, signal).catch(() => undefined);
@@ -132,7 +137,7 @@ function parents(): Map<number, number> {
       const stat = readFileSync(`/proc/${name}/stat`, "latin1");
       found.set(Number(name), Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]));
     } catch {
-      // It has ended since the listing.
+      // The process has exited since /proc was listed.
     }
   }
   return found;

@@ -45,7 +45,7 @@ function membersBelow(folder: string): number[] {
         const program = basename(readlinkSync(`/proc/${pid}/exe`));
         return program === "etcd" && readlinkSync(`/proc/${pid}/cwd`).startsWith(folder);
       } catch (error) {
-        if (["EACCES", "ENOENT", "ESRCH"].includes(systemCode(error) ?? "")) return false; // It has ended or belongs to another user.
+        if (["EACCES", "ENOENT", "ESRCH"].includes(systemCode(error) ?? "")) return false; // The process has exited or belongs to another user.
         throw error;
       }
     });
@@ -84,12 +84,12 @@ async function awaitCluster(cwd: string): Promise<void> {
 
 test("runs the shipped scenario, in which a real etcd cluster survives a restart and a kill", (t) =>
   undisturbed(t, async (cwd) => {
-    // Enough writes even on a busy machine.
+    // A short pause ensures enough writes even on a busy machine.
     const run = start(t, [SHIPPED, "--seed", "etcd", "--set", "workloads.puts.options.pauseMs=50"], { cwd });
     await awaitCluster(cwd);
     await waitFor({
       clock: systemClock,
-      what: "ps to list three members, of which one may restart",
+      what: "ps to list all three etcd members",
       timeoutMs: 60_000,
       intervalMs: 100,
       look: async () => {
@@ -124,7 +124,7 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
     assert.equal(flipped.code, 1, flipped.stdout + flipped.stderr);
   }));
 
-test("keeps and removes an etcd network, and replays a run only with its original code", (t) =>
+test("an etcd network can be kept and cleaned up, and replaying its run requires the original code", (t) =>
   undisturbed(t, async (cwd) => {
     folderWith(t, '.withRunDuration("4s")', { cwd });
     const { code, stdout } = await nomosRun(t, ["own.scenario.ts", "--keep"], { cwd });
@@ -178,7 +178,7 @@ test("measures how long etcd rejects writes while it has no quorum", (t) =>
     assert.equal(figures?.["lost"], 0);
   }));
 
-test("names the process that has taken a stopped member's port", async (t) => {
+test("reports which process has taken a stopped etcd member's port", async (t) => {
   const cwd = folderWith(
     t,
     `.withWorkload({
@@ -203,7 +203,7 @@ test("names the process that has taken a stopped member's port", async (t) => {
   assert.deepEqual(membersBelow(cwd), []);
 });
 
-test("removes all members after the runner is killed", async (t) => {
+test("removes all etcd members after the runner is killed", async (t) => {
   const cwd = folderWith(t, '.withRunDuration("60s")');
   const run = start(t, ["own.scenario.ts"], { cwd });
   await awaitCluster(cwd);

@@ -1,4 +1,4 @@
-/* Loaded before a program's libraries: offsets its wall clock by the seconds in the file that OFFSET_FILE names. */
+/* Preloaded into a program to offset its wall clock by the number of seconds in OFFSET_FILE. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <stdio.h>

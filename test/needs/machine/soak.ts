@@ -105,7 +105,7 @@ async function series(title: string, troubles: readonly Trouble[], right: Record
 
 const only = argv[3];
 if (only !== "quiet") {
-  // Busy loops, two for each processor.
+  // Load the machine with two busy loops per CPU.
   const others = Array.from({ length: 2 * availableParallelism() }, () => spawn(execPath, ["-e", "for (;;) {}"]));
   await series("machine in trouble", ["none", "freeze", "clock"], {
     healthy: ["passed", "inconclusive", "error"],

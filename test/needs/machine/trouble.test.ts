@@ -68,7 +68,7 @@ test("host problems are not blamed on the network", { concurrency: true }, async
       const stood = Array.from(told.matchAll(/\b(\d+(?:\.\d+)?)s/g), ([, seconds]) => 1_000 * Number(seconds));
       assert.ok(
         stood.some((ms) => ms >= 4_500 && ms < most + 1_000),
-        `${why}; it did for ${Math.round(most)} ms`,
+        `${why}; the actual stall lasted ${Math.round(most)} ms`,
       );
     }),
 

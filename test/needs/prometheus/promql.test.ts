@@ -6,7 +6,7 @@ import { freePort } from "../../support/free-port.ts";
 import { latestRun, nomosRun, readEvents, readReport, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
-/** The scenario's task waits for the first scrape, which takes Prometheus a few seconds. */
+/** The scenario's setup task waits for the first scrape, which takes Prometheus a few seconds. */
 const SCENARIO = `import { scenario, task } from "nomos-run";
 const ask = () => fetch(process.env.NOMOS_METRICS_QUERY_URL + "/api/v1/query?query=nomos_run_info").then((answer) => answer.text(), () => "");
 const scraped = task("scraped", { description: "Waits", timeout: "3m", run: async (ctx) => { while (!(await ask()).includes("queried")) await ctx.clock.sleep(200); } });

@@ -18,7 +18,7 @@ const { compileTexts } = (await script("executable.mjs")) as {
 const REPOSITORY = resolve(import.meta.dirname, "../../..");
 const TIMES = 12;
 
-test(`V8 compiles the same program to the same code ${TIMES} times`, async (t) => {
+test(`V8 produces identical code caches in ${TIMES} builds of the same program`, async (t) => {
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-compiled-"));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   // On the first build, the builder's cache doesn't contain a compiled scenario yet.

@@ -63,13 +63,13 @@ function nomosRunIn(cwd: string, node: string, ...args: string[]) {
 }
 
 describe("the npm package", () => {
-  test("contains no Node, no tests and no build tools", () => {
+  test("the npm package doesn't include Node, tests or build tools", () => {
     const installed = readdirSync(join(folder, "node_modules")).filter((name) => !name.startsWith("."));
     assert.deepEqual(
       installed.filter((name) => /^(node-|typescript|postject|biome|knip|ox|fast-check)/.test(name)),
       [],
     );
-    // It compiles scenario files, and the declarations refer to Node's types.
+    // esbuild compiles scenario files, and the declarations refer to Node's types.
     for (const name of ["esbuild", "@types"]) assert.ok(installed.includes(name), name);
     assert.deepEqual(readdirSync(join(folder, "node_modules/nomos-run")).toSorted(), [
       "LICENSE-APACHE",
@@ -85,7 +85,7 @@ describe("the npm package", () => {
     ]);
   });
 
-  test("includes type declarations with doc comments", () => {
+  test("the npm package includes type declarations with doc comments", () => {
     writeFileSync(
       join(folder, "types.mts"),
       `import { scenario, type WrittenPlan } from "nomos-run";
@@ -115,7 +115,7 @@ export const wrong: string = plan;
     );
   });
 
-  test("has types that compile without skipLibCheck, as do the examples", () => {
+  test("the package's types and the examples compile without skipLibCheck", () => {
     copyFileSync(join(REPOSITORY, "examples/vitest/network.test.ts"), join(folder, "network.test.ts"));
     writeFileSync(
       join(folder, "shell.mts"),
@@ -146,7 +146,7 @@ export const list = task("list", {
   for (const line of [22, 24]) {
     const node = () => (line === 22 ? node22 : process.execPath);
 
-    test(`plans, simulates and works as a library under Node ${line}`, () => {
+    test(`the npm package can plan, simulate and be imported under Node ${line}`, () => {
       const version = nomosRun(node(), "--version");
       assert.deepEqual([version.status, version.stderr], [0, ""]);
       assert.match(version.stdout, new RegExp(`^nomos-run \\d+\\.\\d+\\.\\d+ \\(.+\\) .+ Node ${line}\\.`));
@@ -172,7 +172,7 @@ console.log(plan.document.name, typeof run);`,
     });
   }
 
-  test("runs a network of processes under Node 22", (t) =>
+  test("the npm package runs a local network under Node 22", (t) =>
     undisturbed(
       t,
       () => {
@@ -185,13 +185,13 @@ console.log(plan.document.name, typeof run);`,
       folder,
     ));
 
-  test("creates a folder of scenarios, as the executable does", () => {
+  test("init from the npm package creates a scenario folder, as the executable does", () => {
     const { status, stdout } = nomosRun(process.execPath, "init", "kit");
     assert.equal(status, 0);
     assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
   });
 
-  test("reports the required Node version when it is run by an older one", () => {
+  test("the npm package reports the required Node version when run on an older one", () => {
     copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
     const command = nomosRun(node20, "smoke.scenario.ts");
     assert.equal(command.status, 3);
@@ -208,7 +208,7 @@ const plan = scenario("library").topologyWith((t) => t.networkStar().validators(
 const { verdict, inventory } = await run(plan, { profile: "fast" });
 console.log(verdict, inventory.created - inventory.removed);`;
 
-test("works as a command and as a library when installed from its repository's URL", async (t) => {
+test("the package works as a command and as a library when installed from a git URL", async (t) => {
   const own = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-git-")));
   t.after(() => rmSync(own, { recursive: true, force: true }));
   // Use a different Node version from the checkout's, as users might.

@@ -31,7 +31,7 @@ const manifest = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8
 };
 
 let lab: string;
-/** The releases of two checkouts in folders of different depth. */
+/** Releases built from two checkouts at different folder depths. */
 let releases: readonly [string, string];
 before(() => {
   lab = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-release-")));
@@ -66,7 +66,7 @@ function loaderOf(root: string, program: string): string[] {
 }
 
 describe("a release", () => {
-  test("has executables, images, the npm package, a bill of materials, licences and checksums", () => {
+  test("a release contains executables, images, the npm package, a bill of materials, licences and checksums", () => {
     assert.deepEqual(readdirSync(releases[0]).toSorted(), [
       "LICENCES.txt",
       "SHA256SUMS",
@@ -88,14 +88,14 @@ describe("a release", () => {
     }
   });
 
-  test("is byte-for-byte identical, wherever it is built", () => {
+  test("a release is byte-for-byte identical wherever it is built", () => {
     for (const name of readdirSync(releases[0])) {
       const [one, other] = releases.map((folder) => readFileSync(join(folder, name))) as [Buffer, Buffer];
       assert.ok(one.equals(other), name);
     }
   });
 
-  test("lists its bundled packages, Node and esbuild, with checksums and licences", () => {
+  test("the bill of materials lists the bundled packages, Node and esbuild, with checksums and licences", () => {
     const bill = JSON.parse(readFileSync(join(releases[0], named(".cdx.json")), "utf8")) as {
       bomFormat: string;
       specVersion: string;
@@ -127,12 +127,12 @@ describe("a release", () => {
     assert.match(licences, /Node\.js is licensed for use as follows/);
   });
 
-  test("contains no development dependencies", () => {
+  test("a release contains no development dependencies", () => {
     const bill = readFileSync(join(releases[0], named(".cdx.json")), "utf8");
     for (const name of ["oxlint", "biome", "knip", "fast-check", "autocannon", "ajv"]) assert.ok(!bill.includes(name));
   });
 
-  test("runs on Linux on ARM", () => {
+  test("the arm64 executable runs on Linux", () => {
     const home = join(lab, "home");
     mkdirSync(home);
     const executable = join(releases[0], named("-linux-arm64"));
@@ -151,7 +151,7 @@ describe("a release", () => {
     assert.match(plan.stdout, /^smoke on local/);
   });
 
-  test("has images whose digests are correct and whose programs run with the included libraries", () => {
+  test("release images have correct digests, and their programs run with the included libraries", () => {
     for (const [arch, architecture] of [
       ["x64", "amd64"],
       ["arm64", "arm64"],

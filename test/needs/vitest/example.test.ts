@@ -30,7 +30,7 @@ const runsIn = (folder: string): string[] => {
   }
 };
 
-it("the example compiles, passes under vitest and leaves nothing behind", (t) => {
+it("the vitest example compiles, passes and leaves nothing behind", (t) => {
   const cwd = example(t);
   const types = spawnSync(resolve(EXAMPLES, "../node_modules/.bin/tsc"), ["-p", "."], { cwd, encoding: "utf8" });
   assert.equal(types.status, 0, types.stdout);
@@ -70,5 +70,5 @@ it("killing vitest during a test leaves no node running", async (t) => {
     });
   await seen("the network", (lines) => lines.length >= 4);
   process.kill(group, "SIGKILL");
-  await seen("nothing of it", (lines) => lines.length === 0);
+  await seen("all of the run's processes to exit", (lines) => lines.length === 0);
 });

@@ -45,7 +45,7 @@ test("reports what is wrong with a kubeconfig without quoting its contents", (t)
   assert.throws(() => loadContext(kubeconfigs(t)), { message: /^there is no kubeconfig at / });
 });
 
-test("refuses the contexts on the deny list, and only those", (t) => {
+test("refuses only the Kubernetes contexts that are on the deny list", (t) => {
   const load = (list: string) =>
     loadContext({ ...kubeconfigs(t, config("eks/prod.eu", "https://a.test")), NOMOS_RUN_DENY_CONTEXTS: list });
   for (const list of ["eks/prod.eu", "a, *PROD*", "a eks/*", "*"])
@@ -53,7 +53,7 @@ test("refuses the contexts on the deny list, and only those", (t) => {
   for (const list of ["", "prod", "eks/prod...,("]) assert.equal(load(list).name, "eks/prod.eu");
 });
 
-test("uses the proxy unless NO_PROXY covers the server", (t) => {
+test("connects to the cluster through the proxy unless NO_PROXY covers the server", (t) => {
   const proxy = (host: string, no_proxy: string) =>
     loadContext({
       ...kubeconfigs(t, config("a", `https://${host}:6443`)),

@@ -11,21 +11,21 @@ before(() => {
 });
 after(() => rmSync(lab, { recursive: true, force: true }));
 
-test("concurrent calls create missing folders and leave existing ones intact", async () => {
+test("concurrent makeFolder calls create missing folders and leave existing ones intact", async () => {
   const path = join(lab, "a/b/c");
   await Promise.all(Array.from({ length: 8 }, () => makeFolder(path)));
   assert.ok(statSync(path).isDirectory());
   await makeFolder(path);
 });
 
-test("reports the system error, including when a file is in the way", async () => {
+test("makeFolder reports the system error when a file is in the way", async () => {
   const file = join(lab, "file");
   writeFileSync(file, "");
   await assert.rejects(makeFolder(file), { code: "EEXIST" });
   await assert.rejects(makeFolder(join(file, "below/it")), { code: "ENOTDIR" });
 });
 
-test("fails instead of hanging on a file system that can't create folders", {
+test("makeFolder fails instead of hanging on a file system that can't create folders", {
   skip: !existsSync("/proc/self") && "no /proc",
 }, async () => {
   await assert.rejects(makeFolder("/proc/none/a/b"), { code: "ENOENT" });

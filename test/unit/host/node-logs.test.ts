@@ -10,7 +10,7 @@ function append(folder: string, node: string, text: string): void {
   appendFileSync(join(folder, "logs", `${node}.log`), text);
 }
 
-test("merges logs by timestamp, and keeps a line without one after its predecessor", (t) => {
+test("merges logs by timestamp, and keeps lines without a timestamp in place", (t) => {
   const folder = scratch(t);
   append(folder, "a", "2026-01-01T00:00:01.000200Z 3\n  at 4\n2026-01-01T00:00:03Z 6");
   append(folder, "b", "\x1b[2m2026-01-01T00:00:01.000100Z\x1b[0m 2\n");

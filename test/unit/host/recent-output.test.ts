@@ -3,7 +3,7 @@ import test from "node:test";
 import fc from "fast-check";
 import { RecentOutput } from "../../../lib/host/supervisor/recent-output.ts";
 
-test("returns the output from any offset, and reports how much of it was dropped", () => {
+test("the output buffer can be read from any offset, and reports how much was dropped", () => {
   const size = 16;
   const property = fc.property(fc.array(fc.string({ maxLength: 40 })), fc.nat(), (writes, draw) => {
     const output = new RecentOutput(size);

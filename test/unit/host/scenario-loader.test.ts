@@ -31,9 +31,9 @@ function load(folder: string, written = "a.scenario.ts"): Promise<LoadedScenario
   return loadScenario({ written, folder, api, cacheFolder: null, clock: systemClock });
 }
 
-describe("loads a scenario file with", () => {
+describe("supported scenario files", () => {
   for (const [feature, files] of Object.entries(FEATURES)) {
-    test(feature, async () => {
+    test(`loads a scenario file with ${feature}`, async () => {
       const { plan, name } = await load(write(files));
       assert.equal(plan.document.name, "good");
       assert.equal(name, "default");
@@ -41,9 +41,9 @@ describe("loads a scenario file with", () => {
   }
 });
 
-describe("rejects a scenario file and explains why:", () => {
+describe("invalid scenario files", () => {
   for (const [what, { files, written, ...wanted }] of Object.entries(REFUSALS)) {
-    test(what, async () => {
+    test(`rejects a scenario file and explains the problem: ${what}`, async () => {
       const folder = write(files);
       const inFolder = (text: string | undefined) => text?.replaceAll("FOLDER", folder).replaceAll("LAB", lab);
       await assert.rejects(load(folder, written), (error) => {
@@ -95,7 +95,7 @@ test("FILE#NAME selects a named export", async () => {
   assert.deepEqual([plan.document.name, name], ["two", "late"]);
 });
 
-test("the digest covers the file and all its imports, wherever they are", async () => {
+test("a scenario's digest covers the file and all its imports, wherever they are", async () => {
   const files = {
     "a.scenario.ts": `${IMPORT} import { name } from "./b.ts"; export default ${planNamed("name")};`,
     "b.ts": 'export const name: string = "x";',
@@ -135,7 +135,7 @@ test("caches compiled files by path and content, replaces a damaged one, and ign
   assert.equal(scenarioCompiler(file).compile("/some/a.scenario.ts", "const a: number = 1;"), code);
 });
 
-test("refuses a file that is still loading at the deadline", async () => {
+test("times out if a scenario file takes too long to load", async () => {
   const folder = write({ "a.scenario.ts": "await new Promise(() => {});" });
   const hurried = { now: systemClock.now, sleep: (_: number, signal?: AbortSignal) => systemClock.sleep(200, signal) };
   await assert.rejects(

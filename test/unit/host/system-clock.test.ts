@@ -5,7 +5,7 @@ import test from "node:test";
 import { systemClock, wallNow } from "../../../lib/host/machine/system-clock.ts";
 import { scratch } from "../../support/program.ts";
 
-test("never wakes up early", async () => {
+test("a sleep on the system clock never ends early", async () => {
   for (const ms of [0, 0.3, 1, 2.5, 10]) {
     const begun = systemClock.now();
     await systemClock.sleep(ms);

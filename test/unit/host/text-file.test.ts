@@ -9,8 +9,8 @@ import { asWindows1252, SAVED_AS } from "../../support/saved-as.ts";
 
 const TEXT = 'export const city = "Köln – 東京"; // größer\nexport const n = 1;\n';
 
-/** Returns the problem found in these bytes, and its place. */
-function saidOf(bytes: Uint8Array): string {
+/** Returns the location and message of the encoding error in these bytes. */
+function problemOf(bytes: Uint8Array): string {
   try {
     decodeText(bytes, "F");
   } catch (error) {
@@ -20,9 +20,9 @@ function saidOf(bytes: Uint8Array): string {
   return "nothing";
 }
 
-describe("reads the same text from a file saved as", () => {
+describe("supported encodings and line endings", () => {
   for (const [how, save] of Object.entries(SAVED_AS)) {
-    test(how, () => {
+    test(`reads a file that was saved with ${how}`, () => {
       assert.equal(readSource(Buffer.from(save(TEXT)), "/a.ts").text, TEXT);
       assert.equal(readSource(Buffer.from(save("")), "/a.ts").text, "");
     });
@@ -30,19 +30,22 @@ describe("reads the same text from a file saved as", () => {
 });
 
 test("rejects other encodings, naming the encoding and the first affected line", () => {
-  assert.equal(saidOf(Buffer.from(TEXT)), "nothing");
+  assert.equal(problemOf(Buffer.from(TEXT)), "nothing");
   assert.equal(
-    saidOf(asWindows1252("a\r\nb\ncafé\nü")),
+    problemOf(asWindows1252("a\r\nb\ncafé\nü")),
     "F:3: the file is not UTF-8 but probably Windows-1252: it has the byte E9",
   );
   const cyrillic = Buffer.from([0x61, 0x0a, 0xef, 0xf0, 0xee, 0xe2, 0xe5, 0xf0, 0xea, 0xe0]);
   assert.equal(
-    saidOf(cyrillic),
+    problemOf(cyrillic),
     "F:2: the file is not UTF-8 but a regional encoding, such as Windows-1251 or Shift JIS: it has the byte EF",
   );
-  assert.equal(saidOf(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])), "F: the file is UTF-32LE, which can't be read");
+  assert.equal(
+    problemOf(Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0])),
+    "F: the file is UTF-32LE, which is not supported",
+  );
   const cut = Buffer.from(`\ufeff${TEXT}`, "utf16le").subarray(0, -1);
-  assert.equal(saidOf(cut), "F: the file is UTF-16LE, but damaged or incomplete");
+  assert.equal(problemOf(cut), "F: the file is UTF-16LE, but damaged or incomplete");
   const isNotText = /^F: the file contains NUL bytes: it is binary, or UTF-16\/32 without a byte-order mark$/;
   for (const [what, bytes] of Object.entries({
     "a picture": Buffer.from("\x89PNG\r\n\x1a\n\0\0\0\rIHDR", "latin1"),
@@ -50,9 +53,9 @@ test("rejects other encodings, naming the encoding and the first affected line",
     "UTF-32 without a mark": Buffer.from(Array.from(TEXT).flatMap((c) => [c.charCodeAt(0), 0, 0, 0])),
     "Chinese in UTF-16 without a mark": Buffer.from(`// ${"\u7f51\u7edc".repeat(3000)}\n${TEXT}`, "utf16le"),
   })) {
-    assert.match(saidOf(bytes), isNotText, what);
+    assert.match(problemOf(bytes), isNotText, what);
   }
-  assert.equal(saidOf(Buffer.from('const separator = "\0";')), "nothing");
+  assert.equal(problemOf(Buffer.from('const separator = "\0";')), "nothing");
   assert.equal(notPlainUtf8(Buffer.from(TEXT), "F"), undefined);
   assert.match(notPlainUtf8(Buffer.from(`\ufeff${TEXT}`), "F")?.message ?? "", /UTF-8 with a byte-order mark/);
 });

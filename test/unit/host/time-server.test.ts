@@ -9,7 +9,7 @@ function timeAt(message: Buffer, at: number): number {
   return (message.readUInt32BE(at) - 2_208_988_800) * 1_000 + (message.readUInt32BE(at + 4) / 2 ** 32) * 1_000;
 }
 
-test("replies with this machine's time, and ignores invalid requests", async () => {
+test("the SNTP server replies with this machine's time and ignores invalid requests", async () => {
   const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
   assert.equal(await timeServer("127.0.0.1"), `${host}:${port}`);
   const client = createSocket("udp4");

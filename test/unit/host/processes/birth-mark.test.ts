@@ -15,13 +15,13 @@ const onLinux = { skip: process.platform !== "linux" && "only Linux has these li
 
 test("parses a run id, and rejects any other string", () => {
   for (const parts of [
-    { wallMs: 1, chance: 0 },
-    { wallMs: Date.UTC(2026, 10, 23, 14, 33, 52, 123), chance: 2 ** 30 - 1 },
+    { wallMs: 1, suffix: 0 },
+    { wallMs: Date.UTC(2026, 10, 23, 14, 33, 52, 123), suffix: 2 ** 30 - 1 },
   ]) {
     assert.deepEqual(readRunId(composeRunId(parts)), parts);
   }
   const id = newRunId(wallNow());
-  assert.equal(composeRunId(readRunId(id) ?? { wallMs: 0, chance: 0 }), id);
+  assert.equal(composeRunId(readRunId(id) ?? { wallMs: 0, suffix: 0 }), id);
   for (const other of ["", "sim-1f2e3d4c5b6a", `${id}-2`, "20261341-143352123-k3f9x2", "20261123-143352123-k3l9x2"]) {
     assert.equal(readRunId(other), null, other);
     assert.equal(birthMark(other), null, other);

@@ -5,7 +5,7 @@ import test from "node:test";
 import { carrying, placeCarried } from "../../../../lib/host/docker/containers/carried-files.ts";
 import { nomosRun, scratch } from "../../../support/program.ts";
 
-test("writes a process's carried files if they are missing, and never overwrites newer ones", (t) => {
+test("writes the files passed to a process if they are missing, and never overwrites newer ones", (t) => {
   const folder = scratch(t);
   const carried = carrying([
     { path: "node.json", content: '{"ä":"\\n"}' },
@@ -20,7 +20,7 @@ test("writes a process's carried files if they are missing, and never overwrites
   placeCarried({}, folder);
 });
 
-test("only small text files without a folder are carried, and the largest allowed one works", async (t) => {
+test("only small top-level text files can be passed to a process, up to the size limit", async (t) => {
   assert.equal(carrying([{ path: "a", content: "x".repeat(128 * 1024) }]), null);
   assert.equal(carrying([{ path: "a", content: new Uint8Array(3) }]), null);
   assert.equal(carrying([{ path: "below/a", content: "" }]), null);
@@ -28,7 +28,7 @@ test("only small text files without a folder are carried, and the largest allowe
   while (carrying([{ path: "node.json", content: "x".repeat(most) }]) === null) most--;
   const env = carrying([{ path: "node.json", content: "x".repeat(most) }]) ?? assert.fail();
   const cwd = scratch(t);
-  // The node receives all of it, then rejects it as a configuration.
+  // The node receives the complete file, then rejects it as an invalid configuration.
   const { code, stderr } = await nomosRun(t, ["node", "--config", "node.json"], { cwd, env });
   assert.equal(code, 64, stderr);
   assert.equal(readFileSync(join(cwd, "node.json"), "utf8").length, most);

@@ -49,7 +49,7 @@ function numbersIn(path: string): number[] {
 
 const LINES = 1_500_000;
 
-test("keeps a fast-growing log below its limit, without gaps", async (t) => {
+test("keeps a fast-growing log below its size limit without losing lines from the middle", async (t) => {
   const path = join(scratch(t, tmpdir()), "node.log");
   let isOver = false;
   const writing = flood(path, LINES, MOST).then(() => {

@@ -50,7 +50,7 @@ async function sleeps(runId: string, count: number): Promise<void> {
   });
 }
 
-test("a mark survives the round trip through the environment", () => {
+test("a run's process markers survive a round trip through environment variables", () => {
   const marks = { runId: "r", role: "node", node: "validator-0", runner: { pid: 12, startTicks: 34 } } as const;
   const variables = Object.entries(markVariables(marks)).map(([name, value]) => `${name}=${value}`);
   assert.deepEqual(readMarks(["PATH=/bin", ...variables]), marks);
@@ -82,7 +82,7 @@ for (const [name, table] of Object.entries(tables)) {
     );
     assert.match(one?.command ?? "", /sleep 600$/);
 
-    // The same pid with another start time is another process.
+    // The same pid with a different start time belongs to a different process.
     const identity = identify(child.pid ?? 0, table);
     assert.ok(identity);
     const reused = { ...identity, startTicks: identity.startTicks - 1 };
@@ -97,7 +97,7 @@ for (const [name, table] of Object.entries(tables)) {
   });
 }
 
-test("a sweep removes all processes of its run, including paused ones, and spares other runs", async () => {
+test("cleanup kills all of a run's processes, including paused ones, and leaves other runs alone", async () => {
   const [mine, other] = [newRun(), newRun()];
   const children = [
     sleeper(mine, "a"),
@@ -115,7 +115,7 @@ test("a sweep removes all processes of its run, including paused ones, and spare
   assert.equal((await cleanRun({ runId: other, clock: systemClock })).removed.length, 1);
 });
 
-test("a sweep with a grace period lets processes end by themselves, then kills the rest", async () => {
+test("cleanup lets processes exit during the grace period, then kills the rest", async () => {
   const runId = newRun();
   const polite = sleeper(runId, "polite", "trap 'exit 5' TERM; sleep 600 & wait");
   const stubborn = sleeper(runId, "stubborn", "trap '' TERM; sleep 600 & wait");
@@ -135,7 +135,7 @@ test("a sweep with a grace period lets processes end by themselves, then kills t
   ]);
 });
 
-test("a sweep rarely rescans the process table while it waits for a process", async () => {
+test("cleanup limits how often it rescans the process table while waiting for a process to exit", async () => {
   const runId = newRun();
   const child = sleeper(runId, "slow", "trap '' TERM; while :; do read -r _; done < /dev/zero");
   await once(child, "spawn");
@@ -150,7 +150,7 @@ test("a sweep rarely rescans the process table while it waits for a process", as
   assert.ok(searches <= 5 + took / 200, `${searches} searches in ${took} ms`);
 });
 
-test("a sweep reports the processes that it couldn't kill", async () => {
+test("cleanup reports the processes that it couldn't kill", async () => {
   const runId = newRun();
   const child = sleeper(runId, "kept");
   await sleeps(runId, 1);

@@ -75,13 +75,13 @@ test("doesn't replace `latest` if it isn't a symbolic link", async () => {
   assert.equal(readFileSync(join(root, "latest"), "utf8"), "mine");
 });
 
-test("reports a coded error if the root is a file", async () => {
+test("reports a coded error if the output folder's path is a file", async () => {
   const root = join(lab, "file");
   writeFileSync(root, "");
   await assert.rejects(createRunFolder({ root, nextId: () => "one" }), coded("NR-HOST-WRITE", /ENOTDIR/));
 });
 
-test("writes lines in order over many batches", async () => {
+test("the line writer preserves order across many batches", async () => {
   const path = join(lab, "lines");
   const writer = await openLineWriter(path);
   for (let i = 0; i < 5_000; i++) {
@@ -100,7 +100,7 @@ test("reports an error when the disk is too slow, instead of queueing indefinite
     () => {
       for (let i = 0; i < 100; i++) writer.append(line);
     },
-    coded("NR-HOST-WRITE", /is too slow: 6[45] MiB are waiting$/),
+    coded("NR-HOST-WRITE", /is too slow: 6[45] MiB are queued$/),
   );
   await assert.rejects(writer.close());
 });
@@ -136,7 +136,7 @@ test("reports a coded error when the disk is full", {
   assert.deepEqual(readdirSync(path).sort(), ["events.ndjson", "logs"], "no temporary file is left");
 });
 
-/** Appends until that fails, which happens a few batches after the disk fills up. */
+/** Appends lines until a write fails, which happens a few batches after the disk fills up. */
 async function fill(writer: LineWriter): Promise<void> {
   await waitFor({
     clock: systemClock,

@@ -36,7 +36,7 @@ async function stocked(ahead: SignAhead, count: number): Promise<void> {
   });
 }
 
-/** Waits until transfer `n` of the only row is signed. Earlier ones that came too late don't count. */
+/** Waits until transfer `n` of the only row is signed. Ignores earlier transfers that arrived late. */
 async function signed(ahead: SignAhead, n: number): Promise<void> {
   await waitFor({
     clock: systemClock,
@@ -57,7 +57,7 @@ function bodyOf(lane: Lane, n: number): string {
   return new TextDecoder().decode(Buffer.from(writeRequest(ROUTES.submit, signed).body ?? ""));
 }
 
-test("transfers signed ahead equal those signed inline, byte for byte", async (t) => {
+test("presigned transfers are byte-for-byte identical to those signed inline", async (t) => {
   const wallets = walletsOf(3);
   const ahead = started(t, wallets);
   for (let round = 0; round < 4; round++) {
@@ -99,7 +99,7 @@ test("a wallet's transfers are the same whether they are presigned, signed inlin
   assert.ok(fromThread >= 5, `${fromThread} came from the thread`);
 });
 
-test("never signs further ahead than the limit", async (t) => {
+test("the signing thread never presigns more transfers than the limit", async (t) => {
   const ahead = started(t, walletsOf(5), 3);
   await stocked(ahead, 15);
   await systemClock.sleep(200);
@@ -112,7 +112,7 @@ test("never signs further ahead than the limit", async (t) => {
   assert.equal(ahead.waiting, 15);
 });
 
-test("a signing thread that is killed gives a coded error, but one that is closed doesn't", async () => {
+test("reports a coded error if the signing thread is killed, but not if it is closed normally", async () => {
   const closed = startSigningAhead(walletsOf(2));
   await closed.close();
   assert.equal(closed.failed.aborted, false);

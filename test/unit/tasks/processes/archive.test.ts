@@ -52,7 +52,7 @@ test("unpacks an archive made by tar(1), keeping modes and links and stripping t
   assert.equal(readlinkSync(join(into, "link")), "bin/tool");
 });
 
-test("refuses names and links that lead out of the folder", async (t) => {
+test("refuses archive entries and links that point outside the target folder", async (t) => {
   const { folder, source, into, path } = prepare(t);
   tar(source, path, "--transform=s,^,../,", "f");
   await refused(unpackTar(path, into), /\.\.\/f/);
@@ -67,7 +67,7 @@ test("refuses names and links that lead out of the folder", async (t) => {
   assert.deepEqual(readdirSync(folder).toSorted(), ["a.tar.gz", "into", "source"]);
 });
 
-test("refuses a file behind a link that leads out of the folder", async (t) => {
+test("refuses to unpack a file through a link that points outside the target folder", async (t) => {
   const { folder, source, into, path } = prepare(t);
   mkdirSync(join(folder, "victim"));
   symlinkSync(join(folder, "victim"), join(source, "d"));

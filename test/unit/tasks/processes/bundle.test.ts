@@ -106,7 +106,7 @@ test("builds and bundles binaries, and restores them only for the right revision
   writeFileSync(join(root, "nomos-node/src/main.rs"), "fn main() { not rust }\n");
   const broken = await run(...again);
   assert.equal(broken.code, 3);
-  assert.match(broken.stdout, /has changes that are not in \w{12}/);
+  assert.match(broken.stdout, /has uncommitted changes on top of \w{12}/);
   assert.match(
     broken.stderr,
     /NR-HOST-COMMAND: cargo build .*--features testing,extra --profile dev --offline .* exited with code 101:\n(.*\n)*.*error/,
@@ -118,7 +118,9 @@ test("builds and bundles binaries, and restores them only for the right revision
   );
 });
 
-test("refuses invalid options, checkouts and bundles", { skip: hasCargo ? false : "needs cargo" }, async (t) => {
+test("build-bundle refuses invalid options, checkouts and bundles", {
+  skip: hasCargo ? false : "needs cargo",
+}, async (t) => {
   const { cwd, run, root } = prepare(t);
   for (const [options, code, text] of [
     [[], 64, /NR-TASK-OPTION: .* needs a checkout or a bundle/],

@@ -87,7 +87,7 @@ test("resumes a download after the connection breaks", async (t) => {
   assert.equal(code, 0, stderr);
   assert.match(stdout, /attempt 2 of 6/);
   assert.match(read("zksign/witness_generator"), /x{50000}/);
-  // A slow client may have received nothing before one of the breaks.
+  // A slow client may not have received any data before a disconnect.
   const ranges = (await server.requests()).map(({ range }) => String(range));
   assert.ok(
     ranges.some((range) => /^bytes=\d+-$/.test(range)),
@@ -95,7 +95,7 @@ test("resumes a download after the connection breaks", async (t) => {
   );
 });
 
-test("uses another platform's release if there is none for the requested one, and says so", async (t) => {
+test("falls back to another platform's circuits if the requested platform has no release, and says so", async (t) => {
   const { release, run, read } = await prepare(t, { platform: "linux-x86_64" });
   release("v0.3.1", "intel");
   for (const platform of ["linux-aarch64", "macos-x86_64"]) {
@@ -107,7 +107,7 @@ test("uses another platform's release if there is none for the requested one, an
   assert.match((await run("platform=macos-aarch64")).stderr, /NR-HOST-DOWNLOAD-MISSING: .*macos-aarch64/);
 });
 
-test("uses local files without a network and verifies their checksums", async (t) => {
+test("installs circuits from local files while offline, and verifies their checksums", async (t) => {
   const { release, run, read, server, files, cwd } = await prepare(t);
   const tar = release("v0.3.1", "mine");
   copyFileSync(tar, join(cwd, "given.tar.gz"));

@@ -34,7 +34,7 @@ function prepare(t: TestContext, tools: Readonly<Record<string, string>> = {}) {
   return { cwd, run, diagnose };
 }
 
-test("reports that local processes can run on a machine without tools", async (t) => {
+test("doctor reports that the local backend works even with no tools installed", async (t) => {
   const { run, cwd } = prepare(t);
   const { code, stdout, stderr } = await run([], { DOCKER_HOST: `unix://${cwd}/none.sock`, KUBECONFIG: `${cwd}/none` });
   assert.equal(code, 0, stderr);
@@ -49,7 +49,7 @@ test("reports that local processes can run on a machine without tools", async (t
   assert.ok(stdout.split("\n").length < 60, "one screen");
 });
 
-test("reports the actual limit of open files", async (t) => {
+test("doctor reports the actual open-file limit", async (t) => {
   const { diagnose } = prepare(t);
   const { finding } = await diagnose("local");
   const limit = /^Max open files\s+(\d+)/m.exec(readFileSync("/proc/self/limits", "utf8"))?.[1];
@@ -57,7 +57,7 @@ test("reports the actual limit of open files", async (t) => {
   assert.equal(finding("loopback")?.found, true);
 });
 
-test("gives up on engines and tools that hang, and kills their processes", async (t) => {
+test("doctor times out on engines and tools that hang, and kills their processes", async (t) => {
   const { cwd, diagnose } = prepare(t, {
     docker: "trap '' TERM INT; sleep 97 & sleep 97",
     cargo: "sleep 97",
@@ -77,7 +77,7 @@ test("gives up on engines and tools that hang, and kills their processes", async
     try {
       return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/environ`, "latin1").includes(`PATH=${cwd}/bin`);
     } catch {
-      // It has ended or belongs to another user.
+      // The process has exited or belongs to another user.
       return false;
     }
   });
@@ -110,7 +110,7 @@ test("shows the Docker Engine's version and what is wrong with the kubeconfig", 
   ]);
 });
 
-test("refuses an unknown backend", async (t) => {
+test("doctor refuses an unknown backend", async (t) => {
   const { run } = prepare(t);
   const { code, stderr } = await run(["composer"]);
   assert.equal(code, 64);

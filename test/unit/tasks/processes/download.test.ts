@@ -44,7 +44,7 @@ async function rejects(work: Promise<unknown>, code: ErrorCode, message: RegExp)
 
 const ranges = async (server: FileServer) => (await server.requests()).map(({ range }) => range);
 
-test("downloads a file completely despite broken connections, errors and changes", async (t) => {
+test("completes a download despite dropped connections, server errors and a file that changes", async (t) => {
   const { folder, body, server, path, get } = await prepare(t);
   const digest = execFileSync("sha256sum", [join(folder, "file.bin")], { encoding: "utf8" }).split(" ")[0] ?? "";
   const asked = async (plan: string) =>
@@ -126,7 +126,7 @@ test("stops a download immediately when it is aborted", async (t) => {
   await assert.rejects(work, reason);
 });
 
-test("reports a full disk", {
+test("reports an error if the disk fills up during a download", {
   skip: process.getuid?.() !== 0 ? "needs root to mount a small disk" : false,
 }, async (t) => {
   const { folder, get } = await prepare(t);

@@ -119,7 +119,7 @@ test("runs a task again only if its inputs, options, code or outputs have change
   assert.equal(altered.code, 3);
   assert.match(
     altered.stderr,
-    /^error NR-TASK-ALTERED: \S+made\/loud has changed since task shout made it\n.*task shout --force/,
+    /^error NR-TASK-ALTERED: \S+made\/loud has changed since task shout created it\n.*task shout --force/,
   );
   assert.match(readFileSync(join(cwd, "made/loud"), "utf8"), /edited/);
   await ok("shout", "mark=?", "--force");
@@ -127,14 +127,14 @@ test("runs a task again only if its inputs, options, code or outputs have change
   assert.match((await run("shout", "mark=?")).stderr, /NR-TASK-ALTERED/);
 });
 
-test("never replaces a folder that no task made, and replaces such a file only with --force", async (t) => {
+test("a task never overwrites a folder that it didn't create, and overwrites such a file only with --force", async (t) => {
   const { cwd, run, ok } = prepare(t);
   mkdirSync(join(cwd, "made/tree"), { recursive: true });
   writeFileSync(join(cwd, "made/tree/mine"), "mine");
   writeFileSync(join(cwd, "made/loud"), "mine");
   assert.match(
     (await run("shout")).stderr,
-    /NR-TASK-FOREIGN: \S+made\/loud already exists, but task shout didn't make it/,
+    /NR-TASK-FOREIGN: \S+made\/loud already exists, but task shout didn't create it/,
   );
   assert.equal(readFileSync(join(cwd, "made/loud"), "utf8"), "mine");
   await ok("shout", "--force");
@@ -147,7 +147,7 @@ test("never replaces a folder that no task made, and replaces such a file only w
 test("runs tasks after their dependencies, and replaces an output folder by switching its link", async (t) => {
   const { cwd, ok } = prepare(t);
   const dry = await ok("tree", "--dry-run");
-  assert.match(dry, /^shout would run: .*\n(.*\n)*tree would run: shout makes its inputs first$/m);
+  assert.match(dry, /^shout would run: .*\n(.*\n)*tree would run: shout has to produce its inputs first$/m);
   assert.ok(!existsSync(join(cwd, "made")), "a dry run creates nothing");
   await ok("tree");
   assert.equal(readFileSync(join(cwd, "ran"), "utf8"), "ran\ntree\n");
@@ -220,7 +220,7 @@ test("runs a task only once when two processes start it at the same time", async
 });
 
 const sleepers = (cwd: string) => {
-  // Asks the system for all processes whose working directory is the test's.
+  // Lists all processes that are running in the test's working directory.
   const pids = execFileSync(
     "sh",
     ["-c", `ls -l /proc/[0-9]*/cwd 2>/dev/null | grep -F '${cwd}' | sed 's,.*/proc/\\([0-9]*\\)/.*,\\1,'`],
@@ -229,7 +229,7 @@ const sleepers = (cwd: string) => {
   return pids.split("\n").filter((pid) => pid !== "");
 };
 
-/** Killed processes may take a moment to exit. One that wasn't killed would sleep for longer than this waits. */
+/** Waits for killed processes to exit. A process that wasn't killed would outlast this wait. */
 const nothingSleeps = (cwd: string) => until("the end of all commands", () => sleepers(cwd).length === 0, 15_000);
 
 for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
@@ -260,7 +260,7 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGKILL"] as const) {
   });
 }
 
-test("removes what a killed process left, even if the outputs are up to date", async (t) => {
+test("removes a killed task's temporary files, even if its outputs are up to date", async (t) => {
   const { cwd, ok } = prepare(t);
   await ok("shout");
   const before = contents(cwd, "made");
@@ -281,7 +281,7 @@ test("a killed task never leaves a mix of old and new files, and recovers on the
     try {
       return readFileSync(join(cwd, path), "utf8");
     } catch {
-      // It is missing or a broken link; the assertion below shows which.
+      // The output is missing or is a broken link; the assertion below shows which.
       return null;
     }
   };

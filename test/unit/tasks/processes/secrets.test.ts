@@ -88,7 +88,7 @@ test("passes a secret to its task without showing or recording it", async (t) =>
   }
   for (const how of [[], ["--json"]]) await tell(["plan", "secretive.scenario.ts", ...how]);
 
-  // Fails after the first task, with every reporter.
+  // This run uses every reporter and fails after the first task.
   const broken = await tell(
     [
       "secretive.scenario.ts",

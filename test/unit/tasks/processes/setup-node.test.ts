@@ -24,18 +24,18 @@ async function prepare(t: TestContext, program: string) {
   return { cwd, tar, sha256, url: `url=${server.url}/good`, run };
 }
 
-test("downloads a release, checks its checksum, and says how to use it", async (t) => {
+test("setup-node downloads a release, verifies its checksum, and says how to use it", async (t) => {
   const { cwd, sha256, url, run } = await prepare(t, "logos-blockchain-node");
   const wrong = await run(url, `sha256=${"0".repeat(64)}`);
   assert.match(wrong.stderr, /NR-HOST-CHECKSUM/);
   assert.equal(existsSync(join(cwd, "node")), false);
   const { code, stdout, stderr } = await run(url, `sha256=${sha256}`);
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /to run scenarios on it: LOGOS_BLOCKCHAIN_NODE_BIN=.*\/node\/logos-blockchain-node/);
+  assert.match(stdout, /to run scenarios on this node, set LOGOS_BLOCKCHAIN_NODE_BIN=.*\/node\/logos-blockchain-node/);
   assert.equal(execFileSync(join(cwd, "node/logos-blockchain-node"), { encoding: "utf8" }), "a real node\n");
 });
 
-test("refuses a local archive that doesn't contain the node", async (t) => {
+test("setup-node refuses a local archive that doesn't contain the node binary", async (t) => {
   const { cwd, tar, run } = await prepare(t, "another-program");
   const { code, stderr } = await run(`archive=${tar}`);
   assert.equal(code, 3, stderr);

@@ -26,7 +26,7 @@ test("quotes words so that sh and our own parser read them back unchanged", () =
   );
 });
 
-test("refuses shell syntax if there is no shell", () => {
+test("refuses commands with shell syntax if no shell is installed", () => {
   for (const line of ["a | b", "a > b", "$HOME", "a; b", "ls *", "A=1 b", "a 'b", "a && b", 'a "b"', "", "a `b`"]) {
     assert.throws(
       () => commandWords(line),
@@ -104,7 +104,7 @@ test("an abort kills commands and all their child processes", async (t) => {
       try {
         return /^\d+$/.test(pid) && readFileSync(`/proc/${pid}/environ`, "latin1").includes(`MARK=${folder}`);
       } catch {
-        // It has ended or belongs to another user.
+        // The process has exited or belongs to another user.
         return false;
       }
     });

@@ -86,7 +86,7 @@ test("a guardian signals only processes that it started", async () => {
   assert.equal(await guardian.signal(process.pid, "SIGKILL"), false);
 });
 
-test("a node that can't be started gives a coded error with the reason", async () => {
+test("reports a coded error with the reason when a node can't be started", async () => {
   const cases = [
     {
       change: { command: "/no/such/program" },
@@ -131,7 +131,7 @@ async function hurriedGuardian(t: TestContext, name: string) {
     logFile: join(folder, `${name}.log`),
     cwd: folder,
   });
-  // The test has already failed with the real reason.
+  // Ignore this error: the test has already reported the underlying failure.
   t.after(() => own.stop().catch(() => undefined));
   const hurry = (value: boolean) => {
     hurried = value;
@@ -204,7 +204,7 @@ test("truncates a log that grows too long, reports that once, and keeps the last
   assert.equal(cuts, 1);
 });
 
-test("a guardian that can't start gives a coded error", async () => {
+test("reports a coded error when the guardian can't start", async () => {
   await assert.rejects(
     startGuardian({
       runId: `${runId}-broken`,

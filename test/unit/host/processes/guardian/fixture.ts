@@ -35,7 +35,7 @@ if (command === "guardian") {
   const start = (name: string) =>
     guardian.spawn({
       name,
-      // One child stays in the node's session, one leaves it.
+      // One child process stays in the node's session, and the other starts its own.
       command: "/bin/sh",
       args: ["-c", "sleep 600 & setsid sleep 600 & sleep 600"],
       cwd: folder,

@@ -81,7 +81,7 @@ test("clean removes the leftovers when a guardian and its deputy are killed toge
 
       const sweep = await cleanRun({ runId: runner.runId, clock: systemClock });
       assert.deepEqual(sweep.left, []);
-      // There may be more by now, since the nodes' shells are still starting their children.
+      // There may be more processes by now, since the nodes' shells are still starting their children.
       const removed = new Set(sweep.removed.map(({ pid }) => pid));
       for (const { pid } of leftover.processes) assert.ok(removed.has(pid));
       assert.equal(runOf(runner), undefined);
@@ -167,7 +167,7 @@ test("Ctrl-C to the runner's process group reaches neither guardian nor nodes", 
   const log = guardianLog(runner);
   assert.match(log, /runner gone/);
   assert.doesNotMatch(log, /SIGINT/);
-  // The guardian stopped all three after it noticed that the runner was gone.
+  // The guardian stopped all three nodes after it noticed that the runner was gone.
   assert.doesNotMatch(log.slice(0, log.indexOf("runner gone")), /ended/);
 });
 

@@ -15,7 +15,7 @@ import { newRunId } from "../../../../../lib/host/run-folder/run-folder.ts";
 export interface Lab {
   readonly folder: string;
   readonly fixture: string;
-  /** Every runner started in the folder. */
+  /** All runner processes that were started from this folder. */
   readonly runners: Runner[];
   /** Kills the runners that a failed test left, and deletes the folder. */
   dispose(): void;
@@ -41,7 +41,7 @@ export function openLab(): Lab {
   return { folder, fixture, runners, dispose };
 }
 
-/** A started runner and its folders. */
+/** A running fixture process and its folders. */
 export interface Runner {
   readonly runId: string;
   readonly folder: string;
@@ -82,7 +82,7 @@ export async function ended(runner: Runner): Promise<void> {
   if (runner.process.exitCode === null && runner.process.signalCode === null) await once(runner.process, "exit");
 }
 
-/** Waits until two checks in a row find nothing of the run: neither a process nor its file outside the run folder. */
+/** Waits until two checks in a row find neither the run's processes nor its file outside the run folder. */
 export async function nothingLeft(runner: Runner, timeoutMs = 30_000): Promise<void> {
   let empty = 0;
   await waitFor({

@@ -30,7 +30,7 @@ export async function serve(t: TestContext, folder: string, reportMs = 1_000): P
   };
 }
 
-/** The system's clock, but twenty times as fast. */
+/** A clock that runs twenty times as fast as the system clock. */
 export const hurriedClock: Clock = {
   now: () => systemClock.now() * 20,
   sleep: (ms, signal) => systemClock.sleep(ms / 20, signal),

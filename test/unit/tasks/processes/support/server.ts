@@ -20,7 +20,7 @@ type Plan = (request: IncomingMessage, response: ServerResponse, body: Buffer, c
 const etag = (body: Buffer) => `"${createHash("sha256").update(body).digest("hex").slice(0, 12)}"`;
 
 /**
- * Breaks a connection once the client has reported `bytes`, since a break loses what the client hasn't read yet. A
+ * Drops a connection only after the client has confirmed `bytes`, because unread data would otherwise be lost. A
  * client that doesn't report gets REPORT_MS to read.
  */
 function breakAt(bytes: number, request: IncomingMessage, response: ServerResponse): void {
@@ -29,7 +29,7 @@ function breakAt(bytes: number, request: IncomingMessage, response: ServerRespon
   setTimeout(breakNow, Number(reportMs));
 }
 
-/** Answers correctly, but breaks the connection after `most` bytes. */
+/** Responds correctly, but drops the connection after `most` bytes. */
 function send(request: IncomingMessage, response: ServerResponse, body: Buffer, most = Number.POSITIVE_INFINITY): void {
   const range = /^bytes=(\d+)-$/.exec(request.headers.range ?? "");
   const same = (request.headers["if-range"] ?? etag(body)) === etag(body);
@@ -47,9 +47,9 @@ function send(request: IncomingMessage, response: ServerResponse, body: Buffer, 
 
 const PLANS: Readonly<Record<string, Plan>> = {
   good: (request, response, body) => send(request, response, body),
-  /** Breaks the connection three times. */
+  /** Drops the connection three times. */
   cut: (request, response, body, count) => send(request, response, body, count < 3 ? body.length / 5 : undefined),
-  /** Breaks the connection once and can't resume. */
+  /** Drops the connection once and doesn't support resuming. */
   whole: (request, response, body, count) => {
     response.writeHead(200, { "content-length": body.length });
     if (count > 0) return void response.end(body);
@@ -72,7 +72,7 @@ const PLANS: Readonly<Record<string, Plan>> = {
     response.writeHead(200, { "content-length": body.length, etag: etag(body) });
     response.write(body.subarray(0, body.length / 2));
   },
-  /** Sends no length, so only the last chunk shows that the file is complete. */
+  /** Sends no Content-Length, so only the last chunk shows that the file is complete. */
   chunked: (request, response, body, count) => {
     response.writeHead(200);
     response.write(body.subarray(0, body.length / 2));
