@@ -62,10 +62,9 @@ export class Reader {
     return Array.from({ length: count }, item);
   }
 
-  /** Checks that all bytes were read. @throws CodedError NR-CHAIN-DECODE if some are left */
-  end(): void {
-    const left = this.#bytes.length - this.#at;
-    if (left > 0) throw this.malformed(`${left} bytes follow the end`);
+  /** The number of bytes that haven't been read yet. */
+  get left(): number {
+    return this.#bytes.length - this.#at;
   }
 
   /** Returns an error at the current position, for problems that the caller finds. */
@@ -77,18 +76,17 @@ export class Reader {
 
   #take(length: number): number {
     const at = this.#at;
-    if (at + length > this.#bytes.length) {
-      throw this.malformed(`${length} bytes needed, ${this.#bytes.length - at} left`);
-    }
+    if (length > this.left) throw this.malformed(`${length} bytes needed, ${this.left} left`);
     this.#at = at + length;
     return at;
   }
 }
 
-function decode<T>(bytes: Uint8Array, what: string, read: (input: Reader) => T): T {
+/** Decodes a value with `read`, which must consume all of the bytes. */
+export function decode<T>(bytes: Uint8Array, what: string, read: (input: Reader) => T): T {
   const input = new Reader(bytes, what);
   const value = read(input);
-  input.end();
+  if (input.left > 0) throw input.malformed(`${input.left} bytes follow the end`);
   return value;
 }
 

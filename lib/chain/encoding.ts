@@ -1,5 +1,5 @@
 import { CodedError } from "../core/errors.ts";
-import type { Commitments, Header, Hex32, LedgerTx, MantleTx, Op, SignedTx } from "./types.ts";
+import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, SignedTx } from "./types.ts";
 
 /**
  * The binary formats that hashes cover. All are little-endian and the same as the real node's (docs/chain.md).
@@ -138,7 +138,13 @@ export function writeOpPayload(out: Writer, op: Op): Writer {
   return out.id(op.parent).id(op.signer);
 }
 
-export function writeLedgerTx(out: Writer, ledger: LedgerTx, width: CountWidth = "u8"): Writer {
+/** The notes that a transaction spends and creates. In the JSON of real nodes, values are numbers. */
+export interface Transfer {
+  readonly inputs: readonly NoteId[];
+  readonly outputs: readonly { readonly value: bigint | number; readonly pk: NotePublicKey }[];
+}
+
+export function writeLedgerTx(out: Writer, ledger: Transfer, width: CountWidth = "u8"): Writer {
   writeCount(out, ledger.inputs.length, "inputs", width);
   for (const input of ledger.inputs) out.id(input);
   writeCount(out, ledger.outputs.length, "outputs", width);

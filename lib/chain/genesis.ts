@@ -8,7 +8,7 @@ import { genesisHashes, headerId, noteId, notePk } from "./suite.ts";
 import {
   type ChannelInscribe,
   type Genesis,
-  type Header,
+  type HeaderId,
   type Hex32,
   type LeaderNote,
   type Note,
@@ -90,7 +90,7 @@ export function genesisOf(tx: SignedTx, leaderKeys: readonly Hex32[], nameOf = (
     const { value, pk } = outputs[index] as Note;
     return { note: noteId(hashes.ledger, index, value, pk), value, key };
   });
-  const genesis: Genesis = { id: headerId(genesisHeader(hashes.tx)), tx, leaders };
+  const genesis: Genesis = { id: genesisId(hashes.tx), tx, leaders };
   ledgerHashes.set(genesis, hashes.ledger);
   return genesis;
 }
@@ -113,16 +113,10 @@ function malformed(what: string, hint = "Use the unchanged genesis from the run 
   return new CodedError("NR-CHAIN-GENESIS", `the genesis is invalid: ${what}`, { hint });
 }
 
-/**
- * Returns the header of block zero. Its block root is the genesis transaction's hash, and all other fields are zero.
- */
-function genesisHeader(tx: Hex32): Header {
-  return {
-    parent: ZERO_ID,
-    slot: 0,
-    blockRoot: tx,
-    leadership: { proof: new Uint8Array(128), entropy: ZERO_ID, leaderKey: ZERO_ID, voucher: ZERO_ID },
-  };
+/** Returns the id of block zero. Its block root is the genesis transaction's hash, and all other fields are zero. */
+export function genesisId(tx: Hex32): HeaderId {
+  const leadership = { proof: new Uint8Array(128), entropy: ZERO_ID, leaderKey: ZERO_ID, voucher: ZERO_ID };
+  return headerId({ parent: ZERO_ID, slot: 0, blockRoot: tx, leadership });
 }
 
 interface GenesisNote {

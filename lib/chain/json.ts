@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
 import { OPCODE } from "./encoding.ts";
+import { check } from "./http/codec.ts";
 import { MAX_BLOCK_TXS } from "./ledger.ts";
 import { headerId } from "./suite.ts";
 import type { BlobId, Block, Op, OpProof, SignedTx } from "./types.ts";
@@ -189,13 +190,8 @@ export const blockSchema = v.pipe(
 
 /** Parses a JSON value with a schema. @throws CodedError NR-CHAIN-JSON with the path of the first problem */
 export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
-  const result = v.safeParse(schema, json, { abortEarly: true });
-  if (result.success) return result.output;
-  const [issue] = result.issues;
-  const path = v.getDotPath(issue);
-  throw new CodedError("NR-CHAIN-JSON", `${what}: ${path === null ? "" : `${path}: `}${issue.message}`, {
-    hint: "docs/chain.md describes the format.",
-  });
+  const hint = "See docs/chain.md for the format.";
+  return check(schema, json, (problem) => new CodedError("NR-CHAIN-JSON", `${what}: ${problem}`, { hint }));
 }
 
 /** Converts bytes to a JSON array. Uses a loop, because the iterator of a typed array takes ten times as long. */

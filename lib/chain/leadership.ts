@@ -1,5 +1,5 @@
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
-import { type Signer, verifySignature } from "./keys.ts";
+import { verifySignature } from "./keys.ts";
 import { drawTicket, lotteryInput, lotteryNonce, ticketOf, wins } from "./lottery.ts";
 import { blockRoot, digestToField, headerId, txHash } from "./suite.ts";
 import {
@@ -18,18 +18,15 @@ import {
 } from "./types.ts";
 import { VRF_PROOF_BYTES, type VrfKey, vrfKey, vrfProve, vrfVerify } from "./vrf.ts";
 
-/** A node's keys for proposing blocks: its VRF key and its header signer. Both come from one Ed25519 secret. */
-export interface Leader {
-  readonly key: Hex32;
-  readonly vrf: VrfKey;
-  readonly signer: Signer;
+/** A node's key for proposing blocks. The same key draws lottery tickets and signs headers. */
+export type Leader = VrfKey;
+
+/** Derives a leader's key from a 32-byte secret seed. */
+export function leaderOf(secret: Uint8Array): Leader {
+  return vrfKey(secret);
 }
 
-/** Derives a leader's keys from a 32-byte secret seed. */
-export function leaderOf(secret: Uint8Array): Leader {
-  const vrf = vrfKey(secret);
-  return { key: vrf.key, vrf, signer: vrf };
-}
+type LotteryParams = Pick<ConsensusParams, "f">;
 
 /** The possible leaders of a chain, from its genesis. */
 export interface Electorate {
@@ -48,22 +45,17 @@ export function electorateOf(genesis: Genesis): Electorate {
 }
 
 /** Returns true if `leader` has a leader note and wins the lottery of `slot`. */
-export function leads(
-  leader: Leader,
-  electorate: Electorate,
-  params: Pick<ConsensusParams, "f">,
-  slot: number,
-): boolean {
+export function leads(leader: Leader, electorate: Electorate, params: LotteryParams, slot: number): boolean {
   const note = electorate.byKey.get(leader.key);
   if (!note) return false;
-  return wins(drawTicket(leader.vrf, electorate.nonce, slot), params.f, note.value, electorate.total);
+  return wins(drawTicket(leader, electorate.nonce, slot), params.f, note.value, electorate.total);
 }
 
 /** Returns the proof that `leader` won `slot`. If it lost the slot, every node will refuse the proof. */
 export function proveLeadership(leader: Leader, electorate: Electorate, slot: number): ProofOfLeadership {
-  const { proof, output } = vrfProve(leader.vrf, lotteryInput(electorate.nonce, slot));
+  const { proof, output } = vrfProve(leader, lotteryInput(electorate.nonce, slot));
   return {
-    proof: concatBytes(leader.vrf.keyBytes, proof, new Uint8Array(128 - 32 - VRF_PROOF_BYTES)),
+    proof: concatBytes(leader.keyBytes, proof, new Uint8Array(128 - 32 - VRF_PROOF_BYTES)),
     entropy: digestToField(output),
     leaderKey: leader.key,
     voucher: ZERO_ID,
@@ -85,11 +77,11 @@ export function sealBlock(
     leadership: proveLeadership(leader, electorate, slot),
   };
   const id = headerId(header);
-  return { id, header, signature: leader.signer.sign(hexToBytes(id)), txs };
+  return { id, header, signature: leader.sign(hexToBytes(id)), txs };
 }
 
 /** Checks that the header's leader holds a note and won the slot, with one VRF verification. */
-function verifyLeadership(header: Header, electorate: Electorate, params: Pick<ConsensusParams, "f">): Check {
+function verifyLeadership(header: Header, electorate: Electorate, params: LotteryParams): Check {
   const { proof, entropy, leaderKey, voucher } = header.leadership;
   if (proof.length !== 128) return invalid(`proof of leadership has ${proof.length} bytes, not 128`);
   const note = electorate.byKey.get(leaderKey);
@@ -111,7 +103,7 @@ function verifyLeadership(header: Header, electorate: Electorate, params: Pick<C
  * Checks everything about a block that doesn't depend on the chain before it: id, slot, block root, signature and
  * leadership. The cheap checks come first. The ledger checks the transactions.
  */
-export function verifyBlock(block: Block, electorate: Electorate, params: Pick<ConsensusParams, "f">): Check {
+export function verifyBlock(block: Block, electorate: Electorate, params: LotteryParams): Check {
   const { header } = block;
   if (!Number.isSafeInteger(header.slot) || header.slot < 1) return invalid(`slot ${header.slot} can't have a block`);
   if (headerId(header) !== block.id) return invalid("block id is not the hash of the header");

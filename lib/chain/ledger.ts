@@ -99,7 +99,8 @@ export function applyTx(state: LedgerState, signed: SignedTx): Applied {
   };
 }
 
-function moveNotes(notes: LedgerState["notes"], ledger: LedgerTx): LedgerState["notes"] {
+/** Removes the notes that a transaction spends, and adds those that it creates. */
+export function moveNotes(notes: LedgerState["notes"], ledger: LedgerTx): LedgerState["notes"] {
   if (ledger.inputs.length === 0 && ledger.outputs.length === 0) return notes;
   return notes.withMutations((draft) => {
     for (const input of ledger.inputs) draft.delete(input);

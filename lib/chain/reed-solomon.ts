@@ -16,21 +16,16 @@ export const MAX_COLUMNS = 256;
 /** x^8 + x^4 + x^3 + x^2 + 1, for which 2 generates the field's multiplicative group. */
 const POLYNOMIAL = 0x11d;
 
-interface Tables {
-  /** Products of all pairs: `products[a << 8 | b]`. */
-  readonly products: Uint8Array;
-  readonly inverses: Uint8Array;
-}
-
-let tables: Tables | undefined;
+let tables: ReturnType<typeof makeTables> | undefined;
 
 /** Builds the tables on first use, because most processes never encode a blob. */
-function field(): Tables {
+function field() {
   tables ??= makeTables();
   return tables;
 }
 
-function makeTables(): Tables {
+/** Computes the inverse of each element, and the product of each pair as `products[a << 8 | b]`. */
+function makeTables() {
   const exp = new Uint8Array(510);
   const log = new Uint8Array(256);
   for (let power = 0, element = 1; power < 255; power++) {

@@ -3,8 +3,6 @@ import * as v from "valibot";
 /** Converts a value to and from its JSON. */
 export interface Codec<T> {
   readonly schema: v.GenericSchema<unknown, T>;
-  /** Decodes `json`. @throws Error with the path and the problem if it doesn't have this shape */
-  decode(json: unknown): T;
   encode(value: T): unknown;
   /** An optional fast path that serialises the value directly to JSON text or its UTF-8 bytes. */
   write?(value: T): string | Uint8Array;
@@ -12,7 +10,7 @@ export interface Codec<T> {
 
 /** Returns a codec for a value that `schema` validates and converts, with `encode` for the other direction. */
 export function codec<T>(schema: v.GenericSchema<unknown, T>, encode: (value: T) => unknown): Codec<T> {
-  return { schema, decode: (json) => check(schema, json), encode };
+  return { schema, encode };
 }
 
 /** Returns a codec for a value that is the same in memory and in JSON. */
@@ -46,11 +44,11 @@ export function renamed<T extends object>(
   });
 }
 
-/** Returns the decoded value. Throws an error with the dotted path of the first problem. */
-export function check<T>(schema: v.GenericSchema<unknown, T>, json: unknown): T {
+/** Returns the decoded value. Otherwise throws the error that `errorOf` creates for the first problem and its path. */
+export function check<T>(schema: v.GenericSchema<unknown, T>, json: unknown, errorOf: (problem: string) => Error): T {
   const result = v.safeParse(schema, json, { abortEarly: true });
   if (result.success) return result.output;
   const [issue] = result.issues;
   const path = v.getDotPath(issue);
-  throw new TypeError(path === null ? issue.message : `${path}: ${issue.message}`);
+  throw errorOf(path === null ? issue.message : `${path}: ${issue.message}`);
 }

@@ -78,7 +78,7 @@ export const commitmentsRequestCodec: Codec<{ readonly blob: BlobId }> = codec(
   ({ blob }) => ({ blob_id: blobIdToJson(blob), session: 0 }),
 );
 
-export const shareRequestCodec = renamed<{ readonly blob: BlobId; readonly index: number }>({
+export const shareRequestCodec = renamed({
   blob: ["blob_id", blobIdCodec],
   index: ["share_idx", indexCodec],
 });

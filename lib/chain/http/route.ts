@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { errorText } from "../../core/errors.ts";
 import { type Codec, check } from "./codec.ts";
 import { refuse } from "./refusal.ts";
 
@@ -87,10 +88,17 @@ export function readRequest<Q, A>(
   if (shape.in === "url") {
     const strings = { ...Object.fromEntries(new URLSearchParams(query)), ...parameters };
     const refusal = Object.keys(parameters).length > 0 ? "badPath" : "badQuery";
-    return orRefuse(refusal, () => check(shape.schema, strings));
+    return check(shape.schema, strings, (problem) => refuse(refusal, problem));
   }
-  const json = orRefuse("badJson", () => JSON.parse(body) as unknown);
-  return orRefuse("badBody", () => shape.codec.decode(json));
+  return check(shape.codec.schema, parseBody(body), (problem) => refuse("badBody", problem));
+}
+
+function parseBody(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch (error) {
+    throw refuse("badJson", errorText(error));
+  }
 }
 
 /** Returns the parameters of `path` if it matches the pattern, else null. */
@@ -123,14 +131,6 @@ export function writeAnswer<Q, A>(route: Route<Q, A>, answer: A): string | Lines
 export function readAnswer<Q, A>(route: Route<Q, A>, text: string): A {
   const shape = route.answer;
   if (shape.type === "text") return text as A;
-  if (shape.type === "json") return shape.codec.decode(JSON.parse(text));
+  if (shape.type === "json") return check(shape.codec.schema, JSON.parse(text), TypeError);
   throw new TypeError(`${route.path} streams its response`);
-}
-
-function orRefuse<T>(row: "badJson" | "badQuery" | "badPath" | "badBody", read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw refuse(row, error instanceof Error ? error.message : String(error));
-  }
 }

@@ -1,13 +1,14 @@
 import * as v from "valibot";
 import { encodeTx } from "../encoded-tx.ts";
 import { blockSchema, blockToJson, hex32Schema, signedTxSchema, signedTxToJson, u64Schema } from "../json.ts";
-import type { Block, ChainInfo, HeaderId, NotePublicKey, Share, SignedTx, TxHash, TxStatus } from "../types.ts";
+import type { Block, ChainInfo, HeaderId, Hex32, NotePublicKey, Share, SignedTx, TxStatus } from "../types.ts";
 import { type Codec, codec, nullable, plain, renamed } from "./codec.ts";
 import {
   blobIdCodec,
   commitmentsCodec,
   commitmentsRequestCodec,
   disperseCodec,
+  type SharesRequest,
   shareCodec,
   shareRequestCodec,
   sharesRequestCodec,
@@ -24,7 +25,7 @@ import {
 } from "./route.ts";
 
 /**
- * The node's HTTP API, generation A: every route that the embedded node serves and our client calls, with the real
+ * The node's HTTP API: every route that the embedded node serves and our client calls, with the real
  * node's paths and JSON. Only the embedded node has `/metrics`, `/test/branches` and `/test/links`.
  */
 
@@ -57,8 +58,7 @@ const counter = plain(count);
 const block: Codec<Block> = codec(blockSchema, blockToJson);
 const headerId: Codec<HeaderId> = plain(hex32Schema);
 const signedTx: Codec<SignedTx> = { ...codec(signedTxSchema, signedTxToJson), write: encodeTx };
-const hashes: Codec<readonly TxHash[]> = plain(v.array(hex32Schema));
-const headerIds: Codec<readonly HeaderId[]> = plain(v.array(hex32Schema));
+const ids: Codec<readonly Hex32[]> = plain(v.array(hex32Schema));
 
 const chainInfo: Codec<ChainInfo> = plain(
   v.object({
@@ -70,15 +70,7 @@ const chainInfo: Codec<ChainInfo> = plain(
   }),
 );
 
-/** The response of `GET /network/info`. */
-export interface NetworkCounts {
-  readonly listenAddresses: readonly string[];
-  readonly peers: number;
-  readonly connections: number;
-  readonly pendingConnections: number;
-}
-
-const networkInfo = renamed<NetworkCounts>({
+export const networkInfo = renamed({
   listenAddresses: ["listen_addresses", names],
   peers: ["n_peers", counter],
   connections: ["n_connections", counter],
@@ -86,7 +78,7 @@ const networkInfo = renamed<NetworkCounts>({
 });
 
 /** The response of `GET /mantle/metrics`. The time is in whole seconds since 1970; 0 before the first item. */
-const mempool = renamed<{ readonly pendingItems: number; readonly lastItemTimestamp: number }>({
+const mempool = renamed({
   pendingItems: ["pending_items", counter],
   lastItemTimestamp: ["last_item_timestamp", counter],
 });
@@ -150,7 +142,7 @@ const balanceQuery: RequestShape<{ pk: NotePublicKey; tip?: HeaderId | undefined
 
 export const ROUTES = {
   chainInfo: query("/cryptarchia/info", chainInfo),
-  headers: { ...query("/cryptarchia/headers", headerIds), request: headersQuery },
+  headers: { ...query("/cryptarchia/headers", ids), request: headersQuery },
   /** Sends a line for each block that becomes final. */
   libStream: {
     ...query("/cryptarchia/lib-stream", none),
@@ -166,7 +158,7 @@ export const ROUTES = {
   block: call("POST", "/storage/block", headerId, nullable(block)),
   submit: call("POST", "/mempool/add/tx", signedTx, none),
   mempool: query("/mantle/metrics", mempool),
-  txStatus: call("POST", "/mantle/status", hashes, statuses),
+  txStatus: call("POST", "/mantle/status", ids, statuses),
   disperse: { ...call("POST", "/disperse-data", disperseCodec, blobIdCodec), roles: EXECUTORS },
   addShare: call("POST", "/da/add-share", shareCodec, none),
   commitments: call("POST", "/da/get-commitments", commitmentsRequestCodec, nullable(commitmentsCodec)),
@@ -175,7 +167,7 @@ export const ROUTES = {
   samplingShares: {
     ...call("GET", "/da/sampling/shares", sharesRequestCodec, none),
     answer: { type: "lines", mediaType: NDJSON_TYPE, codec: shareCodec },
-  } as Route<ReturnType<typeof sharesRequestCodec.decode>, Lines<Share>>,
+  } as Route<SharesRequest, Lines<Share>>,
   balancerStats: query("/da/balancer-stats", balancerStats),
   monitorStats: query("/da/monitor-stats", monitorStats),
   blacklistedPeers: query("/da/blacklisted-peers", names),
@@ -187,7 +179,7 @@ export const ROUTES = {
     roles: VALIDATORS,
     request: balanceQuery,
     answer: { type: "json", mediaType: TEXT_TYPE, codec: balance },
-  } as Route<{ pk: NotePublicKey; tip?: HeaderId | undefined }, ReturnType<typeof balance.decode>>,
+  } as Route<{ pk: NotePublicKey; tip?: HeaderId | undefined }, v.InferOutput<typeof balance.schema>>,
   /** Returns Prometheus text. The media type contains the format's version. */
   metrics: {
     ...query("/metrics", name),
@@ -195,7 +187,7 @@ export const ROUTES = {
   } as Route<null, string>,
   membership: { ...call("POST", "/test/da/membership", counter, membership), port: "testing" },
   /** Returns the tips of all branches that the node knows and that can still grow. */
-  branches: { ...query("/test/branches", headerIds), port: "testing" },
+  branches: { ...query("/test/branches", ids), port: "testing" },
   links: { ...query("/test/links", links), port: "testing" },
   /** Replaces all link conditions. They persist across restarts. */
   setLinks: { ...call("POST", "/test/links", links, none), port: "testing" },

@@ -1,11 +1,12 @@
 import {
+  decode,
   decodeBlock,
   decodeShare,
   decodeSignedTx,
   encodeBlock,
   encodeShare,
   encodeSignedTx,
-  Reader,
+  type Reader,
 } from "../../chain/binary.ts";
 import { Writer } from "../../chain/encoding.ts";
 import type { Message } from "../machine/types.ts";
@@ -82,11 +83,9 @@ export function readMessage({ type, body }: Frame): Message {
       return { type: "tx", tx: decodeSignedTx(body) };
     case TYPE.share:
       return { type: "share", share: decodeShare(body) };
+    default:
+      return decode(body, "peer message", (input) => readFields(type, input));
   }
-  const input = new Reader(body, "peer message");
-  const message = readFields(type, input);
-  input.end();
-  return message;
 }
 
 function readFields(type: number, input: Reader): Message {

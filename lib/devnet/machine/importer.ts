@@ -64,7 +64,7 @@ export class Importer {
 
   /** True if descendants of a held block have arrived: the chain has moved past what this node can build on. */
   get isBehind(): boolean {
-    for (const [id] of this.#held.entries()) if (this.#orphans.depthAbove(id) > 0) return true;
+    for (const id of this.#held.keys()) if (this.#orphans.depthAbove(id) > 0) return true;
     return false;
   }
 

@@ -230,7 +230,7 @@ function sameProofs(a: SignedTx, b: SignedTx): boolean {
   if (!equalBytes(a.ledgerProof, b.ledgerProof) || a.opProofs.length !== b.opProofs.length) return false;
   return a.opProofs.every((proof, i) => {
     const other = b.opProofs[i];
-    if (proof.type === "none" || other?.type === "none" || !other) return proof.type === other?.type;
+    if (proof.type === "none" || other?.type !== "ed25519") return proof.type === other?.type;
     return equalBytes(proof.signature, other.signature);
   });
 }

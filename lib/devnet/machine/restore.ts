@@ -1,6 +1,6 @@
 import type { Block, HeaderId } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { BlockTree } from "./block-tree.ts";
+import type { BlockTree, TreeNode } from "./block-tree.ts";
 import type { Snapshot } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
@@ -12,16 +12,13 @@ import type { Verifier } from "./verifier.ts";
 export function restoreTree(tree: BlockTree, verifier: Verifier, snapshot: Snapshot): void {
   const blocks = new Map(snapshot.blocks.map((block) => [block.id, block]));
   const final = pathTo(snapshot.lib, tree.lib.id, blocks);
+  let { lib } = tree;
   for (const block of final) {
-    add(tree, verifier, block);
+    lib = add(tree, verifier, block);
     blocks.delete(block.id);
   }
-  const lib = final.at(-1);
-  if (lib) {
-    const node = tree.get(lib.id);
-    if (node) tree.moveTo(node);
-    tree.finalise(final.length);
-  }
+  tree.moveTo(lib);
+  tree.finalise(lib.height);
   for (const block of blocks.values()) {
     if (tree.isLive(block.header.parent)) add(tree, verifier, block);
     else tree.store(block);
@@ -39,19 +36,19 @@ function pathTo(target: HeaderId | null, root: HeaderId, blocks: ReadonlyMap<Hea
   const path: Block[] = [];
   for (let id = target ?? root; id !== root; ) {
     const block = blocks.get(id);
-    if (!block) throw damaged(`block ${id} is missing on the way to the last final block`);
+    if (!block) throw damaged(`block ${id} is missing from the finalised chain`);
     path.push(block);
     id = block.header.parent;
   }
   return path.reverse();
 }
 
-function add(tree: BlockTree, verifier: Verifier, block: Block): void {
+function add(tree: BlockTree, verifier: Verifier, block: Block): TreeNode {
   const parent = tree.get(block.header.parent);
   if (!parent) throw damaged(`the parent of block ${block.id} is missing`);
   const state = verifier.apply(tree.stateOf(parent), block);
-  if ("reason" in state) throw damaged(`block ${block.id} does not apply: ${state.reason}`);
-  tree.add(block, state);
+  if ("reason" in state) throw damaged(`block ${block.id} can't be applied to the ledger: ${state.reason}`);
+  return tree.add(block, state);
 }
 
 function damaged(what: string): CodedError {

@@ -1,4 +1,4 @@
-import { applyTx, outputNotes } from "../../chain/ledger.ts";
+import { applyTx, moveNotes } from "../../chain/ledger.ts";
 import { ledgerHash } from "../../chain/suite.ts";
 import type { SignedTx } from "../../chain/types.ts";
 import { verifyTx } from "../../chain/verify-tx.ts";
@@ -32,14 +32,11 @@ export const DOUBLE_SPENDING: LedgerRules = {
     const applied = applyTx(state, signed);
     const { inputs } = signed.tx.ledger;
     if (applied.ok || applied.permanent || !inputs.some((input) => taken.has(input))) return applied;
-    const notes = state.notes.withMutations((draft) => {
-      for (const input of inputs) draft.delete(input);
-      for (const { id, note } of outputNotes(signed.tx.ledger)) draft.set(id, note);
-    });
-    return { ok: true, state: { ...state, notes } };
+    return { ok: true, state: { ...state, notes: moveNotes(state.notes, signed.tx.ledger) } };
   },
   ruledOut: (takes, lib) => {
     const gone = LEDGER_RULES.ruledOut(takes, lib);
+    // Only channel positions, which contain a slash, stay exclusive. Notes can be spent again.
     return gone?.includes("/") ? gone : undefined;
   },
 };

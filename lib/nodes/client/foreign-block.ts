@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { OPCODE } from "../../chain/encoding.ts";
 import { plain } from "../../chain/http/codec.ts";
-import type { Route } from "../../chain/http/route.ts";
+import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
 import { ROUTES } from "../../chain/http/routes.ts";
 import { blockSchemaOf, opSchema, signedTxSchema } from "../../chain/json.ts";
 import type { HeaderId } from "../../chain/types.ts";
@@ -41,5 +41,5 @@ const blockSchema = v.pipe(
 /** Reads blocks from nodes that this run didn't start. They may support more operations than the embedded node. */
 export const FOREIGN_BLOCK: Route<HeaderId, BlockOutline | null> = {
   ...ROUTES.block,
-  answer: { type: "json", mediaType: "application/json", codec: plain(v.nullable(blockSchema)) },
+  answer: { type: "json", mediaType: JSON_TYPE, codec: plain(v.nullable(blockSchema)) },
 };

@@ -36,7 +36,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     },
 
     async networkInfo(options) {
-      const { id, ...info } = await caller.call(LOGOS_ROUTES.networkInfo, {}, options);
+      const { peer_id: id, ...info } = await caller.call(LOGOS_ROUTES.networkInfo, {}, options);
       if (peer === undefined || id === peer) return info;
       throw new CodedError("NR-NODE-ANSWER", `a different node, with peer id ${id}, is using the address of ${node}`, {
         hint: "Stop the other node, or rerun the scenario to get different ports.",

@@ -1,3 +1,4 @@
+import { counted } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
@@ -67,8 +68,4 @@ function workloadObjections({ workloads }: Plan): Objection[] {
   return workloads
     .filter(({ kind }) => kind === "data-availability")
     .map(({ name }) => unsupported(`workloads.${name}`, "logos nodes don't store blobs", hint));
-}
-
-function counted(count: number, noun: string): string {
-  return `${count} ${noun}${count === 1 ? "" : "s"}`;
 }

@@ -1,8 +1,8 @@
 import * as v from "valibot";
+import { networkInfo } from "../../chain/http/routes.ts";
 import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import type { ChainInfo } from "../../chain/types.ts";
 import type { BlockOutline } from "../../model/feed.ts";
-import type { NetworkInfo } from "../../model/node-client.ts";
 import { get, post } from "../real/client.ts";
 import { type InscribeOp, inscriptionId, type LogosOp } from "./transaction.ts";
 
@@ -29,22 +29,7 @@ const infoSchema: v.GenericSchema<unknown, ChainInfo> = v.union([
 ]);
 
 /** A node's connection counts, and its peer id. */
-const networkSchema: v.GenericSchema<unknown, NetworkInfo & { readonly id: string }> = v.pipe(
-  v.object({
-    peer_id: v.string(),
-    listen_addresses: v.array(v.string()),
-    n_peers: u64Schema,
-    n_connections: u64Schema,
-    n_pending_connections: u64Schema,
-  }),
-  v.transform((info) => ({
-    id: info.peer_id,
-    listenAddresses: info.listen_addresses,
-    peers: info.n_peers,
-    connections: info.n_connections,
-    pendingConnections: info.n_pending_connections,
-  })),
-);
+const networkSchema = v.intersect([v.object({ peer_id: v.string() }), networkInfo.schema]);
 
 /** Inscriptions are the only operations that nomos-run reads. */
 const inscribeSchema = v.object({

@@ -1,10 +1,8 @@
 import { getOrMake } from "../../core/get-or-make.ts";
-import { deriveBytes } from "../../core/random.ts";
-import { type KeyPair, numberOf } from "../real/keys.ts";
+import type { KeyPair } from "../real/keys.ts";
 import type { NetworkPlan } from "../real/network.ts";
-import { FIELD } from "../real/poseidon2.ts";
 import { MAX_NOTES, UNITS_PER_TOKEN } from "../real/restrictions.ts";
-import { zkKey } from "./keys.ts";
+import { derivedKey } from "./keys.ts";
 
 /** The value of each note that a node uses for inscription fees. The longest inscriptions cost over a million units. */
 export const FEE_NOTE_UNITS = 1_000 * UNITS_PER_TOKEN;
@@ -22,8 +20,6 @@ const cache = new WeakMap<NetworkPlan, readonly KeyPair[]>();
 /** Returns the keys of a plan's wallets. Every node holds all of them. */
 export function walletKeys(plan: NetworkPlan): readonly KeyPair[] {
   return getOrMake(cache, plan, ({ seed, wallets }) =>
-    Array.from({ length: wallets.count }, (_, index) =>
-      zkKey(numberOf(deriveBytes(seed, "logos", "wallet", index)) % FIELD),
-    ),
+    Array.from({ length: wallets.count }, (_, index) => derivedKey(seed, "wallet", index)),
   );
 }

@@ -1,10 +1,10 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { type KzgPoint, Point } from "../../chain/kzg-group.ts";
+import { fromLittleEndian } from "../../chain/scalars.ts";
 import type { BlobId, Share } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { BlobCode } from "../../model/node-kind.ts";
-import { numberOf } from "../real/keys.ts";
 import { CHUNK, ELEMENT } from "./shares.ts";
 
 /*
@@ -50,7 +50,7 @@ function dataOf(column: Uint8Array): Uint8Array {
 /** Returns the id of the blob whose first share has this column. */
 function blobIdOf(column: Uint8Array, unit: KzgPoint): BlobId {
   const commitments = Array.from({ length: column.length / ELEMENT }, (_, row) => {
-    const element = Point.Fn.create(numberOf(column.subarray(row * ELEMENT, (row + 1) * ELEMENT)));
+    const element = Point.Fn.create(fromLittleEndian(column.subarray(row * ELEMENT, (row + 1) * ELEMENT)));
     return encodePoint(unit.multiplyUnsafe(element));
   });
   return bytesToHex(blake2b256(concatBytes(...commitments)));

@@ -1,5 +1,5 @@
+import { genesisId } from "../../chain/genesis.ts";
 import { signerOf } from "../../chain/keys.ts";
-import { headerId } from "../../chain/suite.ts";
 import { type HeaderId, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { hexToBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
@@ -85,13 +85,7 @@ export function genesisOf(
     storage_gas_price: 0,
   };
   const hash = transactionHash(tx);
-  const leadership = { proof: new Uint8Array(128), entropy: ZERO_ID, leaderKey: ZERO_ID, voucher: ZERO_ID };
-  return {
-    id: headerId({ parent: ZERO_ID, slot: 0, blockRoot: hash, leadership }),
-    tx,
-    hash,
-    declarants: declarations.map(({ declarant }) => declarant),
-  };
+  return { id: genesisId(hash), tx, hash, declarants: declarations.map(({ declarant }) => declarant) };
 }
 
 /**

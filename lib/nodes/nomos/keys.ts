@@ -1,5 +1,6 @@
-import { concatBytes, hexToBytes } from "../../core/bytes.ts";
-import { elementOf, type KeyPair, numberOf, signingKey, zkKeyPair } from "../real/keys.ts";
+import { fromLittleEndian } from "../../chain/scalars.ts";
+import { concatBytes } from "../../core/bytes.ts";
+import { elementFromHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
 import { FIELD } from "../real/poseidon2.ts";
 
 const KDF = elementOf("NOMOS_KDF");
@@ -28,14 +29,14 @@ const DERIVED_FROM = 14;
 /** Derives all of a node's keys from its 32-byte secret identity, in the same way as the Rust framework. */
 export function nodeKeys(id: Uint8Array): NodeKeys {
   const derived = (role: string) =>
-    zkKey(numberOf(concatBytes(new TextEncoder().encode(role), id.subarray(0, DERIVED_FROM))));
+    zkKey(fromLittleEndian(concatBytes(new TextEncoder().encode(role), id.subarray(0, DERIVED_FROM))));
   const identity = signingKey(id);
   return {
     identity,
     leader: derived("ld"),
     daNote: derived("da"),
     blendNote: derived("bn"),
-    provider: zkKey(numberOf(hexToBytes(identity.public)) % FIELD),
+    provider: zkKey(elementFromHex(identity.public) % FIELD),
   };
 }
 

@@ -2,12 +2,12 @@ import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as v from "valibot";
+import { toLittleEndian } from "../../chain/scalars.ts";
 import type { TxHash } from "../../chain/types.ts";
-import { hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool } from "../../host/programs/ask-tool.ts";
-import { elementHex, type KeyPair, numberOf } from "../real/keys.ts";
+import { elementFromHex, type KeyPair } from "../real/keys.ts";
 
 /** A zero-knowledge proof that the signer knows the secret keys, in the node's JSON format. */
 export interface ZkSignature {
@@ -45,9 +45,9 @@ const proofSchema = v.object({
 export async function zkSign(circuits: string, tx: TxHash, keys: readonly KeyPair[]): Promise<ZkSignature> {
   const folder = await mkdtemp(join(tmpdir(), "nomos-run-proof-"));
   try {
-    const secrets = keys.map(({ secret }) => String(numberOf(hexToBytes(secret))));
+    const secrets = keys.map(({ secret }) => String(elementFromHex(secret)));
     const padding = Array.from({ length: KEYS - keys.length }, () => "0");
-    const input = { msg: String(numberOf(hexToBytes(tx))), secret_keys: [...secrets, ...padding] };
+    const input = { msg: String(elementFromHex(tx)), secret_keys: [...secrets, ...padding] };
     await writeFile(join(folder, "input.json"), JSON.stringify(input), { mode: 0o600 });
     await call(join(circuits, WITNESS), ["input.json", "witness"], folder);
     await call(join(circuits, PROVER), [join(circuits, PROVING_KEY), "witness", "proof.json", "public.json"], folder);
@@ -93,5 +93,5 @@ function point([x, y]: readonly [bigint, bigint, bigint]): number[] {
 
 /** Encodes a coordinate as 32 little-endian bytes. The highest bit is unused, so it can carry a flag. */
 function coordinate(x: bigint, highestBit: boolean): number[] {
-  return [...hexToBytes(elementHex(highestBit ? x + (1n << 255n) : x))];
+  return [...toLittleEndian(highestBit ? x + (1n << 255n) : x)];
 }

@@ -1,9 +1,10 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { Writer } from "../../chain/encoding.ts";
+import { fromLittleEndian, toLittleEndian } from "../../chain/scalars.ts";
 import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../chain/types.ts";
-import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
+import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
-import { elementHex, elementOf, numberOf } from "../real/keys.ts";
+import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
 import { absorb, FIELD, poseidon2 } from "../real/poseidon2.ts";
 import { encodeInscription, encodeLedgerTx, type Inscription, type JsonLedgerTx } from "../real/transaction.ts";
 
@@ -106,7 +107,7 @@ const CHUNK = 31;
 
 function hashBytes(domain: string, bytes: Uint8Array): bigint {
   const chunks = Array.from({ length: Math.ceil(bytes.length / CHUNK) }, (_, index) =>
-    numberOf(bytes.subarray(CHUNK * index, CHUNK * (index + 1))),
+    fromLittleEndian(bytes.subarray(CHUNK * index, CHUNK * (index + 1))),
   );
   return poseidon2([elementOf(domain), ...chunks]);
 }
@@ -119,7 +120,7 @@ export function transactionHash(tx: JsonMantleTx): TxHash {
  * Returns the message that a transaction's Ed25519 signatures sign: its hash in the node's in-memory (Montgomery) form.
  */
 export function signedBytes(tx: TxHash): Uint8Array {
-  return hexToBytes(elementHex((numberOf(hexToBytes(tx)) << 256n) % FIELD));
+  return toLittleEndian((elementFromHex(tx) << 256n) % FIELD);
 }
 
 const NOTE_ID = elementOf("NOMOS_NOTE_ID_V1");
@@ -128,7 +129,7 @@ const NOTE_ID = elementOf("NOMOS_NOTE_ID_V1");
 export function noteIds(ledger: JsonLedgerTx): readonly NoteId[] {
   const hash = hashBytes("NOMOS_LEDGER_TXHASH_V1", encodeLedgerTx(ledger));
   return ledger.outputs.map(({ value, pk }, index) =>
-    elementHex(absorb([NOTE_ID, hash, BigInt(index), BigInt(value), numberOf(hexToBytes(pk))])),
+    elementHex(absorb([NOTE_ID, hash, BigInt(index), BigInt(value), elementFromHex(pk)])),
   );
 }
 

@@ -1,4 +1,5 @@
 import { publicKeyOf } from "../../chain/keys.ts";
+import { fromLittleEndian, toLittleEndian } from "../../chain/scalars.ts";
 import type { Hex32 } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { permute } from "./poseidon2.ts";
@@ -11,19 +12,19 @@ export interface KeyPair {
   readonly public: Hex32;
 }
 
-/** Reads 32 bytes or fewer as a little-endian number. */
-export function numberOf(bytes: Uint8Array): bigint {
-  return BigInt(`0x${bytesToHex(bytes.toReversed())}`);
-}
-
 /** Converts a short string to a field element. */
 export function elementOf(text: string): bigint {
-  return numberOf(new TextEncoder().encode(text));
+  return fromLittleEndian(new TextEncoder().encode(text));
 }
 
 /** Writes a field element as 32 little-endian bytes. */
 export function elementHex(element: bigint): Hex32 {
-  return bytesToHex(hexToBytes(element.toString(16).padStart(64, "0")).toReversed());
+  return bytesToHex(toLittleEndian(element));
+}
+
+/** Reads a field element from little-endian hex. */
+export function elementFromHex(hex: Hex32): bigint {
+  return fromLittleEndian(hexToBytes(hex));
 }
 
 /** Derives a key pair from a secret field element. Each node generation uses a different `domain`. */

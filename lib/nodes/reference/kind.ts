@@ -1,7 +1,7 @@
 import { recoverBlob, verifyShare } from "../../chain/blob.ts";
 import { derivedWallets } from "../../chain/derived-wallets.ts";
 import { buildGenesis } from "../../chain/genesis.ts";
-import { signerOf } from "../../chain/keys.ts";
+import { publicKeyOf } from "../../chain/keys.ts";
 import { winProbability } from "../../chain/lottery.ts";
 import type { Genesis, Note } from "../../chain/types.ts";
 import { leaderSecret } from "../../chain/wallet.ts";
@@ -81,7 +81,7 @@ export const referenceKind: NodeKind = {
 };
 
 function leaderKey(seed: string, node: string): string {
-  return signerOf(leaderSecret(seed, node)).key;
+  return publicKeyOf(leaderSecret(seed, node));
 }
 
 function walletNotes(plan: Plan): Note[] {

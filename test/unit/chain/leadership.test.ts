@@ -33,7 +33,7 @@ function slotWhere(leader: typeof anna, won: boolean): number {
 /** Returns the block with another header, signed by the same leader. */
 function resigned(block: Block, header: Header, by = anna): Block {
   const id = headerId(header);
-  return { ...block, id, header, signature: by.signer.sign(hexToBytes(id)) };
+  return { ...block, id, header, signature: by.sign(hexToBytes(id)) };
 }
 
 test("accepts a block from the winner of a slot", () => {
@@ -69,7 +69,7 @@ test("refuses altered blocks, with the reason", () => {
   const cases: [string, Block][] = [
     ["block id is not the hash of the header", { ...block, header: { ...header, slot: slot + 1 } }],
     ["block root does not match the transactions", { ...block, txs: [tx] }],
-    ["header signature is not the leader's", { ...block, signature: carl.signer.sign(hexToBytes(block.id)) }],
+    ["header signature is not the leader's", { ...block, signature: carl.sign(hexToBytes(block.id)) }],
     ["slot 0 can't have a block", resigned(block, { ...header, slot: 0 })],
     [
       "proof of leadership is for another key",
@@ -96,10 +96,10 @@ test("refuses a block whose transactions don't match its header", () => {
 });
 
 test("an impostor without the leader's secret draws different tickets", () => {
-  const impostor = { ...carl.vrf, key: anna.key, keyBytes: anna.vrf.keyBytes };
+  const impostor = { ...carl, key: anna.key, keyBytes: anna.keyBytes };
   const nonce = electorate.nonce;
   for (let slot = 1; slot <= 20; slot++) {
-    assert.notEqual(drawTicket(impostor, nonce, slot), drawTicket(anna.vrf, nonce, slot));
+    assert.notEqual(drawTicket(impostor, nonce, slot), drawTicket(anna, nonce, slot));
   }
 });
 

@@ -143,7 +143,7 @@ test("refuses to spend another owner's notes and leader notes", () => {
   const [stake] = net.genesis.leaders;
   assert.ok(leader && stake);
   const pk = net.genesis.tx.tx.ledger.outputs[0]?.pk ?? "";
-  const theft = transfer({ signer: leader.signer, pk }, [stake.note], [{ value: stake.value, pk: anna.pk }]);
+  const theft = transfer({ signer: leader, pk }, [stake.note], [{ value: stake.value, pk: anna.pk }]);
   assert.deepEqual(verifyTx(theft), { ok: true });
   expectRefusal(applyTx(state, theft), /is a leader note/, true);
 });

@@ -1,4 +1,4 @@
-import { Reader } from "../../../chain/binary.ts";
+import { decode } from "../../../chain/binary.ts";
 import { Writer } from "../../../chain/encoding.ts";
 import type { HeaderId } from "../../../chain/types.ts";
 import type { Frame } from "./framing.ts";
@@ -30,14 +30,12 @@ export function writeGreeting(greeting: Greeting): Frame {
 /** @throws Error when the frame isn't a greeting in this protocol */
 export function readGreeting(frame: Frame): Greeting {
   if (frame.type !== FRAME.greeting) throw new TypeError(`expected a greeting, not frame type ${frame.type}`);
-  const reader = new Reader(frame.body, "greeting");
-  const protocol = reader.u8();
-  if (protocol !== PROTOCOL) throw reader.malformed(`protocol ${protocol} instead of ${PROTOCOL}`);
-  const genesis = reader.id();
-  const instance = reader.id();
-  const name = new TextDecoder("utf-8", { fatal: true }).decode(reader.bytes(reader.u8()));
-  reader.end();
-  return { name, genesis, instance };
+  return decode(frame.body, "greeting", (input) => {
+    const protocol = input.u8();
+    if (protocol !== PROTOCOL) throw input.malformed(`protocol ${protocol} instead of ${PROTOCOL}`);
+    const [genesis, instance, name] = [input.id(), input.id(), input.bytes(input.u8())];
+    return { name: new TextDecoder("utf-8", { fatal: true }).decode(name), genesis, instance };
+  });
 }
 
 /** Encodes a round-trip probe or its echo. `number` matches the echo to its probe. */
@@ -47,10 +45,7 @@ export function writeProbe(type: typeof FRAME.probe | typeof FRAME.echo, number:
 
 /** Returns the number of a probe. @throws CodedError NR-CHAIN-DECODE for a frame of another length */
 export function readProbe(frame: Frame): number {
-  const reader = new Reader(frame.body, "probe");
-  const number = reader.u32();
-  reader.end();
-  return number;
+  return decode(frame.body, "probe", (input) => input.u32());
 }
 
 /** Encodes the reason for rejecting a peer. */

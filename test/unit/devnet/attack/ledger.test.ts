@@ -116,7 +116,7 @@ test("a leader can't spend its stake, but can spend other notes that it receives
   const [leader] = net.leaders;
   const [stake] = net.genesis.leaders;
   assert.ok(leader && stake);
-  const owner: Wallet = { signer: leader.signer, pk: notePk(leader.key) };
+  const owner: Wallet = { signer: leader, pk: notePk(leader.key) };
   const spend = (inputs: string[], value: bigint) => signTransfer(owner, inputs, [{ value, pk: bob.pk }]);
   assertRefused(judge(net.state, spend([stake.note], stake.value)), "stake");
   const gift = signTransfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: owner.pk }]);

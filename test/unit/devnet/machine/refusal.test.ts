@@ -62,7 +62,7 @@ test("refuses a header with another leader's proof of leadership", () => {
   const { leadership } = withTxs().header;
   const header: Header = { parent: world.genesis.id, slot, blockRoot: blockRoot([]), leadership };
   const id = headerId(header);
-  assertRefused({ id, header, signature: loser.signer.sign(hexToBytes(id)), txs: [] }, /signature is not the leader's/);
+  assertRefused({ id, header, signature: loser.sign(hexToBytes(id)), txs: [] }, /signature is not the leader's/);
 });
 
 test("refuses a proof of leadership that its leader reuses in another slot", () => {
@@ -72,7 +72,7 @@ test("refuses a proof of leadership that its leader reuses in another slot", () 
   const leadership = proveLeadership(leader, electorateOf(world.genesis), slot);
   const header: Header = { parent: world.genesis.id, slot: other, blockRoot: blockRoot([]), leadership };
   const id = headerId(header);
-  assertRefused({ id, header, signature: leader.signer.sign(hexToBytes(id)), txs: [] }, /VRF proof is invalid/);
+  assertRefused({ id, header, signature: leader.sign(hexToBytes(id)), txs: [] }, /VRF proof is invalid/);
 });
 
 test("refuses a block that was changed after signing", () => {

@@ -4,15 +4,16 @@ import { join } from "node:path";
 import test from "node:test";
 import { parse } from "yaml";
 import { publicKeyOf } from "../../../../lib/chain/keys.ts";
+import { fromLittleEndian } from "../../../../lib/chain/scalars.ts";
 import { genesisBlock, genesisId } from "../../../../lib/nodes/logos/genesis.ts";
 import { zkKey } from "../../../../lib/nodes/logos/keys.ts";
-import { numberOf, peerId } from "../../../../lib/nodes/real/keys.ts";
+import { peerId } from "../../../../lib/nodes/real/keys.ts";
 import type { JsonNote } from "../../../../lib/nodes/real/transaction.ts";
 import { toYaml } from "../../../../lib/nodes/real/yaml.ts";
 
 /** The genesis format of release 0.3.0. */
 const FORM = { lengthBytes: 1, timeBytes: 4, root: "body_root", isVersioned: true } as const;
-const SECRET = numberOf(Buffer.from("6c645cd4636d9c4c36a37a9aeabcaa33", "hex"));
+const SECRET = fromLittleEndian(Buffer.from("6c645cd4636d9c4c36a37a9aeabcaa33", "hex"));
 
 test("derives the same public keys as the real node", () => {
   assert.equal(zkKey(SECRET).public, "2e03b2eff5a45478e7e79668d2a146cf2c5c7925bce927f2b1c67f2ab4fc0d26");

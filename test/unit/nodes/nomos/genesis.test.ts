@@ -4,12 +4,12 @@ import { hexToBytes } from "../../../../lib/core/bytes.ts";
 import { genesisOf, type Service } from "../../../../lib/nodes/nomos/genesis.ts";
 import { nodeKeys, walletKeys, zkKey } from "../../../../lib/nodes/nomos/keys.ts";
 import type { JsonMantleTx } from "../../../../lib/nodes/nomos/transaction.ts";
-import { numberOf, peerId } from "../../../../lib/nodes/real/keys.ts";
+import { elementFromHex, peerId } from "../../../../lib/nodes/real/keys.ts";
 import { recorded } from "./recorded.ts";
 
 test("derives the same public keys as the real node", () => {
   const pairs: readonly [string, string][] = recorded("zk-keys.json").secret_to_public_key;
-  for (const [secret, key] of pairs) assert.equal(zkKey(numberOf(hexToBytes(secret))).public, key);
+  for (const [secret, key] of pairs) assert.equal(zkKey(elementFromHex(secret)).public, key);
 });
 
 interface Vector {

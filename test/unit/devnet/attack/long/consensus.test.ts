@@ -35,7 +35,7 @@ const ORDER = Point.Fn.ORDER;
 function resealed(change: Partial<Header>, by: Leader = leader): Block {
   const header = { ...good.header, ...change };
   const id = headerId(header);
-  return { id, header, signature: by.signer.sign(hexToBytes(id)), txs: good.txs };
+  return { id, header, signature: by.sign(hexToBytes(id)), txs: good.txs };
 }
 
 function withProof(change: Partial<ProofOfLeadership>, by: Leader = leader): Block {
@@ -101,7 +101,7 @@ test("rejects a block with an invalid slot and keeps running", () => {
 function hashToPoint(alpha: Uint8Array) {
   for (let counter = 0; ; counter++) {
     const head = Uint8Array.of(3, 1);
-    const digest = sha512(concatBytes(head, leader.vrf.keyBytes, alpha, Uint8Array.of(counter, 0)));
+    const digest = sha512(concatBytes(head, leader.keyBytes, alpha, Uint8Array.of(counter, 0)));
     try {
       return Point.fromBytes(digest.subarray(0, 32), false).clearCofactor();
     } catch {
@@ -112,20 +112,20 @@ function hashToPoint(alpha: Uint8Array) {
 
 test("every valid proof that a leader can create for a slot yields the same lottery ticket", () => {
   const alpha = lotteryInput(electorate.nonce, slot);
-  const honest = vrfEvaluate(leader.vrf, alpha);
+  const honest = vrfEvaluate(leader, alpha);
   const hashed = hashToPoint(alpha);
   const eighth = Point.fromHex("c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a");
   assert.ok(eighth.isSmallOrder());
   let shown = 0;
   for (let nonce = 1n; nonce < 60n; nonce++) {
     // Adding a point of order 8 to gamma passes if the challenge is a multiple of 8.
-    const gamma = hashed.multiplyUnsafe(leader.vrf.scalar).add(eighth.multiplyUnsafe(nonce % 8n));
+    const gamma = hashed.multiplyUnsafe(leader.scalar).add(eighth.multiplyUnsafe(nonce % 8n));
     const points = [hashed, gamma, Point.BASE.multiply(nonce), hashed.multiply(nonce)].map((point) => point.toBytes());
-    const digest = sha512(concatBytes(Uint8Array.of(3, 2), leader.vrf.keyBytes, ...points, Uint8Array.of(0)));
+    const digest = sha512(concatBytes(Uint8Array.of(3, 2), leader.keyBytes, ...points, Uint8Array.of(0)));
     const c = littleEndian(digest.subarray(0, 16));
-    const s = Point.Fn.create(nonce + c * leader.vrf.scalar);
+    const s = Point.Fn.create(nonce + c * leader.scalar);
     const proof = concatBytes(gamma.toBytes(), digest.subarray(0, 16), Point.Fn.toBytes(s));
-    const output = vrfVerify(leader.vrf.keyBytes, alpha, proof);
+    const output = vrfVerify(leader.keyBytes, alpha, proof);
     if (output) assert.deepEqual(output, honest);
     if (output) shown++;
   }

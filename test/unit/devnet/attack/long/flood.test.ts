@@ -130,7 +130,7 @@ test("a flood of signed blocks with unknown parents can't exceed the orphan limi
   for (let i = 0; i < 600; i++) {
     const orphan = { ...header, parent: i.toString(16).padStart(64, "f") };
     const id = headerId(orphan);
-    const block = { id, header: orphan, signature: forge.leader(name).signer.sign(hexToBytes(id)), txs: [] };
+    const block = { id, header: orphan, signature: forge.leader(name).sign(hexToBytes(id)), txs: [] };
     const message = { type: "block", block } as const;
     const { outputs } = machine.handle({ type: "message", from: "mallory", message }, slotTime(5));
     requests += outputs.filter((output) => output.type === "send").length;

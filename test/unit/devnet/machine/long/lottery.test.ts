@@ -58,7 +58,7 @@ test("public data doesn't let anyone forge a leader's ticket", () => {
     const posed = new Uint8Array([...hexToBytes(leadership.leaderKey), ...proof.slice(32)]);
     const header: Header = { ...own.header, leadership: { ...leadership, proof: posed } };
     const id = headerId(header);
-    const signature = forger.signer.sign(hexToBytes(id));
+    const signature = forger.sign(hexToBytes(id));
     assert.match(reasonOf({ id, header, signature, txs: [] }, electorate), /signature is not the leader's/);
   }
 });
