@@ -40,7 +40,7 @@ export class Reader {
     return this.#view.getBigUint64(this.#take(8), true);
   }
 
-  /** Reads a u64 that a number can hold exactly. */
+  /** Reads a u64, and rejects values that a JavaScript number can't represent exactly. */
   safeInteger(): number {
     const value = this.u64();
     if (value > BigInt(Number.MAX_SAFE_INTEGER)) throw this.malformed(`${value} exceeds 2^53`);
@@ -67,16 +67,16 @@ export class Reader {
     return this.#bytes.length - this.#at;
   }
 
-  /** Returns an error at the current position, for problems that the caller finds. */
+  /** Creates a decoding error that includes the current position. */
   malformed(what: string): CodedError {
     return new CodedError("NR-CHAIN-DECODE", `can't decode a ${this.#what}: ${what} at byte ${this.#at}`, {
-      hint: "The sender uses another format, or the bytes were truncated or changed on the way.",
+      hint: "Either the sender uses a different format, or the data was truncated or corrupted in transit.",
     });
   }
 
   #take(length: number): number {
     const at = this.#at;
-    if (length > this.left) throw this.malformed(`${length} bytes needed, ${this.left} left`);
+    if (length > this.left) throw this.malformed(`expected ${length} bytes but found ${this.left}`);
     this.#at = at + length;
     return at;
   }
@@ -86,7 +86,7 @@ export class Reader {
 export function decode<T>(bytes: Uint8Array, what: string, read: (input: Reader) => T): T {
   const input = new Reader(bytes, what);
   const value = read(input);
-  if (input.left > 0) throw input.malformed(`${input.left} bytes follow the end`);
+  if (input.left > 0) throw input.malformed(`unexpected trailing data (length ${input.left})`);
   return value;
 }
 
@@ -112,7 +112,7 @@ export function decodeBlock(bytes: Uint8Array): Block {
     const header = readHeader(input);
     const signature = input.bytes(64);
     const count = input.u16();
-    if (count > MAX_BLOCK_TXS) throw input.malformed(`${count} transactions, at most ${MAX_BLOCK_TXS} are allowed,`);
+    if (count > MAX_BLOCK_TXS) throw input.malformed(`too many transactions (${count}; the limit is ${MAX_BLOCK_TXS})`);
     return { id: headerId(header), header, signature, txs: input.list(count, () => readSignedTx(input)) };
   });
 }
@@ -136,9 +136,11 @@ export function decodeShare(bytes: Uint8Array): Share {
 
 function writeSignedTx(out: Writer, { tx, opProofs, ledgerProof }: SignedTx): Writer {
   writeMantleTx(out, tx);
-  if (opProofs.length !== tx.ops.length) throw unencodableProofs(`${opProofs.length} for ${tx.ops.length} operations`);
+  if (opProofs.length !== tx.ops.length)
+    throw unencodableProofs(`there are ${opProofs.length} proofs for ${tx.ops.length} operations`);
   for (const proof of opProofs) {
-    if (proof.type !== "ed25519") throw unencodableProofs("only the genesis transaction may lack one");
+    if (proof.type !== "ed25519")
+      throw unencodableProofs("an operation has no proof, which only the genesis transaction allows");
     out.bytes(proof.signature, 64);
   }
   return out.bytes(ledgerProof, 128);
@@ -181,7 +183,7 @@ function readOp(input: Reader): Op {
       signer: input.id(),
     };
   }
-  throw input.malformed(`opcode ${opcode} is unknown`);
+  throw input.malformed(`unknown opcode ${opcode}`);
 }
 
 function readLedgerTx(input: Reader): LedgerTx {

@@ -77,7 +77,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
     const check = share.blob === first.blob ? verifyShare(share) : invalid("it belongs to another blob");
     if (check.ok) continue;
     throw new CodedError("NR-CHAIN-SHARE-INVALID", `share ${share.index} of blob ${first.blob}: ${check.reason}`, {
-      hint: "Ask another holder for the share; the one that served it is faulty.",
+      hint: "The node that served this share is faulty. Request it from another member of the subnetwork.",
     });
   }
   const { shares: total, needed, size, root } = first.commitments;
@@ -123,7 +123,7 @@ function columnsOf(data: Uint8Array, shares: number, needed: number): Uint8Array
 
 const LEAF_DOMAIN = new TextEncoder().encode("NOMOS_RUN_COLUMN_V1");
 
-/** Returns the bytes that a column's leaf in the Merkle tree covers. */
+/** Returns the content of a column's leaf in the Merkle tree. */
 function leafOf(index: number, column: Uint8Array): Uint8Array {
   return new Writer().bytes(LEAF_DOMAIN).u16(index).bytes(column).finish();
 }

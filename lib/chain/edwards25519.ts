@@ -77,7 +77,7 @@ function doubleCurrent(times: number): void {
 /** Sets H to x^((p - 5) / 8), which gives both square roots and inverses. The exponent is 2^252 - 3. Overwrites G. */
 function raise(x: number): void {
   copy(H, x);
-  // The exponent so far has this many ones in binary. Each step doubles their number, or adds one.
+  // The exponent so far is a run of `ones` 1 bits. Each step doubles the run or extends it by one bit.
   let ones = 1;
   for (const next of [2, 3, 6, 7, 14, 15, 30, 31, 62, 124, 125, 250]) {
     copy(G, next === 2 * ones ? H : x);
@@ -127,7 +127,7 @@ export function encodePoint(point: Point): Uint8Array {
   return toLittleEndian(read(Y) | ((read(X) % 2n) << 255n));
 }
 
-/** Returns 8 times the point. */
+/** Multiplies a point by the cofactor, 8. */
 export function clearCofactor(point: Point): Point {
   load(current, point);
   doubleCurrent(3);
@@ -140,7 +140,6 @@ export function hasSmallOrder(point: Point): boolean {
   return read(X) === 0n;
 }
 
-/** Returns the sum of two points. */
 export function addPoints(first: Point, second: Point): Point {
   load(current, first);
   load(operand, second);

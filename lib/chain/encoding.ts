@@ -2,8 +2,8 @@ import { CodedError } from "../core/errors.ts";
 import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, SignedTx } from "./types.ts";
 
 /**
- * The binary formats that hashes cover. All are little-endian and the same as the real node's (docs/chain.md).
- * `binary.ts` decodes them and adds the formats that are only sent.
+ * The binary formats that are hashed. All are little-endian and the same as the real node's (docs/chain.md).
+ * `binary.ts` decodes them and adds the formats that are sent but never hashed.
  */
 
 /** The maximum number of operations, inputs or outputs in a transaction: each count is encoded as one byte. */
@@ -78,7 +78,7 @@ export class Writer {
     return this;
   }
 
-  /** Writes the number of bytes since `from` into the u32 that was reserved there. */
+  /** Fills in the u32 length prefix reserved at `from` with the number of bytes written after it. */
   lengthAt(from: number): this {
     this.#bytes.writeUInt32LE(this.#length - from - 4, from);
     return this;
@@ -101,7 +101,7 @@ export class Writer {
     if (!Number.isSafeInteger(value) || value < 0 || value > max) throw unencodable(`${value} is not a ${what}`);
   }
 
-  /** Reserves `by` bytes and returns their position. May replace the buffer, so call it before accessing that. */
+  /** Reserves `by` bytes and returns their position. This may reallocate the buffer, so call it first. */
   #grow(by: number): number {
     const at = this.#length;
     this.#length += by;
@@ -127,7 +127,7 @@ function writeCount(out: Writer, length: number, what: string, width: CountWidth
   return width === "u8" ? out.count(length, what) : out.u32(length);
 }
 
-/** Writes an operation without its opcode: the bytes that a message id covers. */
+/** Writes an operation without its opcode. A message id is the hash of these bytes. */
 export function writeOpPayload(out: Writer, op: Op): Writer {
   out.id(op.channel);
   if (op.type === "inscribe") {
@@ -183,7 +183,7 @@ export function writeHeader(out: Writer, header: Header): Writer {
     .id(leaderKey);
 }
 
-/** Writes the bytes that a blob id covers. */
+/** Writes a blob's commitments. The blob's id is the hash of these bytes. */
 export function writeCommitments(out: Writer, commitments: Commitments): Writer {
   return out.id(commitments.root).u16(commitments.shares).u16(commitments.needed).u32(commitments.size);
 }

@@ -7,9 +7,9 @@ const LEDGER_TX_GAS = 2_705n;
 const OP_GAS: Record<Op["type"], bigint> = { inscribe: 22n, blob: 900n };
 
 /**
- * Returns the difference that a transaction must leave between inputs and outputs:
- * `execution gas x execution price + bytes x storage price + blob bytes x blob price`. It is burned. It is zero if all
- * prices are zero, as in all transactions that this program sends.
+ * Returns a transaction's fee, by which its inputs must exceed its outputs:
+ * `execution gas x execution price + bytes x storage price + blob bytes x blob price`. The fee is burned. It is zero if
+ * all prices are zero, as in all transactions that this program sends.
  */
 export function gasCost(tx: MantleTx): bigint {
   let execution = LEDGER_TX_GAS;

@@ -4,7 +4,7 @@ import { genesisOf } from "./genesis.ts";
 import { hex32Schema, readJson, signedTxSchema, signedTxToJson } from "./json.ts";
 import type { Genesis, Hex32 } from "./types.ts";
 
-/** A genesis in node configurations: the transaction and its leaders' keys. Ids are computed when it is read. */
+/** The genesis in a node's configuration file. Its ids aren't stored, but computed on loading. */
 const schema = v.object({ tx: signedTxSchema, leader_keys: v.array(hex32Schema) });
 
 export interface GenesisJson {

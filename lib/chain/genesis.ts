@@ -69,7 +69,7 @@ const GENESIS_INSCRIPTION: ChannelInscribe = {
  */
 export function genesisOf(tx: SignedTx, leaderKeys: readonly Hex32[], nameOf = (key: Hex32): string => key): Genesis {
   const { outputs } = tx.tx.ledger;
-  if (leaderKeys.length === 0) throw malformed("it has no leader note", "Give the topology at least one node.");
+  if (leaderKeys.length === 0) throw malformed("it has no leader note", "Add at least one node to the topology.");
   if (leaderKeys.length > outputs.length) {
     throw malformed(`it has ${leaderKeys.length} leaders but only ${outputs.length} outputs`);
   }
@@ -81,7 +81,7 @@ export function genesisOf(tx: SignedTx, leaderKeys: readonly Hex32[], nameOf = (
     seen.add(key);
   }
   if (outputs.some((note) => note.value <= 0n))
-    throw malformed("an output has no value", "Give every note at least 1.");
+    throw malformed("an output has no value", "Give every note a value of at least 1.");
   const supply = outputs.reduce((sum, note) => sum + note.value, 0n);
   if (supply >= U64_END) throw malformed(`the sum of all notes is ${supply}, which exceeds a u64`);
 
@@ -109,7 +109,7 @@ export const NO_GENESIS: Genesis = {
 /** Caches the hash of each genesis's outputs, from which their note ids are derived. */
 const ledgerHashes = new WeakMap<Genesis, Hex32>();
 
-function malformed(what: string, hint = "Use the unchanged genesis from the run that created it."): CodedError {
+function malformed(what: string, hint = "Use the genesis exactly as the run generated it."): CodedError {
   return new CodedError("NR-CHAIN-GENESIS", `the genesis is invalid: ${what}`, { hint });
 }
 

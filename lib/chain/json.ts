@@ -26,7 +26,7 @@ export const hex32Schema = v.pipe(
 const fieldSchema = v.pipe(hex32Schema, v.check(isFieldElement, "not a field element"));
 
 function isFieldElement(hex: string): boolean {
-  // The highest byte almost always decides, and is much cheaper to compare.
+  // Comparing only the highest byte is much cheaper, and almost always sufficient.
   return hex.slice(-2) < FIELD_ORDER.slice(0, 2) || bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER;
 }
 
@@ -281,7 +281,7 @@ function opToJson(op: Op) {
 
 function amountToJson(amount: bigint): number {
   if (amount <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(amount);
-  throw new CodedError("NR-CHAIN-JSON", `${amount} is beyond 2^53 and has no exact JSON number`, {
+  throw new CodedError("NR-CHAIN-JSON", `${amount} is too large for a JSON number, which is only exact below 2^53`, {
     hint: "Keep values below 9007199254740992.",
   });
 }

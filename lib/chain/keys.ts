@@ -14,7 +14,7 @@ export interface Signer {
   sign(message: Uint8Array): Uint8Array;
 }
 
-/** Returns the signer of a 32-byte secret seed. Creating one costs as much as a signature, so keep it. */
+/** Returns the signer of a 32-byte secret seed. Creating one costs as much as a signature, so reuse it. */
 export function signerOf(secret: Uint8Array): Signer {
   if (secret.length !== 32) {
     throw new CodedError("NR-CORE-INTERNAL", `an Ed25519 secret has 32 bytes, not ${secret.length}`);

@@ -28,7 +28,7 @@ export function leaderOf(secret: Uint8Array): Leader {
 
 type LotteryParams = Pick<ConsensusParams, "f">;
 
-/** The possible leaders of a chain, from its genesis. */
+/** The nodes that may lead a slot, as defined by the chain's genesis. */
 export interface Electorate {
   readonly nonce: Hex32;
   /** Sum of the values of all leader notes. */

@@ -49,7 +49,7 @@ export type Applied =
        * count: the state has no history, so it can't distinguish "not yet" from "no longer".
        */
       readonly permanent: boolean;
-      /** True if different proofs, which no id covers, could have made it valid. */
+      /** True if the same transaction could be valid with different proofs, which aren't part of its id. */
       readonly byProofs: boolean;
     };
 

@@ -30,19 +30,19 @@ export function depthOf(count: number): number {
   return count <= 1 ? 0 : Math.ceil(Math.log2(count));
 }
 
-/** Returns the root over `items`. */
+/** Returns the Merkle root of `items`. */
 export function merkleRoot(items: readonly Uint8Array[]): Uint8Array {
   return rows(items).at(-1)?.[0] as Uint8Array;
 }
 
-/** Returns the root over `items`, and each item's path: the siblings from the leaf's up to the one below the root. */
+/** Returns the Merkle root of `items`, and each item's path: its sibling hashes from the leaf upwards. */
 export function merklePaths(items: readonly Uint8Array[]): { root: Uint8Array; paths: Uint8Array[][] } {
   const all = rows(items);
   const paths = items.map((_, index) => all.slice(0, -1).map((row, level) => row[(index >> level) ^ 1] as Uint8Array));
   return { root: all.at(-1)?.[0] as Uint8Array, paths };
 }
 
-/** Returns the root that results from `item` at `index` with this `path`. */
+/** Recomputes the Merkle root from an item, its index and its path. */
 export function rootFromPath(item: Uint8Array, index: number, path: readonly Uint8Array[]): Uint8Array {
   let node = blake2b256(item);
   path.forEach((sibling, level) => {

@@ -20,7 +20,7 @@ export type ChannelId = Hex32;
 /** BLAKE2b-256 of a blob's commitments. */
 export type BlobId = Hex32;
 
-/** The id that means "none": the parent of the genesis, the root of a channel. */
+/** The id that means "none". It is the parent of the genesis, and of a channel's first message. */
 export const ZERO_ID: Hex32 = "0".repeat(64);
 
 export interface Note {
@@ -66,7 +66,7 @@ export interface MantleTx {
   readonly storageGasPrice: bigint;
 }
 
-/** One per operation: an Ed25519 signature (64 bytes) over the transaction hash, or none (genesis only). */
+/** An operation's proof: a 64-byte Ed25519 signature of the transaction hash. Only the genesis has none. */
 export type OpProof = { readonly type: "ed25519"; readonly signature: Uint8Array } | { readonly type: "none" };
 
 export interface SignedTx {
@@ -122,9 +122,9 @@ export interface Genesis {
 export interface ConsensusParams {
   /** Length of a slot in milliseconds. */
   readonly slotMs: number;
-  /** Security parameter k: blocks until finality. */
+  /** The security parameter: a block is final once k blocks are built on top of it. */
   readonly k: number;
-  /** Active slot coefficient f in (0, 1]. */
+  /** The active slot coefficient: the probability that a slot has a leader, in (0, 1]. */
   readonly f: number;
   /** The rule that decides between two chains of equal length. */
   readonly tieBreak: "smaller-id" | "first-seen";
@@ -152,7 +152,7 @@ export interface Share {
   readonly commitments: Commitments;
 }
 
-/** The data that a blob id covers. */
+/** The data whose hash is a blob's id. */
 export interface Commitments {
   readonly root: Hex32;
   readonly shares: number;

@@ -11,7 +11,7 @@ const LARGEST_JSON = BigInt(Number.MAX_SAFE_INTEGER);
 
 /** Reason why a transaction can never be valid, in any state. */
 export type TxDefect =
-  /** Its counts, values or proofs are not allowed. */
+  /** The transaction has too many parts, or an invalid value or proof. */
   | "malformed"
   /** An operation's signature is wrong. The real node refuses it while reading the request. */
   | "op-proof"
@@ -46,7 +46,7 @@ function formFault({ tx, opProofs, ledgerProof }: SignedTx): TxCheck | undefined
     if (length > MAX_COUNT) return fail("malformed", `${length} ${what}, at most ${MAX_COUNT} are allowed`);
   }
   if (tx.ops.length + inputs.length + outputs.length === 0) {
-    return fail("malformed", "an empty transaction could be repeated forever");
+    return fail("malformed", "the transaction is empty, so it could be replayed forever");
   }
   if (new Set(inputs).size !== inputs.length) return fail("malformed", "an input is spent twice");
   for (const { value } of outputs) {
@@ -56,7 +56,8 @@ function formFault({ tx, opProofs, ledgerProof }: SignedTx): TxCheck | undefined
   for (const op of tx.ops) {
     if (op.type === "inscribe") continue;
     const beyond = [op.session, op.blobSize, op.storageGasPrice].find((amount) => amount > LARGEST_JSON);
-    if (beyond !== undefined) return fail("malformed", `${beyond} is beyond 2^53 and has no exact JSON number`);
+    if (beyond !== undefined)
+      return fail("malformed", `${beyond} is too large for a JSON number, which is only exact below 2^53`);
   }
   if (opProofs.length !== tx.ops.length) {
     return fail("op-proof", `${opProofs.length} proofs for ${tx.ops.length} operations`);

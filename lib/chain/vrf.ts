@@ -23,7 +23,7 @@ import { expandSecret, fromLittleEndian, ORDER, sha512, toLittleEndian } from ".
 /** The length of a proof: Gamma (32), challenge (16) and response (32). */
 export const VRF_PROOF_BYTES = 80;
 
-/** The second byte of each hash's input, which keeps the three hashes apart. */
+/** The domain separators of the three hashes. Each is the second byte of its hash's input. */
 const DOMAIN = { point: 1, challenge: 2, output: 3 } as const;
 
 function digest(domain: number, ...parts: readonly Uint8Array[]): Uint8Array {
@@ -47,7 +47,7 @@ export function vrfKey(secret: Uint8Array): VrfKey {
   return key;
 }
 
-/** Hashes with a counter until the digest is a point, then clears the cofactor (RFC 9381 §5.4.1.1). */
+/** Increments a counter until the hash is a curve point, then clears the cofactor (RFC 9381 §5.4.1.1). */
 function hashToPoint(key: Uint8Array, alpha: Uint8Array): Point {
   for (let counter = 0; counter < 256; counter++) {
     const point = decodePoint(digest(DOMAIN.point, key, alpha, Uint8Array.of(counter)).subarray(0, 32));
@@ -60,12 +60,12 @@ function challenge(...encodedPoints: readonly Uint8Array[]): Uint8Array {
   return digest(DOMAIN.challenge, ...encodedPoints).subarray(0, 16);
 }
 
-/** Returns the output for a proof's point (RFC 9381 §5.2). */
+/** Derives the VRF output from a proof's point Gamma (RFC 9381 §5.2). */
 function outputOf(gamma: Point): Uint8Array {
   return new Uint8Array(digest(DOMAIN.output, encodePoint(clearCofactor(gamma))));
 }
 
-/** An output, and the intermediate values that its proof needs. */
+/** A VRF output, and the intermediate values needed to prove it. */
 interface Draw {
   readonly hashed: Point;
   readonly gamma: Point;

@@ -24,7 +24,7 @@ import type {
  * seed, so they are not secret and have no value.
  */
 
-/** A key that owns notes. */
+/** A key pair that can own and spend notes. */
 export interface Wallet {
   readonly signer: Signer;
   /** The public key that the wallet's notes name as their owner. */
@@ -108,7 +108,7 @@ export function signTransfer(wallet: Wallet, inputs: readonly NoteId[], outputs:
 export interface RowTransfer {
   readonly signed: SignedTx;
   readonly tx: TxHash;
-  /** Id of the note that it creates. */
+  /** The id of the note that the transfer creates. */
   readonly note: NoteId;
 }
 

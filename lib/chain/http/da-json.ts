@@ -104,7 +104,7 @@ export const sharesRequestCodec = renamed<SharesRequest>({
 export interface DisperseData {
   readonly channel: string;
   readonly parent: string;
-  /** Part of the contract, but ignored: the embedded node, like the real one, signs with its own key. */
+  /** The API requires this field but ignores it: the embedded node, like the real one, signs with its own key. */
   readonly signer: string;
   readonly data: Uint8Array;
 }

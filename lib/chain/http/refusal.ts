@@ -4,7 +4,7 @@
  * the real node sends an empty body, but the embedded one names the request.
  */
 export const REFUSALS = {
-  /** The bytes are not HTTP. */
+  /** The request isn't valid HTTP. */
   badRequest: { status: 400, text: () => "Bad Request" },
   /** The body is not JSON, or the query string is malformed. */
   badJson: { status: 400, text: (detail: string) => `Failed to parse the request body as JSON: ${detail}` },
@@ -12,7 +12,7 @@ export const REFUSALS = {
   badPath: { status: 400, text: (detail: string) => `Invalid URL: ${detail}` },
   /** There is no route with this path for the node's role and port. */
   noRoute: { status: 404, text: (path: string) => `Not Found: ${path}` },
-  /** The node doesn't watch this key. */
+  /** The node doesn't track the balance of this key. */
   unknownKey: { status: 404, text: (key: string) => `Unknown public key: ${key}` },
   wrongMethod: { status: 405, text: (method: string) => `Method Not Allowed: ${method}` },
   timeout: { status: 408, text: () => "Request Timeout" },
@@ -24,7 +24,7 @@ export const REFUSALS = {
     text: (detail: string) => `Failed to deserialize the JSON body into the target type: ${detail}`,
   },
   tooMany: { status: 429, text: (seconds: string) => `Too Many Requests! Wait for ${seconds}s` },
-  /** Anything that fails inside the node; the text is the reason itself. */
+  /** Any failure inside the node. The response body is the reason. */
   failed: { status: 500, text: (reason: string) => reason },
 } as const satisfies Record<string, { status: number; text: (detail: string) => string }>;
 
@@ -42,7 +42,7 @@ export class HttpRefusal extends Error {
   }
 }
 
-/** Creates the refusal for a row of the table. */
+/** Creates the HTTP error for an entry in {@link REFUSALS}. */
 export function refuse(row: keyof typeof REFUSALS, detail = ""): HttpRefusal {
   return new HttpRefusal(REFUSALS[row].status, REFUSALS[row].text(detail));
 }

@@ -11,7 +11,7 @@ export const JSON_TYPE = "application/json";
 export const TEXT_TYPE = "text/plain; charset=utf-8";
 export const NDJSON_TYPE = "application/x-ndjson";
 
-/** Where a route takes its input from. As in the real node, some GET routes have a JSON body. */
+/** The part of the request that holds a route's input. As in the real node, some GET routes have a JSON body. */
 export type RequestShape<Q> =
   | { readonly in: "none" }
   | { readonly in: "url"; readonly schema: v.GenericSchema<unknown, Q> }
@@ -29,7 +29,7 @@ export type Lines<L> = (send: (line: L) => void, signal: AbortSignal) => Promise
 /** The type of one line in a streamed response. */
 type LineOf<A> = A extends Lines<infer L> ? L : never;
 
-/** One route of the contract. `Q` is the type of a decoded request, `A` of a decoded response. */
+/** One route of the HTTP API. `Q` is the type of a decoded request, `A` of a decoded response. */
 export interface Route<Q, A> {
   readonly method: "GET" | "POST";
   /** The path; `{name}` matches one segment. */
@@ -44,10 +44,10 @@ export interface Route<Q, A> {
 export type RequestOf<R> = R extends Route<infer Q, infer _A> ? Q : never;
 export type AnswerOf<R> = R extends Route<infer _Q, infer A> ? A : never;
 
-/** An HTTP request as the contract sees it, independent of sockets. */
+/** An HTTP request as plain data, independent of any socket. */
 export interface PlainRequest {
   readonly method: "GET" | "POST";
-  /** Path and query. */
+  /** The URL's path and query string. */
   readonly target: string;
   readonly body: string | Uint8Array | null;
 }

@@ -87,7 +87,7 @@ const txStatusSchema: v.GenericSchema<unknown, TxStatus> = v.pipe(
   v.union([v.picklist(["Pending", "Unknown", "Rejected"]), v.object({ InBlock: v.object({ block: hex32Schema }) })]),
   v.transform((json): TxStatus => {
     if (typeof json === "object") return { type: "in-block", block: json.InBlock.block };
-    // No node of this generation ever returns "Rejected". For a client, such a transaction is gone.
+    // These nodes never return "Rejected". If one did, clients would treat the transaction as unknown.
     return { type: json === "Pending" ? "pending" : "unknown" };
   }),
 );
@@ -104,7 +104,7 @@ const balance = plain(v.object({ tip: hex32Schema, balance: u64Schema, address: 
 
 const balancerStats = plain(v.record(v.string(), v.object({ inbound: count, outbound: count })));
 
-/** Failure rates as decimal strings. */
+/** The failure rates of each peer, as decimal strings. */
 const monitorStats = plain(
   v.record(
     v.string(),

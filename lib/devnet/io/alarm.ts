@@ -13,7 +13,7 @@ export class Alarm {
     this.#ring = ring;
   }
 
-  /** Rings once, `ms` from now. If a pending timer fires earlier than that, it is kept and re-armed when it fires. */
+  /** Schedules the callback `ms` from now. An earlier pending timer is kept, and re-armed when it fires. */
   set(ms: number): void {
     this.#due = this.#clock.now() + ms;
     if (this.#armed && this.#armed.at <= this.#due) return;
@@ -31,7 +31,7 @@ export class Alarm {
     const armed = { at: this.#due, cancel: new AbortController() };
     this.#armed = armed;
     await pause(this.#clock, armed.at - this.#clock.now(), armed.cancel.signal);
-    // Another time replaced this one, or the alarm was stopped.
+    // The alarm was rescheduled or stopped in the meantime.
     if (armed.cancel.signal.aborted) return;
     this.#armed = null;
     if (this.#due <= this.#clock.now()) this.#ring();

@@ -24,7 +24,7 @@ export const NodeConfigSchema = v.strictObject({
   leaderSecret: hex32,
   /** The genesis transaction and the leaders' keys, as written by `lib/chain/genesis-json.ts`. */
   genesis: v.unknown(),
-  /** The id that the genesis must have. */
+  /** The expected genesis id, which is checked at startup. */
   genesisId: hex32,
   consensus: v.strictObject({
     slotMs: count,
@@ -52,7 +52,7 @@ export const NodeConfigSchema = v.strictObject({
     port,
     /** All other nodes of the network. */
     nodes: v.array(v.strictObject({ name, host: name, port })),
-    /** Names of the nodes that this one gossips with. */
+    /** The names of this node's gossip peers. */
     neighbours: v.array(name),
     /** Initial conditions of the links to peers, by name. Conditions set at run time replace them. */
     links: v.optional(v.record(v.string(), linkConditionsSchema), {}),
@@ -95,8 +95,8 @@ export function checkConfig(where: string, json: unknown): NodeConfig {
   const { name, peers, da } = result.output;
   const known = new Set(peers.nodes.map((node) => node.name));
   const unknown = [...peers.neighbours, ...Object.keys(peers.links)].find((peer) => !known.has(peer));
-  if (unknown !== undefined) throw invalid(where, `peers.nodes: has no entry for ${unknown}`);
-  if (known.has(name)) throw invalid(where, `peers.nodes: must not list ${name} itself`);
+  if (unknown !== undefined) throw invalid(where, `peers.nodes has no entry for ${unknown}`);
+  if (known.has(name)) throw invalid(where, `peers.nodes must not list ${name} itself`);
   if (da.members.length !== da.shares) {
     throw invalid(where, `da.members: ${da.shares} shares need ${da.shares} subnetworks, not ${da.members.length}`);
   }

@@ -17,7 +17,7 @@ export async function listen(server: Server, host: string, port: number, what: s
   await once(server.listen({ host, port }), "listening").catch((error: unknown) => {
     const reason = REASONS[systemCode(error) ?? ""] ?? errorText(error);
     throw new CodedError("NR-NODE-PORT", `can't listen on ${host}:${port} (${what}): ${reason}`, {
-      hint: "Free this address, or give the node another one.",
+      hint: "Make this address available, or configure the node with a different one.",
       cause: error,
     });
   });

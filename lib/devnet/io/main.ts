@@ -7,10 +7,10 @@ import { serveNode } from "./node.ts";
 export interface NodeProcess {
   /** The arguments after `node`: `--config FILE`. */
   readonly args: readonly string[];
-  /** May carry files that have to be written to the node's working directory. */
+  /** The environment variables. They may contain files to write to the node's working directory. */
   readonly env: NodeJS.ProcessEnv;
   readonly folder: string;
-  /** Receives the log. */
+  /** The stream for the node's log. */
   readonly output: { write(text: string): unknown };
   /** Receives the error that stopped the node, if any. */
   readonly errors: { write(text: string): unknown };

@@ -122,6 +122,6 @@ function readPart(input: Reader): Uint8Array {
 
 function readFlag(input: Reader): boolean {
   const flag = input.u8();
-  if (flag > 1) throw input.malformed(`a flag must be 0 or 1, not ${flag},`);
+  if (flag > 1) throw input.malformed(`expected a flag of 0 or 1 but found ${flag}`);
   return flag === 1;
 }

@@ -59,7 +59,7 @@ export class BlockTree {
     return this.#lib;
   }
 
-  /** Returns a block of the tree, final or live. */
+  /** Looks up a block in the tree, whether or not it is final. */
   get(id: HeaderId): TreeNode | undefined {
     return this.#nodes.get(id);
   }
@@ -74,7 +74,7 @@ export class BlockTree {
     return this.#nodes.get(id)?.block ?? this.#stored.get(id) ?? null;
   }
 
-  /** True if blocks may still build on this one. */
+  /** True if new blocks can still be built on this block. */
   isLive(id: HeaderId): boolean {
     return this.#nodes.get(id)?.state != null;
   }
@@ -126,7 +126,7 @@ export class BlockTree {
     return node;
   }
 
-  /** Stores a block that no longer has a place in the tree. */
+  /** Stores a block from a fork that finality has cut off. */
   store(block: Block): void {
     this.#stored.set(block.id, block);
   }

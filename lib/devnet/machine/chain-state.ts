@@ -10,7 +10,7 @@ import { type Place, txFacts } from "./tx-facts.ts";
  */
 export interface ChainState {
   readonly ledger: LedgerState;
-  /** Places already taken on this chain. They are never freed. */
+  /** The notes and channel positions that this chain has already used. They can't be used again. */
   readonly taken: ImmutableSet<Place>;
   /** The block that contains each transaction. */
   readonly included: ImmutableMap<TxHash, HeaderId>;

@@ -38,7 +38,7 @@ export class Disperser {
     this.#submit = submit;
   }
 
-  /** When {@link expire} must be called next. */
+  /** The time at which {@link expire} must be called next. */
   get deadline(): number {
     let earliest = Number.POSITIVE_INFINITY;
     for (const { deadline, retry } of this.#open) earliest = Math.min(earliest, deadline, retry);
@@ -80,7 +80,7 @@ export class Disperser {
     }
   }
 
-  /** Handles a member's claim that it holds a share. */
+  /** Handles a subnetwork member's acknowledgement of a share. */
   acknowledged(from: string, blob: BlobId, index: number): void {
     if (!this.#node.config.da.members[index]?.includes(from)) return;
     for (const dispersal of this.#open) {
@@ -118,7 +118,10 @@ export class Disperser {
   #giveUp(dispersal: Dispersal): void {
     this.#open.delete(dispersal);
     const missing = [...dispersal.open].join(", ");
-    this.#fail(dispersal.call, `InsufficientSubnetworkConnections: no member of subnetwork ${missing} took its share`);
+    this.#fail(
+      dispersal.call,
+      `InsufficientSubnetworkConnections: no member of subnetwork ${missing} acknowledged its share`,
+    );
   }
 
   #fail(call: number, reason: string): void {

@@ -15,7 +15,7 @@ const MAX_RULED_OUT = 4_096;
 const MAX_LEADERS = 64;
 const LOG = "cryptarchia::service";
 
-/** A block that waits for its blobs. */
+/** A block that is held back until its blobs have been sampled. */
 interface Held extends Arrival {
   readonly blobs: ReadonlySet<BlobId>;
 }
@@ -62,13 +62,13 @@ export class Importer {
     return false;
   }
 
-  /** True if descendants of a held block have arrived: the chain has moved past what this node can build on. */
+  /** True if descendants of a held block have arrived, which means that this node's tip is stale. */
   get isBehind(): boolean {
     for (const id of this.#held.keys()) if (this.#orphans.depthAbove(id) > 0) return true;
     return false;
   }
 
-  /** Samples the blobs of all orphans concurrently. Block by block, a node would never catch up after downtime. */
+  /** Samples the blobs of all orphans concurrently. Sampling block by block is too slow to catch up after downtime. */
   sampleAhead(): void {
     const { sampler } = this.#parts;
     for (const block of this.#orphans.blocks()) for (const blob of blobsOf(block)) sampler.request(blob);
@@ -111,7 +111,7 @@ export class Importer {
     }
   }
 
-  /** Returns true if the block's fate is settled, which means its waiting children can be processed. */
+  /** Returns true if the block was imported or permanently refused, so its waiting children can be processed. */
   #take(offered: Arrival): boolean {
     const { block, from } = offered;
     const { tree } = this.#parts.chain;
@@ -182,7 +182,7 @@ export class Importer {
     return false;
   }
 
-  /** Refuses a block for a defect that its id covers. Neither the block nor its descendants are checked again. */
+  /** Refuses a block that is invalid whatever its proofs, so that it and its descendants are never checked again. */
   #refusePermanently(offered: Arrival, reason: string): true {
     this.#ruledOut.set(offered.block.id, true);
     this.#refuse(offered, reason);

@@ -7,10 +7,10 @@ import type { Place } from "./tx-facts.ts";
 export interface LedgerRules {
   /**
    * Applies a transaction whose form and signatures are verified.
-   * @param taken places already taken on the chain
+   * @param taken the notes and channel positions that the chain has already used
    */
   apply(state: LedgerState, taken: ChainState["taken"], signed: SignedTx): Applied;
-  /** Returns the first of these places that permanently keeps a transaction out of the chain, if there is one. */
+  /** Returns the first of a transaction's inputs or channel positions that a final block has already used. */
   ruledOut(takes: readonly Place[], lib: ChainState): Place | undefined;
 }
 

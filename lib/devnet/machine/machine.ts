@@ -66,13 +66,13 @@ class NodeMachine implements Machine {
   readonly #sync: Sync;
   readonly #producer: Producer;
   #now: number;
-  /** The last slot entered. */
+  /** The latest slot that the node has processed. */
   #slot = -1;
   #slotTicks = 0;
   #connections = 0;
   #online = false;
   #gotHello = false;
-  /** True once a neighbour has announced a tip to fetch. */
+  /** True once a neighbour has announced a tip that this node needs to fetch. */
   #fetching = false;
   /** The time at which the node goes Online even if it has received no hello or is still syncing. */
   #bootstrapDeadline: number;

@@ -36,7 +36,7 @@ export class Mempool {
   readonly #pending = new Map<TxHash, SignedTx[]>();
   #versions = 0;
   #bytes = 0;
-  /** Pending transactions by the places they take. */
+  /** An index of pending transactions by the notes and channel positions that they use. */
   readonly #takers = new Map<Place, Set<TxHash>>();
   readonly #blobs = new Map<BlobId, number>();
   #lastAdded = 0;
@@ -72,7 +72,7 @@ export class Mempool {
   }
 
   /**
-   * Adds a transaction that may still join the chain.
+   * Adds a transaction, unless it can never be included in a block.
    * @param tip the state at the tip
    * @param lib the state at the LIB
    * @returns the refusal, or null if it was added
@@ -174,7 +174,7 @@ export class Mempool {
     for (const node of move.finalised) for (const signed of txsOf(node)) this.#ruleOut(signed);
   }
 
-  /** Drops transactions that take the same places as a final one. */
+  /** Drops pending transactions that conflict with a final one. */
   #ruleOut(final: SignedTx): void {
     for (const place of txFacts(final).takes) {
       const takers = [...(this.#takers.get(place) ?? [])];

@@ -44,7 +44,7 @@ export class Orphans {
     if (siblings?.size === 0) this.#children.delete(block.header.parent);
   }
 
-  /** Returns the missing block at the bottom of an orphan's chain. */
+  /** Returns the id of an orphan's nearest ancestor that hasn't arrived yet. */
   missingBelow(id: HeaderId): HeaderId {
     let missing = id;
     for (let orphan = this.#blocks.get(id); orphan; orphan = this.#blocks.get(missing)) {

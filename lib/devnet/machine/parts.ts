@@ -5,7 +5,7 @@ import type { Sampler } from "./sampler.ts";
 import type { MachineConfig } from "./types.ts";
 import type { Verifier } from "./verifier.ts";
 
-/** The context that every part of a machine gets. */
+/** The context shared by all parts of a node's state machine. */
 export interface NodeContext {
   readonly config: MachineConfig;
   readonly outbox: Outbox;

@@ -53,6 +53,6 @@ function add(tree: BlockTree, verifier: Verifier, block: Block): TreeNode {
 
 function damaged(what: string): CodedError {
   return new CodedError("NR-NODE-STORE", `the node's stored state is damaged: ${what}`, {
-    hint: "Delete the node's state; the node then fetches the chain from its neighbours again.",
+    hint: "Delete the node's state file. The node will then fetch the chain from its neighbours again.",
   });
 }

@@ -46,7 +46,7 @@ export class Sampler {
     return this.#sampled.has(blob);
   }
 
-  /** When {@link expire} must be called next. */
+  /** The time at which {@link expire} must be called next. */
   get deadline(): number {
     return this.#deadline;
   }
@@ -106,7 +106,7 @@ export class Sampler {
     this.#deadline = Math.min(this.#deadline, search.deadline);
   }
 
-  /** Handles an answer. Returns true if it completes the sampling of the blob. */
+  /** Handles a reply to a sample request. Returns true if it completes the sampling of the blob. */
   replied(from: string, blob: BlobId, index: number, share: Share | null): boolean {
     const search = this.#open.get(blob)?.find((one) => one.index === index && !one.found);
     if (!search || search.holders[search.asked - 1] !== from) return false;
@@ -115,7 +115,7 @@ export class Sampler {
       this.verified++;
       search.found = true;
     } else {
-      this.#miss(blob, search, from, share === null ? "does not have it" : "sent an invalid one");
+      this.#miss(blob, search, from, share === null ? "doesn't have it" : "sent an invalid share");
     }
     return this.#settle(blob);
   }

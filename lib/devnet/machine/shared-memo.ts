@@ -7,7 +7,7 @@ import type { ChainState } from "./chain-state.ts";
 /** The number of cached states. An evicted state is recomputed from its parent's. */
 const CACHED_STATES = 2_048;
 
-/** The values that depend only on the genesis. */
+/** The initial chain state and the possible leaders, which depend only on the genesis. */
 export interface Origin {
   readonly state: ChainState;
   readonly electorate: Electorate;

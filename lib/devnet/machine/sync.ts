@@ -23,7 +23,7 @@ interface Want {
   /** The neighbour that announced the block. It is asked first. */
   readonly source: string;
   asked: string;
-  /** The last block of the last useful reply. */
+  /** The block to resume from: the last one in the most recent reply that made progress. */
   resume: HeaderId | undefined;
   failedAttempts: number;
   deadline: number;
@@ -39,7 +39,7 @@ export class Sync {
   readonly #hasArrived: (id: HeaderId) => boolean;
   /** Fetches in progress, by the neighbour that announced the block. */
   readonly #active = new Map<string, Want>();
-  /** For each of these neighbours, the latest block that it announced during its fetch. */
+  /** The latest block that each neighbour announced while a fetch from it was in progress. */
   readonly #next = new Map<string, HeaderId>();
 
   /** @param hasArrived returns true if a block has arrived, even if it isn't imported yet */
@@ -54,7 +54,7 @@ export class Sync {
     return this.#active.size > 0;
   }
 
-  /** When {@link expire} must be called next. */
+  /** The time at which {@link expire} must be called next. */
   get deadline(): number {
     let least = Number.POSITIVE_INFINITY;
     for (const { deadline } of this.#active.values()) least = Math.min(least, deadline);

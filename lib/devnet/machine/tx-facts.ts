@@ -19,9 +19,9 @@ export interface TxFacts {
   readonly bytes: number;
   /** The key that must own the inputs. Empty without inputs, where any key's proof is valid. */
   readonly owner: Hex32 | "";
-  /** The places that it takes, which earlier transactions must have created. */
+  /** The notes and channel positions that the transaction uses. Earlier transactions must have created them. */
   readonly takes: readonly Place[];
-  /** The places that it creates, including any that it takes itself. */
+  /** The notes and channel positions that the transaction creates, including any that it uses itself. */
   readonly makes: readonly Place[];
   readonly blobs: readonly BlobId[];
 }

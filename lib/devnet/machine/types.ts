@@ -29,7 +29,7 @@ export interface MachineConfig {
   readonly da: DaParams;
   /** Start of slot 0 in ms, on the same clock as `now`. */
   readonly chainStart: number;
-  /** Names of the nodes that this one exchanges gossip with. */
+  /** The names of this node's gossip peers. */
   readonly neighbours: readonly string[];
   /** Overrides the maximum number of pending transactions. */
   readonly mempoolCapacity?: number;
@@ -54,9 +54,9 @@ export interface DisperseRequest {
   readonly data: Uint8Array;
 }
 
-/** Everything that a machine can react to. */
+/** An input to the node's state machine. */
 export type Input =
-  /** Lets time pass. The host sends it at the previous step's `wake` time, or later. */
+  /** Advances the time. The host sends it at the previous step's `wake` time, or later. */
   | { readonly type: "tick" }
   | { readonly type: "connected"; readonly peer: string }
   | { readonly type: "disconnected"; readonly peer: string }
@@ -92,7 +92,7 @@ export interface Refusal {
   readonly reason: string;
 }
 
-/** Everything that a machine persisted. It is restored from this after a restart. */
+/** The persisted state from which a node is restored after a restart. */
 export interface Snapshot {
   readonly lastProposedSlot: number;
   readonly blocks: readonly Block[];

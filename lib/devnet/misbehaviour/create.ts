@@ -32,7 +32,7 @@ const DISGUISES: {
   stall: Stalls,
 };
 
-/** Like `createMachine`, but wraps the state machine in a disguise if the node is configured to misbehave. */
+/** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */
 export function createNodeMachine(
   config: NodeMachineConfig,
   snapshot: Snapshot | null,

@@ -5,7 +5,7 @@ import { type Misbehaviour, misbehaviourText } from "./misbehaviour.ts";
 
 const LOG = "nomos_node::misbehaviour";
 
-/** The honest state machine behind a disguise, and its configuration. */
+/** The honest state machine that a misbehaving node wraps, and its configuration. */
 export interface Disguised {
   readonly machine: Machine;
   readonly config: MachineConfig;
@@ -51,7 +51,7 @@ export abstract class Disguise<M extends Misbehaviour> implements Machine {
     return { outputs: [...warnings, ...visible], wake };
   }
 
-  /** The slot of the last input. */
+  /** The slot in which the latest input arrived. */
   protected get slot(): number {
     return Math.floor((this.now - this.config.chainStart) / this.config.consensus.slotMs);
   }
@@ -81,7 +81,7 @@ export abstract class Disguise<M extends Misbehaviour> implements Machine {
     return { input };
   }
 
-  /** Returns the outputs that leave the node. */
+  /** Returns the outputs to emit instead of the honest ones. */
   protected filterOutputs(outputs: readonly Output[]): readonly Output[] {
     return outputs.flatMap((output): readonly Output[] => {
       if (output.type !== "send") return [output];

@@ -51,7 +51,7 @@ export function misbehaviourDefect(value: unknown): { readonly field: string; re
   if (result.success) return null;
   const [issue] = result.issues;
   const field = v.getDotPath(issue) ?? "";
-  return { field, message: field === "kind" ? `there is no such misbehaviour, ${issue.received}` : issue.message };
+  return { field, message: field === "kind" ? `unknown misbehaviour ${issue.received}` : issue.message };
 }
 
 /** Formats a misbehaviour for display, for example `withhold-blocks (percent 100, fromSlot 8)`. */

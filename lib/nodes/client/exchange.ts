@@ -7,7 +7,7 @@ import type { NodeRequest, NodeResponse } from "../../model/node-client.ts";
 /** The longest response accepted. A node sends at most a few blocks of 1,024 transactions, 2 MB of JSON each. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** Receives the outcome of an exchange, once per attempt, and settles its promise. */
+/** Receives the outcome of each attempt at a request, and settles the request's promise. */
 export interface ExchangeOwner {
   answered(exchange: Exchange, response: NodeResponse): void;
   failed(exchange: Exchange, reason: unknown): void;
@@ -21,7 +21,7 @@ export interface ExchangeOwner {
  */
 export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
   readonly request: NodeRequest;
-  /** The deadline, in ms on the clock. */
+  /** The time at which the request times out, in ms. */
   readonly due: number;
   readonly result = Promise.withResolvers<NodeResponse>();
   readonly #owner: ExchangeOwner;

@@ -166,6 +166,6 @@ export class Caller {
 }
 
 function quote(text: string): string {
-  if (text === "") return "no text";
+  if (text === "") return "an empty body";
   return JSON.stringify(text.length > QUOTED ? `${text.slice(0, QUOTED)}...` : text);
 }

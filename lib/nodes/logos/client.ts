@@ -13,7 +13,7 @@ import { type InscribeOp, transactionHash } from "./transaction.ts";
 const MAX_FEE = 100_000_000;
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
-/** The node proves ownership of the notes before it responds, which takes up to a second. */
+/** The node proves that it owns the notes before it responds, which takes up to a second. */
 const WALLET_TIMEOUT_MS = 15_000;
 
 /**

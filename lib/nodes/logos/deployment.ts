@@ -16,7 +16,7 @@ const BLEND_WORK = {
   damping_num: 1,
   damping_den_offset: 1,
 };
-/** Proof of work earns no reward, so only stake produces blocks and income. */
+/** Disables proof-of-work rewards, so that only stake produces blocks and income. */
 const NO_REWARD = {
   reward_pool_genesis: 1_000_000_000,
   epoch_reward_genesis: 1_000_000,

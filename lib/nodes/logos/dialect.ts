@@ -1,8 +1,8 @@
 /** The format of the genesis block. */
 export interface GenesisForm {
-  /** The size of the field with the length of the chain's name. */
+  /** The size in bytes of the length prefix of the chain's name. */
   readonly lengthBytes: 1 | 8;
-  /** The size of the field with the time of slot 0. */
+  /** The size in bytes of the chain's start time. */
   readonly timeBytes: 4 | 8;
   /** The header field with the transaction hash: `block_root` is the hash itself, `body_root` hashes a list. */
   readonly root: "block_root" | "body_root";

@@ -24,7 +24,7 @@ import { feeNotes, walletKeys } from "./wallets.ts";
  */
 export function createLogosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
   let prepared: { readonly program: LogosProgram; readonly tracing: Tracing } | undefined;
-  const found = () => must(prepared, "the program of the nodes");
+  const found = () => must(prepared, "the node program");
   let timeServer: string | null = null;
   let receiver: MetricsUrlOf | null = null;
   /** The peer id of each node that has been rendered. */

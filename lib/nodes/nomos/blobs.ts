@@ -18,7 +18,7 @@ const COORDINATE = 48;
 /** The offset of the first point in the KZG parameter file. */
 const FIRST_POINT = 8;
 
-/** Returns the blob code of nodes that use these KZG parameters. */
+/** Returns the blob encoding of nodes that use these KZG parameters. */
 export function blobCodeOf(kzgFile: Uint8Array): BlobCode {
   const coordinate = (at: number) => BigInt(`0x${bytesToHex(kzgFile.subarray(at, at + COORDINATE))}`);
   const pointAt = (at: number) => Point.fromAffine({ x: coordinate(at), y: coordinate(at + COORDINATE) });
@@ -56,7 +56,7 @@ function blobIdOf(column: Uint8Array, unit: KzgPoint): BlobId {
   return bytesToHex(blake2b256(concatBytes(...commitments)));
 }
 
-/** The flag of the point at infinity, which has no coordinates. */
+/** The flag that marks the point at infinity, which has no coordinates. */
 const INFINITY = 0x40;
 
 function encodePoint(point: KzgPoint): Uint8Array {

@@ -34,7 +34,7 @@ const REST_MS = 17_000;
  */
 export function createNomosKind(env: Readonly<Record<string, string | undefined>>, path?: string): NodeKind {
   let prepared: (Installation & { readonly tracing: Tracing }) | undefined;
-  const found = () => must(prepared, "the programs of the nodes");
+  const found = () => must(prepared, "the node programs");
   const programOf = ({ name, role }: PlannedNode) => must(found().programs.get(role), `the program of ${name}`);
   const proofs = new WeakMap<Binding, readonly ZkSignature[]>();
   let common: Common | undefined;
@@ -96,7 +96,7 @@ export function createNomosKind(env: Readonly<Record<string, string | undefined>
 
     occupancy,
     da: () => null,
-    blobCode: () => must(blobCode, "the parameters of blobs"),
+    blobCode: () => must(blobCode, "the blob encoding"),
     genesis: () => NO_GENESIS,
     genesisId: (plan, binding) => networkOf(plan, binding).genesis.id,
     keptWallets: ({ seed, wallets }) => ({

@@ -4,7 +4,7 @@ import { must } from "../../core/errors.ts";
 import type { JsonLedgerTx, JsonNote } from "../real/transaction.ts";
 import { noteIds } from "./transaction.ts";
 
-/** The parts of a block that affect notes. */
+/** The parts of a block that create or spend notes. */
 export interface Movements {
   readonly parent: HeaderId;
   readonly ledgers: readonly JsonLedgerTx[];

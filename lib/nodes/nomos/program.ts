@@ -42,7 +42,7 @@ const PROGRAMS = {
   executor: { name: "nomos-executor", variable: "NOMOS_EXECUTOR_BIN" },
 } as const;
 
-/** Where the task build-bundle puts programs. */
+/** The folder where the task build-bundle installs the programs. */
 const BUNDLE = ".nomos-run/bundle";
 
 const SAMPLE = sampleNetwork(

@@ -16,7 +16,7 @@ export interface ZkSignature {
   readonly pi_c: readonly number[];
 }
 
-/** These paths are relative to the circuits folder. */
+/** The prover, the witness generator and the proving key, relative to the circuits folder. */
 export const PROVER = "prover";
 export const WITNESS = "zksign/witness_generator";
 export const PROVING_KEY = "zksign/proving_key.zkey";

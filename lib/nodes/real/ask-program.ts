@@ -27,7 +27,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 export interface NodeImage {
   readonly name: string;
   readonly runId: string;
-  /** Runs the program instead of the Docker Engine. */
+  /** Runs a program in the image. By default, the Docker Engine does that. */
   readonly run?: RunInImage | undefined;
 }
 
@@ -56,7 +56,7 @@ async function runLocally(path: string, args: readonly string[], files: readonly
   }
 }
 
-/** Makes container names unique. */
+/** A counter that makes container names unique. */
 let containers = 0;
 
 function dockerRunner(runId: string, env: Variables): RunInImage {

@@ -55,7 +55,7 @@ async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: Wa
     );
   }
   const library = /version `([A-Z]+_[\d.]+)' not found/.exec(`${answer.stderr}\n${answer.stdout}`)?.[1];
-  if (library !== undefined) return refuse(`needs a newer C library, with ${library}`, NEWER_SYSTEM);
+  if (library !== undefined) return refuse(`needs a newer C library that provides ${library}`, NEWER_SYSTEM);
   const release = `Use the release for ${OWN_SYSTEM}-${OWN_PROCESSOR}.`;
   const system = await systemOf(path);
   if (system !== null && system !== OWN_SYSTEM) {

@@ -10,7 +10,7 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
 import { daLayout } from "./da-layout.ts";
 
-/** This path and the next are relative to the node's folder. */
+/** The configuration file and the state folder are relative to the node's folder. */
 export const CONFIG_FILE = "node.json";
 export const STATE_FOLDER = "state";
 

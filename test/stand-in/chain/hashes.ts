@@ -49,7 +49,7 @@ function transactionRoot(hashes: string[]): string {
   return hash(fromHex(transactionRoot(hashes.slice(0, half)) + transactionRoot(right)));
 }
 
-/** The zero byte is the number of uncles. */
+/** The zero byte in the hashed data is the number of uncle blocks. */
 export const bodyRoot = (transactions: { hash: string }[]): string =>
   hash(text("BODY_ROOT_V1"), u8(0), fromHex(transactionRoot(transactions.map((transaction) => transaction.hash))));
 

@@ -4,11 +4,11 @@ export interface Answer {
   status: number;
   type?: string;
   headers?: Record<string, string>;
-  /** A string, or a stream of lines that continues until the client disconnects. */
+  /** The response body: a string, or a stream of lines that continues until the client disconnects. */
   body: string | Feed;
 }
 
-/** Starts writing lines, and returns a function that stops. */
+/** Starts writing lines, and returns a function that stops the stream. */
 type Feed = (write: (value: unknown) => void) => () => void;
 
 const JSON_TYPE = "application/json";

@@ -9,7 +9,7 @@ type Routes = Record<string, (body: string) => Answer>;
 
 interface Node {
   chain: Chain;
-  /** True for executors. */
+  /** True if the node is an executor, and so can disperse blobs. */
   disperses: boolean;
   blobs: Blobs;
   peers: { up: Set<string>; listens: string };

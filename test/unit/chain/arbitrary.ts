@@ -14,7 +14,7 @@ const id = bytes(32).map((value) => bytesToHex(value));
 const field = bytes(32).map((value) => bytesToHex(value.with(31, (value[31] as number) & 0x1f)));
 
 interface Bounds {
-  /** Largest amount. */
+  /** The largest amount to generate. */
   readonly amount: bigint;
 }
 

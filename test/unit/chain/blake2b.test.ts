@@ -7,7 +7,7 @@ import { bytesToHex } from "../../../lib/core/bytes.ts";
 
 const bytes = (length: number) => Uint8Array.from({ length }, (_, i) => (i * 31 + length) % 251);
 
-test("gives the same digests before and after hash-wasm is compiled", async () => {
+test("BLAKE2b gives the same digests before and after hash-wasm is compiled", async () => {
   const lengths = [...Array.from({ length: 300 }, (_, i) => i), 16_383, 16_384, 16_385, 100_000];
   const before = lengths.map((length) => bytesToHex(blake2b256(bytes(length))));
   assert.equal(await fastBlake2b, true, "hash-wasm could not be compiled");
@@ -19,7 +19,7 @@ test("gives the same digests before and after hash-wasm is compiled", async () =
   );
 });
 
-test("matches the test vector of RFC 7693", async () => {
+test("BLAKE2b matches the test vector of RFC 7693", async () => {
   // RFC 7693 only has a vector for BLAKE2b-512. The 256-bit digest of the same text is from the reference
   // implementation.
   await fastBlake2b;

@@ -10,7 +10,7 @@ import { randomStream } from "../../../lib/core/random.ts";
 
 const random = randomStream("blob");
 
-test("recovers a blob from any 3 of 6 shares", () => {
+test("a blob can be recovered from any 3 of 6 shares", () => {
   const data = random.bytes(1_000);
   const { shares } = encodeBlob(data, 6, 3);
   for (let choice = 0; choice < 64; choice++) {
@@ -20,7 +20,7 @@ test("recovers a blob from any 3 of 6 shares", () => {
   }
 });
 
-test("recovers a blob from any m of n shares, but not from m - 1", () => {
+test("a blob can be recovered from any m of n shares, but not from m - 1", () => {
   const layout = fc
     .tuple(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 40 }))
     .map(([a, b]) => ({ needed: Math.min(a, b), total: Math.max(a, b) }));
@@ -43,13 +43,13 @@ test("recovers a blob from any m of n shares, but not from m - 1", () => {
   );
 });
 
-test("reports how many shares are missing", () => {
+test("recovering a blob from too few shares reports how many are needed", () => {
   const { blob, shares } = encodeBlob(random.bytes(248), 4, 2);
   assert.throws(() => recoverBlob(shares.slice(3)), { message: `blob ${blob} needs 2 shares, got 1` });
   assert.throws(() => recoverBlob([]), { message: "no shares were given" });
 });
 
-test("detects a flipped bit anywhere in a column, and names the share", () => {
+test("a flipped bit anywhere in a share's column is detected, and the error names the share", () => {
   const { shares } = encodeBlob(random.bytes(31), 4, 2);
   for (const share of shares) {
     assert.deepEqual(verifyShare(share), { ok: true });
@@ -67,7 +67,7 @@ test("detects a flipped bit anywhere in a column, and names the share", () => {
   });
 });
 
-test("accepts a share only for its own index, blob and layout", () => {
+test("a share is valid only for its own index, blob and layout", () => {
   const data = random.bytes(100);
   const { shares } = encodeBlob(data, 5, 2);
   const other = encodeBlob(random.bytes(100), 5, 2);
@@ -131,7 +131,7 @@ test("the blob id depends on the data, its length and the layout", () => {
   assert.equal(encodeBlob(Uint8Array.of(1, 2, 3), 4, 2).blob, ids[0]);
 });
 
-test("refuses sizes and layouts beyond the limits", () => {
+test("a blob can't be encoded if its size or share counts are out of range", () => {
   for (const size of [0, MAX_BLOB_BYTES + 1]) {
     assert.throws(() => encodeBlob(new Uint8Array(size), 2, 1), { code: "NR-CHAIN-BLOB-SIZE" });
   }
@@ -145,7 +145,7 @@ test("refuses sizes and layouts beyond the limits", () => {
   }
 });
 
-test("handles the maximum blob size and the maximum number of shares", () => {
+test("blob encoding handles the maximum blob size and the maximum number of shares", () => {
   const data = new Uint8Array(MAX_BLOB_BYTES).map((_, i) => i * 31);
   const { shares } = encodeBlob(data, 4, 2);
   assert.equal(Buffer.compare(recoverBlob(shares.slice(2)), data), 0);

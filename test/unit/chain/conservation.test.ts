@@ -33,7 +33,7 @@ const attempt: fc.Arbitrary<Attempt> = fc.record({
 
 interface Pool {
   state: LedgerState;
-  /** Every note so far, spent or not. */
+  /** All notes created so far, including spent ones. */
   readonly notes: { id: NoteId; note: Note }[];
 }
 
@@ -56,7 +56,7 @@ function transferOf(pool: Pool, { honest, signer, picks, receivers, surplus }: A
   );
 }
 
-test("conserves value and stake, and lets only owners spend each note once", () => {
+test("the ledger conserves value and stake, and a note can be spent only once and only by its owner", () => {
   let accepted = 0;
   let refused = 0;
   fc.assert(

@@ -9,7 +9,7 @@ import { network, WALLET_VALUE } from "./fixture.ts";
 
 const { genesis, leaders, wallets } = network("genesis", 3, 2);
 
-test("gives the same genesis id only for the same seed", () => {
+test("two networks have the same genesis id only if they have the same seed", () => {
   assert.equal(network("genesis", 3, 2).genesis.id, genesis.id);
   for (const other of [network("genesiS", 3, 2), network("genesis", 2, 2), network("genesis", 3, 1)]) {
     assert.notEqual(other.genesis.id, genesis.id);
@@ -18,7 +18,7 @@ test("gives the same genesis id only for the same seed", () => {
   assert.equal(genesis.id, "3ef179d440864fd1217ef46f5a0273e85aca1fd08f7c759eb2ed525340d88a2e");
 });
 
-test("lists the leader notes in order, then the wallets' notes", () => {
+test("the genesis lists the leader notes in order, then the wallets' notes", () => {
   const { outputs } = genesis.tx.tx.ledger;
   assert.deepEqual(
     outputs.map((note) => note.pk),
@@ -34,7 +34,7 @@ test("lists the leader notes in order, then the wallets' notes", () => {
   );
 });
 
-test("starts the ledger with the genesis channel, all notes, and locked leader notes", () => {
+test("the ledger starts with the genesis channel, all notes, and locked leader notes", () => {
   const state = genesisLedger(genesis);
   assert.equal(totalValue(state), 3n * 1_000n + 2n * WALLET_VALUE);
   assert.equal(state.notes.size, 5);
@@ -88,7 +88,7 @@ test("refuses a genesis that no network can start from", () => {
   assert.throws(() => genesisFromJson({ leader_keys: [] }), { code: "NR-CHAIN-JSON" });
 });
 
-test("finds the note of a wallet", () => {
+test("a wallet's genesis note can be found by its public key", () => {
   assert.equal(genesisNoteOf(genesis, wallets[1]?.pk ?? "")?.note.value, WALLET_VALUE);
   assert.equal(genesisNoteOf(genesis, "12".repeat(32)), undefined);
 });

@@ -50,14 +50,14 @@ test("refuses an otherwise valid block from a node that lost the lottery", () =>
   });
 });
 
-test("refuses a proof from another slot", () => {
+test("a proof of leadership from another slot is refused", () => {
   const slot = slotWhere(anna, true);
   const block = sealBlock(anna, electorate, net.genesis.id, slot, []);
   const moved = resigned(block, { ...block.header, slot: slot + 1 });
   assert.deepEqual(verifyBlock(moved, electorate, PARAMS), { ok: false, reason: "VRF proof is invalid" });
 });
 
-test("refuses altered blocks, with the reason", () => {
+test("an altered block is refused, and the reason names the altered part", () => {
   const slot = slotWhere(anna, true);
   const block = sealBlock(anna, electorate, net.genesis.id, slot, []);
   const { header } = block;
@@ -103,11 +103,11 @@ test("an impostor without the leader's secret draws different tickets", () => {
   }
 });
 
-test("gives each network a different nonce", () => {
+test("each network has a different lottery nonce", () => {
   assert.notEqual(lotteryNonce(net.genesis.id), lotteryNonce(network("other", 3, 2).genesis.id));
 });
 
-test("computes thresholds that don't depend on how stake is split", () => {
+test("the chance of winning a slot doesn't depend on how stake is split between notes", () => {
   const whole = winProbability(0.9, 1_000n, 1_000n);
   assert.ok(Math.abs(whole - 0.9) < 1e-15);
   const quarter = winProbability(0.9, 250n, 1_000n);
@@ -120,7 +120,7 @@ test("computes thresholds that don't depend on how stake is split", () => {
   assert.ok(Math.abs(referenceKind.occupancy(CONSENSUS, [500], 1_000) - (1 - Math.sqrt(0.1))) < 1e-15);
 });
 
-test("wins slots as often as the formula predicts, within 4 sigma", () => {
+test("a leader wins slots as often as the formula predicts, within 4 sigma", () => {
   const slots = 120;
   const draws = net.leaders.map(({ vrf }) =>
     Array.from({ length: slots }, (_, i) => wins(drawTicket(vrf, electorate.nonce, i + 1), 0.9, 1_000n, 3_000n)),
@@ -159,11 +159,11 @@ test("verifies a whole chain from the genesis, and names an invalid block", () =
   assert.equal(!gap.ok && gap.height, 2);
 });
 
-test("always gives the same proof for a leader and slot", () => {
+test("a leader always creates the same proof for a given slot", () => {
   assert.deepEqual(proveLeadership(anna, electorate, 7), proveLeadership(anna, electorate, 7));
 });
 
-test("lets a note with nine tenths of the stake win most slots", () => {
+test("a note with 90 % of the stake wins most slots", () => {
   const secrets = ["big", "small"].map((name) => leaderOf(leaderSecret("stake", name)));
   const [big, small] = secrets as [typeof anna, typeof anna];
   const genesis = buildGenesis({

@@ -46,7 +46,7 @@ function expectRefusal(applied: Applied, reason: RegExp, permanent: boolean) {
   assert.equal(applied.permanent, permanent);
 }
 
-/** Returns a copy with another transaction under the old proofs. */
+/** Returns a copy with a changed transaction but the original proofs. */
 function altered(signed: SignedTx, change: Partial<MantleTx>): SignedTx {
   return { ...signed, tx: { ...signed.tx, ...change } };
 }
@@ -56,12 +56,12 @@ function transfer(owner: Wallet, inputs: string[], outputs: Note[]): SignedTx {
   return signTransfer(owner, inputs, outputs);
 }
 
-test("starts with all value in the genesis ledger", () => {
+test("the genesis ledger contains the total supply", () => {
   assert.equal(totalValue(state), TOTAL);
   assert.equal(balanceOf(state, anna.pk), WALLET_VALUE);
 });
 
-test("moves value without changing its sum, and predicts the ids of the new notes", () => {
+test("a transfer conserves the total value, and the ids of its new notes are predictable", () => {
   const tx = transfer(
     anna,
     [net.note(0)],
@@ -82,7 +82,7 @@ test("moves value without changing its sum, and predicts the ids of the new note
   assert.equal(balanceOf(state, anna.pk), WALLET_VALUE);
 });
 
-test("refuses a double spend in one transaction, in two, and in one block", () => {
+test("the ledger refuses a double spend within a transaction, across transactions and within a block", () => {
   const first = signSelfTransfer(anna, net.note(0), WALLET_VALUE);
   const second = transfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: bob.pk }]);
   expectRefusal(applyTx(expectState(applyTx(state, first)), second), /does not exist or is spent/, false);
@@ -91,7 +91,7 @@ test("refuses a double spend in one transaction, in two, and in one block", () =
   assert.deepEqual(verifyTx(twice), { ok: false, defect: "malformed", reason: "an input is spent twice" });
 });
 
-test("refuses transfers whose outputs don't match their inputs", () => {
+test("the ledger refuses transfers whose outputs don't match their inputs", () => {
   const cases: [SignedTx, RegExp][] = [
     [signSelfTransfer(anna, net.note(0), WALLET_VALUE + 1n), /inputs 100 minus outputs 101/],
     [signSelfTransfer(anna, net.note(0), WALLET_VALUE - 1n), /inputs 100 minus outputs 99/],
@@ -116,7 +116,7 @@ test("refuses transfers whose outputs don't match their inputs", () => {
   }
 });
 
-test("requires the exact gas cost and burns it", () => {
+test("the ledger requires the exact gas cost and burns it", () => {
   const note = net.note(0);
   const rich = { ...state, notes: state.notes.set(note, { value: 10_000n, pk: anna.pk }) };
   const priced = (value: bigint): SignedTx => {
@@ -137,7 +137,7 @@ function proofOf(tx: MantleTx, signer: Signer): Uint8Array {
   return concatBytes(hexToBytes(signer.key), signer.sign(hexToBytes(txHash(tx))), new Uint8Array(32));
 }
 
-test("refuses to spend another owner's notes and leader notes", () => {
+test("the ledger refuses to spend another owner's notes and leader notes", () => {
   expectRefusal(applyTx(state, signSelfTransfer(bob, net.note(0), WALLET_VALUE)), /belongs to another key/, true);
   const [leader] = net.leaders;
   const [stake] = net.genesis.leaders;
@@ -148,12 +148,12 @@ test("refuses to spend another owner's notes and leader notes", () => {
   expectRefusal(applyTx(state, theft), /is a leader note/, true);
 });
 
-test("refuses inputs of two owners in one transaction", () => {
+test("the ledger refuses inputs of two owners in one transaction", () => {
   const mixed = transfer(anna, [net.note(0), net.note(1)], [{ value: 2n * WALLET_VALUE, pk: anna.pk }]);
   expectRefusal(applyTx(state, mixed), /belongs to another key/, true);
 });
 
-test("checks the signatures of the ledger part and of each operation", () => {
+test("the ledger checks the signatures of the ledger part and of each operation", () => {
   const good = signSelfTransfer(anna, net.note(0), WALLET_VALUE);
   const other = altered(good, { executionGasPrice: 1n });
   assert.deepEqual(verifyTx(other), {
@@ -190,7 +190,7 @@ test("checks the signatures of the ledger part and of each operation", () => {
   assert.equal(verifyTx(noLedgerSignature).ok, false);
 });
 
-test("refuses signatures with the genesis channel's zero key", () => {
+test("the ledger refuses signatures with the genesis channel's zero key", () => {
   const tx = signInscription({ channel: ZERO_ID, inscription: text.encode("mine"), parent: ZERO_ID });
   expectRefusal(applyTx(state, tx), /does not belong to/, true);
   const [op] = tx.tx.ops;
@@ -199,7 +199,7 @@ test("refuses signatures with the genesis channel's zero key", () => {
   assert.equal(verifyTx(asZero).ok, false);
 });
 
-test("accepts channel messages only at the tip, and only from one signer", () => {
+test("the ledger accepts channel messages only at the tip, and only from one signer", () => {
   const first = signInscription({ channel: CHANNEL, inscription: text.encode("hi"), parent: ZERO_ID });
   const firstId = messageId(first.tx.ops[0] as NonNullable<(typeof first.tx.ops)[0]>);
   const blob = { channel: CHANNEL, parent: firstId, blob: "cd".repeat(32), size: 248 };
@@ -220,7 +220,7 @@ test("accepts channel messages only at the tip, and only from one signer", () =>
   expectRefusal(applyTx(opened, stranger), /does not belong to/, true);
 });
 
-test("refuses counts above 255", () => {
+test("a transaction with more than 255 operations, inputs or outputs is refused", () => {
   const outputs = Array.from({ length: 256 }, () => ({ value: 1n, pk: anna.pk }));
   const inputs = Array.from({ length: 256 }, (_, i) => i.toString(16).padStart(64, "0"));
   const [op] = signInscription({ channel: CHANNEL, inscription: text.encode("hi"), parent: ZERO_ID }).tx.ops;
@@ -239,7 +239,7 @@ test("refuses counts above 255", () => {
   assert.deepEqual(verifyTx(signTx([], anna.signer, most, anna.signer)), { ok: true });
 });
 
-test("refuses outputs without value or beyond u64", () => {
+test("an output is refused if its value is zero or overflows a u64", () => {
   for (const value of [0n, -1n, 2n ** 64n]) {
     const tx = altered(signSelfTransfer(anna, net.note(0), 1n), {
       ledger: { inputs: [], outputs: [{ value, pk: anna.pk }] },
@@ -249,13 +249,13 @@ test("refuses outputs without value or beyond u64", () => {
   }
 });
 
-test("refuses a block with more than 1,024 transactions", () => {
+test("the ledger refuses a block with more than 1,024 transactions", () => {
   const tx = signInscription({ channel: CHANNEL, inscription: text.encode("hi"), parent: ZERO_ID });
   const many = Array.from({ length: MAX_BLOCK_TXS + 1 }, () => tx);
   expectRefusal(applyBlock(state, many), /1025 transactions, at most 1024/, true);
 });
 
-test("refuses a malformed key in a proof without crashing", () => {
+test("the ledger refuses a malformed key in a proof without crashing", () => {
   const good = signSelfTransfer(anna, net.note(0), WALLET_VALUE);
   for (const fill of [0, 1, 255]) {
     assert.equal(

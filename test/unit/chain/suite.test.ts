@@ -22,7 +22,7 @@ import { bytesToHex, concatBytes, hexToBytes } from "../../../lib/core/bytes.ts"
 const hash = (bytes: Uint8Array) => blake2b(bytes, { dkLen: 32 });
 const text = new TextEncoder();
 
-test("uses BLAKE2b with a 256-bit output, not truncated BLAKE2b-512", () => {
+test("the chain uses BLAKE2b with a 256-bit output, not truncated BLAKE2b-512", () => {
   const long = blake2b(text.encode("abc"), { dkLen: 64 });
   assert.equal(bytesToHex(long), createHash("blake2b512").update("abc").digest("hex"));
   // The well-known BLAKE2b-256 digest of "abc".
@@ -32,11 +32,11 @@ test("uses BLAKE2b with a 256-bit output, not truncated BLAKE2b-512", () => {
   );
 });
 
-test("clears only the top three bits of a digest for a field element", () => {
+test("converting a digest to a field element clears only its top three bits", () => {
   assert.equal(digestToField(new Uint8Array(32).fill(0xff)), `${"ff".repeat(31)}1f`);
 });
 
-test("gives different field hashes for different splits into parts", () => {
+test("the same bytes give different field hashes when they are split into different parts", () => {
   const [a, b, ab, none] = ["a", "b", "ab", ""].map((part) => text.encode(part)) as [
     Uint8Array,
     Uint8Array,
@@ -53,7 +53,7 @@ test("gives different field hashes for different splits into parts", () => {
   assert.equal(new Set(hashes).size, hashes.length);
 });
 
-test("computes block roots of none, one, two, three and five transactions", () => {
+test("the block root is correct for 0, 1, 2, 3 and 5 transactions", () => {
   const leaf = (digit: string) => hash(hexToBytes(digit.repeat(64)));
   const node = (left: Uint8Array, right: Uint8Array) => hash(concatBytes(left, right));
   const pad = leaf("0");
@@ -74,7 +74,7 @@ test("computes block roots of none, one, two, three and five transactions", () =
   assert.equal(blockRoot([]), "89eb0d6a8a691dae2cd15ed0369931ce0a949ecafa5c3f93f8121833646e15c3");
 });
 
-test("verifies a Merkle path only at its own index", () => {
+test("a Merkle path is valid only at its own index", () => {
   for (const count of [1, 2, 3, 5, 8, 9]) {
     const items = Array.from({ length: count }, (_, i) => Uint8Array.of(i));
     const { root, paths } = merklePaths(items);
@@ -152,7 +152,7 @@ test("derives a note's id from transaction, index, value and owner", () => {
   assert.equal(new Set(ids).size, ids.length);
 });
 
-test("passes RFC 8032 test 2, and refuses invalid Ed25519 signatures", () => {
+test("Ed25519 matches test vector 2 of RFC 8032, and invalid signatures are refused", () => {
   const signer = signerOf(hexToBytes("4ccd089b28ff96da9db6c346ec114e0f5b8a319f35aba624da8cf6ed4fb8a6fb"));
   const message = Uint8Array.of(0x72);
   const signature = hexToBytes(
@@ -171,6 +171,6 @@ test("passes RFC 8032 test 2, and refuses invalid Ed25519 signatures", () => {
   assert.equal(isSoundKey(ZERO_ID), false);
 });
 
-test("signs channels with the same key as the Rust framework", () => {
+test("channel messages are signed with the same key as the Rust framework", () => {
   assert.equal(channelSigner().key, "3b6a27bcceb6a42d62a3a8d02a6f0d73653215771de243a63ac048a18b59da29");
 });

@@ -43,7 +43,7 @@ test("every message survives an encode and decode round trip", () => {
   );
 });
 
-test("rejects a message that is truncated or has trailing bytes", () => {
+test("the decoder rejects a peer message that is truncated or has trailing bytes", () => {
   fc.assert(
     fc.property(message, fc.nat(), (sent, at) => {
       const { type, body } = writeMessage(sent);
@@ -56,7 +56,7 @@ test("rejects a message that is truncated or has trailing bytes", () => {
   );
 });
 
-test("reassembles frames in order, however the stream is split into chunks", () => {
+test("the frame reader reassembles frames in order, however the stream is split into chunks", () => {
   const frame = fc.record({ type: fc.integer({ min: 0, max: 255 }), body: fc.uint8Array({ maxLength: 40 }) });
   fc.assert(
     fc.property(fc.array(frame), fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1 }), (frames, sizes) => {
@@ -74,13 +74,13 @@ test("reassembles frames in order, however the stream is split into chunks", () 
   );
 });
 
-test("rejects an oversized frame before its body arrives", () => {
+test("the frame reader rejects an oversized frame before its body arrives", () => {
   const head = new Uint8Array(5);
   new DataView(head.buffer).setUint32(0, MAX_FRAME + 1, true);
   assert.throws(() => new FrameReader().push(head), RangeError);
 });
 
-test("writes metrics in the Prometheus text format", () => {
+test("metrics are written in the Prometheus text format", () => {
   const text = renderExposition([
     { name: "up", type: "gauge", help: "one\\two\nthree", samples: [{ value: 1 }] },
     {

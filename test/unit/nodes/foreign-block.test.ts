@@ -13,7 +13,7 @@ const answering = (json: unknown, [from, to]: readonly [string, string] = ["", "
 
 const block = foreignBlock(ZERO_ID, 7);
 
-it("skips unreadable transactions in the blocks of external nodes", async () => {
+it("the client skips unreadable transactions in the blocks of external nodes", async () => {
   const client = createNodeClient("validator-0", answering(block.json), true);
   const outline = await client.outline(block.id);
   assert.deepEqual(outline?.txs, [block.known]);
@@ -26,24 +26,24 @@ it("skips unreadable transactions in the blocks of external nodes", async () => 
   );
 });
 
-it("skips external transactions with amounts too large for a JSON number", async () => {
+it("the client skips external transactions with amounts too large for a JSON number", async () => {
   const outputs = `"outputs":[{"value":18446744073709551615,"pk":"${ZERO_ID}"}]`;
   const client = createNodeClient("validator-0", answering(block.json, ['"outputs":[]', outputs]), true);
   const outline = await client.outline(block.id);
   assert.deepEqual([outline?.txs, outline?.unreadable, outline?.messages.length], [[], 2, 2]);
 });
 
-it("rejects unknown operations from nodes that the run started itself", async () => {
+it("the client rejects unknown operations from nodes that the run started itself", async () => {
   const client = createNodeClient("validator-0", answering(block.json));
   await assert.rejects(client.outline(block.id), { code: "NR-NODE-ANSWER" });
 });
 
-it("rejects an external block that contains a known but malformed operation", async () => {
+it("the client rejects an external block that contains a known but malformed operation", async () => {
   const client = createNodeClient("validator-0", answering(block.json, ["aa".repeat(32), "aa"]), true);
   await assert.rejects(client.outline(block.id), { code: "NR-NODE-ANSWER" });
 });
 
-it("rejects an external block whose id isn't the requested one", async () => {
+it("the client rejects an external block whose id isn't the requested one", async () => {
   const client = createNodeClient("validator-0", answering(block.json), true);
   await assert.rejects(client.outline(ZERO_ID), { code: "NR-NODE-ANSWER" });
 });

@@ -58,13 +58,13 @@ test("the genesis block is deterministic for a plan, and changes with the seed",
   assert.notEqual(referenceKind.genesis(planOf(names, { seed: "other" })).id, id);
 });
 
-test("splits the funds evenly and gives the remainder to the first wallets", () => {
+test("the funds are split evenly, and the first wallets get the remainder", () => {
   const genesis = referenceKind.genesis(planOf(["validator-0"]));
   const values = genesisNotes(genesis).map(({ note }) => note.value);
   assert.deepEqual(values, [1_000n, 34n, 33n, 33n]);
 });
 
-test("creates as many subnetworks as nodes, each with at least two members", () => {
+test("a network has as many subnetworks as nodes, each with at least two members", () => {
   const layout = (names: string[]) => must(referenceKind.da(names.map((name) => ({ name }))), "a layout");
   assert.deepEqual(layout(["validator-0"]), {
     shares: 2,

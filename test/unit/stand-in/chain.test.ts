@@ -40,7 +40,7 @@ function payment(chain: Chain, index: number, fee: number): Operation {
   return { opcode: 0, payload: { inputs: [id], outputs: [{ value: value - fee, pk }] } };
 }
 
-test("computes the same fees as the real node charged", () => {
+test("the stand-in computes the same fees as the real node charged", () => {
   const [transfer, inscription] = recorded.block.transactions.map(({ mantle_tx }) => mantle_tx.ops as Operation[]);
   assert.equal(leastFee(transfer as Operation[], 1), 834);
   // The client offered 12 % more than the minimum fee.

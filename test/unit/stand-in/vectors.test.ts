@@ -19,16 +19,16 @@ test("Poseidon2 matches the published test vectors", () => {
   for (const [elements, value] of expected) assert.equal(sponge(elements), value);
 });
 
-test("derives the documented public key from a Zk secret", () => {
+test("the stand-in derives the documented public key from a Zk secret", () => {
   assert.equal(zkPublicKey(SECRET), PUBLIC);
 });
 
-test("derives the same peer id from a node key as the real node", () => {
+test("the stand-in derives the same peer id from a node key as the real node", () => {
   const key = ed25519PublicKey("326553dc1717aefb583407c081370e930bcc55ef637d6d630ff6e5bb0088fa9f");
   assert.equal(peerId(key), "12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf");
 });
 
-test("the documented genesis has the documented hashes", () => {
+test("the stand-in computes the documented hashes for the documented genesis", () => {
   const block = genesisBlock([{ value: 1_000_000, pk: PUBLIC }], "nomos-run", 1_800_000_000);
   const { ops } = block.transactions[0].mantle_tx;
   assert.equal(transactionHash(ops), "36607a7190a23057f70c994a13ba16bc273aa1ebc0cffda72f0844fa39e53fbd");

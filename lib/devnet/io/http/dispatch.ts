@@ -26,7 +26,7 @@ export type Handlers = {
 /** A complete request. It comes from a socket, or from a direct call in a simulation. */
 export interface ApiRequest {
   readonly method: string;
-  /** Path and query string. */
+  /** The URL's path and query string. */
   readonly target: string;
   readonly contentType: string | undefined;
   readonly body: string;
@@ -35,7 +35,7 @@ export interface ApiRequest {
 export interface ApiAnswer {
   readonly status: number;
   readonly mediaType: string;
-  /** Text, or a stream of lines. */
+  /** The response body, either as text or as a stream of lines. */
   readonly body: string | Lines<string>;
 }
 

@@ -101,7 +101,7 @@ export function createHandlers(node: NodeParts): Handlers {
     links: () => node.links(),
     setLinks: (links) => {
       const unknown = Object.keys(links).find((peer) => !config.peers.nodes.some((known) => known.name === peer));
-      if (unknown !== undefined) throw refuse("badBody", `${unknown}: no node of this network`);
+      if (unknown !== undefined) throw refuse("badBody", `${unknown} is not a node of this network`);
       node.setLinks(links);
       return null;
     },

@@ -10,7 +10,7 @@ import type { ApiAnswer, Dispatch } from "./dispatch.ts";
 import { createRateLimit } from "./rate-limit.ts";
 
 interface HttpServerOptions {
-  /** Names the server in error messages. */
+  /** The server's name, for error messages. */
   readonly name: string;
   readonly http: NodeConfig["http"];
   /** One of the two ports in `http`. */

@@ -42,7 +42,7 @@ const GREETING_MS = 5_000;
  * partition heals. TCP's own backoff could take as long as the partition lasted.
  */
 const HEARTBEAT_MS = 1_000;
-/** The connect timeout. It is short for the same reason. */
+/** The connect timeout. It is short so that peers reconnect soon after a partition heals. */
 const DIAL_MS = 3_000;
 /** The idle timeout of on-demand connections. */
 const DIRECT_IDLE_MS = 30_000;
@@ -165,7 +165,7 @@ export class PeerTransport {
     const failed = (error: Error) => {
       late.abort();
       socket.destroy();
-      this.#dialEnded(peer, errorText(error));
+      this.#dialFailed(peer, errorText(error));
     };
     const late = new AbortController();
     void this.#options.clock.sleep(DIAL_MS, AbortSignal.any([late.signal, this.#closed.signal])).then(
@@ -180,8 +180,7 @@ export class PeerTransport {
     });
   }
 
-  /** Handles a failed connection attempt. */
-  #dialEnded(peer: string, reason: string): void {
+  #dialFailed(peer: string, reason: string): void {
     this.#dialling.delete(peer);
     if (this.#open.has(peer)) return;
     this.#waiting.delete(peer);
@@ -249,7 +248,7 @@ export class PeerTransport {
     this.#all.delete(connection);
     const peer = connection.theirs?.name;
     if (peer === undefined) {
-      if (dialled !== null) return this.#dialEnded(dialled, reason);
+      if (dialled !== null) return this.#dialFailed(dialled, reason);
       return this.#options.onLog("WARN", `closed a connection from ${connection.remoteAddress}: ${reason}`);
     }
     if (this.#open.get(peer) !== connection) return;

@@ -46,7 +46,7 @@ function heightOf(nodes: Mesh): number {
   return nodes.machine(VICTIM).info().height;
 }
 
-test("still samples a blob when a neighbour claims a much longer chain", () => {
+test("a node still samples a blob when a neighbour claims a much longer chain", () => {
   const nodes = victim(30);
   const [block] = chain(0) as [Block];
   nodes.say("mallory", VICTIM, { type: "hello", genesis: world.genesis.id, tip: "ab".repeat(32), height: 1_000_000 });
@@ -54,7 +54,7 @@ test("still samples a blob when a neighbour claims a much longer chain", () => {
   assert.equal(heightOf(nodes), 0);
 });
 
-test("skips sampling for fetched blocks only if they are more than k blocks deep", () => {
+test("a node skips sampling for fetched blocks only if they are more than k blocks deep", () => {
   const { k } = CONSENSUS;
   for (const above of [k, k + 1]) {
     const nodes = victim(30);
@@ -73,7 +73,7 @@ function asked(outputs: readonly Output[]): string[] {
   );
 }
 
-test("rejects a share with the wrong blob, index or commitments, and asks another holder", () => {
+test("a node rejects a share with the wrong blob, index or commitments, and asks another holder", () => {
   const other = encodeBlob(Uint8Array.of(1), DA.shares, DA.needed).shares;
   const [zero, one] = shares as [Share, Share];
   const bad: Record<string, Share> = {
@@ -97,7 +97,7 @@ test("rejects a share with the wrong blob, index or commitments, and asks anothe
   }
 });
 
-test("doesn't propose a blob if its only holder acknowledged the share but discarded it", () => {
+test("a node doesn't propose a blob if its only holder acknowledged the share but discarded it", () => {
   const da: DaParams = { shares: 2, needed: 2, members: [["mallory"], ["holder"]], samples: 2 };
   const { blob, shares } = encodeBlob(DATA, da.shares, da.needed);
   const single = createWorld({ nodes: 1, executors: 1, consensus: { f: 1 }, da });
@@ -166,7 +166,7 @@ test("any set of shares large enough to rebuild a blob detects incorrectly encod
   }
 });
 
-test("rejects commitments with impossible parameters before doing any computation", () => {
+test("a node rejects commitments with impossible parameters before doing any computation", () => {
   const [share] = shares as [Share];
   const absurd: Partial<Commitments>[] = [
     { size: 0 },

@@ -101,7 +101,7 @@ test("two transactions with the same inputs and outputs create their notes only 
   assertRefused(judge(stateAfter(judge(net.state, dressed)), plain), "one after the other");
 });
 
-test("rejects a replayed transaction, even after its outputs have returned to the sender", () => {
+test("the ledger rejects a replayed transaction, even after its outputs have returned to the sender", () => {
   const there = signTransfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: bob.pk }]);
   const back = signTransfer(bob, [outputNotes(there.tx.ledger)[0]?.id ?? ""], [{ value: WALLET_VALUE, pk: anna.pk }]);
   const inscription = signInscription({ channel: "aa".repeat(32), inscription: Uint8Array.of(1), parent: ZERO_ID });
@@ -126,7 +126,7 @@ test("a leader can't spend its stake, but can spend other notes that it receives
   stateAfter(judge(state, spend([given], WALLET_VALUE)));
 });
 
-test("rejects an empty transaction, because it could be replayed indefinitely", () => {
+test("the ledger rejects an empty transaction, because it could be replayed indefinitely", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const block = new Forge(world).block(name, 1, world.genesis.id, [priced({}), priced({})]);
@@ -139,7 +139,7 @@ test("rejects an empty transaction, because it could be replayed indefinitely", 
   assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /empty transaction/);
 });
 
-test("rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
+test("the ledger rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const op: Op = {

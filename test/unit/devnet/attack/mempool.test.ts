@@ -40,7 +40,7 @@ test("a forged transfer sent before its input exists doesn't block the genuine o
   }
 });
 
-test("reports a resubmitted transaction as a duplicate, even with different signatures", () => {
+test("a node reports a resubmitted transaction as a duplicate, even with different signatures", () => {
   const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
   const [name] = world.names as [string];
   const submit = (tx: SignedTx) => {
@@ -57,7 +57,7 @@ test("reports a resubmitted transaction as a duplicate, even with different sign
   assert.equal(nodes.machine(name).mempoolMetrics().pendingItems, 2);
 });
 
-test("keeps a valid transaction and rejects an invalid copy, whichever arrives first", () => {
+test("a node keeps a valid transaction and rejects an invalid copy, whichever arrives first", () => {
   const nodes = new Mesh(world, world.names, ["mallory"], slotTime(0));
   gossip(nodes, provedBy(mallory, first));
   assert.deepEqual(statuses(nodes, first), ["unknown", "unknown", "unknown"]);

@@ -24,7 +24,7 @@ for (let slot = 2; slot <= 6; slot++) fork.push(forge.block(LEADER, slot, fork.a
 const victim = () => new Mesh(world, [VICTIM], ["mallory"], slotTime(8));
 const requests = (nodes: Mesh) => nodes.intercepted.filter(({ message }) => message.type === "sync-request");
 
-test("doesn't fetch a fork built on a rejected block, and checks each of its blocks only once", () => {
+test("a node doesn't fetch a fork built on a rejected block, and checks each of its blocks only once", () => {
   const nodes = victim();
   for (let round = 0; round < 3; round++) {
     for (const block of fork) nodes.say("mallory", VICTIM, { type: "block", block: { ...block } });
@@ -38,7 +38,7 @@ test("doesn't fetch a fork built on a rejected block, and checks each of its blo
   );
 });
 
-test("doesn't refetch a rejected fork when its blocks arrive in reverse order", () => {
+test("a node doesn't refetch a rejected fork when its blocks arrive in reverse order", () => {
   const nodes = victim();
   for (const block of fork.toReversed()) nodes.say("mallory", VICTIM, { type: "block", block });
   nodes.settle();
@@ -48,7 +48,7 @@ test("doesn't refetch a rejected fork when its blocks arrive in reverse order", 
   assert.equal(requests(nodes).length, asked);
 });
 
-test("accepts a valid block after a copy with forged proofs or a rejected parent", () => {
+test("a node accepts a valid block after a copy with forged proofs or a rejected parent", () => {
   const transfer: SignedTx = signSelfTransfer(alice, genesisNoteOf(world.genesis, alice.pk)?.id ?? "", WALLET_VALUE);
   const good = forge.block(OTHER, 2, undefined, [transfer]);
   const nodes = victim();

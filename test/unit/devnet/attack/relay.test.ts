@@ -21,7 +21,7 @@ function mesh(): Mesh {
   return it;
 }
 
-test("doesn't relay an invalid block, which would otherwise circulate forever", () => {
+test("a node doesn't relay an invalid block, which would otherwise circulate forever", () => {
   const one = signSelfTransfer(alice, note, WALLET_VALUE);
   const two = signTransfer(alice, [note], [{ value: WALLET_VALUE, pk: mallory.pk }]);
   const doubleSpend = forge.block(leader, slot, world.genesis.id, [one, two]);
@@ -31,7 +31,7 @@ test("doesn't relay an invalid block, which would otherwise circulate forever", 
   for (const machine of nodes.machines()) assert.equal(machine.block(doubleSpend.id), null);
 });
 
-test("doesn't relay a block with swapped proofs, and still accepts the original", () => {
+test("a node doesn't relay a block with swapped proofs, and still accepts the original", () => {
   const good = forge.block(leader, slot, world.genesis.id, [signSelfTransfer(alice, note, WALLET_VALUE)]);
   const bad = withStolenProofs(mallory, good);
   assert.equal(bad.id, good.id);

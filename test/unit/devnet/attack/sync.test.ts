@@ -40,7 +40,7 @@ function feedForEver(nodes: Mesh, blocks: (round: number) => readonly Block[]): 
   return rounds;
 }
 
-test("quickly stops syncing from a neighbour that keeps sending invalid blocks", () => {
+test("a node quickly stops syncing from a neighbour that keeps sending invalid blocks", () => {
   const [real] = chain(1) as [Block];
   const known = chain(2);
   const kinds: Record<string, (round: number) => readonly Block[]> = {
@@ -56,7 +56,7 @@ test("quickly stops syncing from a neighbour that keeps sending invalid blocks",
   }
 });
 
-test("catches up and proposes even if neighbours claim tips that they never deliver", () => {
+test("a node catches up and proposes even if neighbours claim tips that they never deliver", () => {
   const now = slotTime(40);
   const nodes = new Mesh(world, [HONEST], ["mallory"], now);
   for (const block of chain(30)) nodes.say("mallory", HONEST, { type: "block", block });
@@ -87,7 +87,7 @@ test("catches up and proposes even if neighbours claim tips that they never deli
   assert.ok(slot <= 52, `Online after ${slot - 40} slots`);
 });
 
-test("goes online and proposes even if its only neighbour claims a new tip every slot", () => {
+test("a node goes online and proposes even if its only neighbour claims a new tip every slot", () => {
   const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
   let slot = 40;
   for (; slot < 80 && nodes.machine(VICTIM).info().mode !== "Online"; slot++) {
@@ -100,7 +100,7 @@ test("goes online and proposes even if its only neighbour claims a new tip every
   assert.ok(nodes.machine(VICTIM).info().height > 0, "proposes");
 });
 
-test("returns no blocks for a sync request with invalid locators", () => {
+test("a node returns no blocks for a sync request with invalid locators", () => {
   const nodes = new Mesh(world, [VICTIM], ["mallory"], slotTime(40));
   const blocks = chain(30);
   for (const block of blocks) nodes.say("mallory", VICTIM, { type: "block", block });

@@ -42,14 +42,14 @@ function assertGood(nodes: Mesh): void {
   assert.equal(nodes.machine(VICTIM).totalValue(), 3_000n + 2n * WALLET_VALUE);
 }
 
-test("accepts the genuine version of an orphan block after a forged one", () => {
+test("a node accepts the genuine version of an orphan block after a forged one", () => {
   const nodes = ambush(slotTime(5), []);
   nodes.say(HONEST, VICTIM, { type: "block", block: first });
   nodes.settle();
   assertGood(nodes);
 });
 
-test("accepts the genuine version of an early block after a forged one", () => {
+test("a node accepts the genuine version of an early block after a forged one", () => {
   const nodes = ambush(slotTime(1), [first]);
   nodes.tick(HONEST, slotTime(2));
   nodes.drop();

@@ -40,7 +40,7 @@ function blobOf(result: Dispersed): string {
   return result.blob;
 }
 
-test("disperses and includes a blob with one member of each subnetwork down", async () => {
+test("a blob is dispersed and included even if one member of each subnetwork is down", async () => {
   const { network, clock } = createNetwork(world, { link: { loss: 0.05 } });
   for (const name of ["validator-1", "validator-3"]) network.kill(name);
   clock.runUntil(slotTime(1));
@@ -65,7 +65,7 @@ test("disperses and includes a blob with one member of each subnetwork down", as
   assert.ok(network.machine("validator-0").share(blob, 0), "the node still has its share after a restart");
 });
 
-test("refuses a dispersal after 10 slots when a whole subnetwork is down", async () => {
+test("a dispersal fails after 10 slots when a whole subnetwork is down", async () => {
   const { network, clock } = createNetwork(world);
   for (const name of ["validator-0", "validator-1"]) network.kill(name);
   clock.runUntil(slotTime(1));
@@ -81,11 +81,14 @@ test("refuses a dispersal after 10 slots when a whole subnetwork is down", async
   const result = await answer;
   assert.ok("refusal" in result);
   assert.equal(result.refusal.status, 500);
-  assert.match(result.refusal.reason, /InsufficientSubnetworkConnections: no member of subnetwork 0 took its share/);
+  assert.match(
+    result.refusal.reason,
+    /InsufficientSubnetworkConnections: no member of subnetwork 0 acknowledged its share/,
+  );
   assert.equal(answered, slotTime(1) + 10 * CONSENSUS.slotMs);
 });
 
-test("disperses consecutive messages of a channel at the same time and includes them all", async () => {
+test("consecutive blobs of a channel can be dispersed concurrently, and all are included", async () => {
   const { network, clock } = createNetwork(world);
   clock.runUntil(slotTime(1));
   let parent = ZERO_ID;
@@ -100,7 +103,7 @@ test("disperses consecutive messages of a channel at the same time and includes 
   for (const result of await Promise.all(dispersals)) assert.ok(includes(network, "validator-5", blobOf(result)));
 });
 
-test("refuses a dispersal by a validator and an empty blob", async () => {
+test("a dispersal is refused if the node is a validator or the blob is empty", async () => {
   const { network, clock } = createNetwork(world);
   clock.runUntil(slotTime(1));
   const request = { channel: CHANNEL, parent: ZERO_ID, data: DATA };
@@ -133,7 +136,7 @@ test("a node that can't sample a blob accepts its block only once it is more tha
   assert.ok(network.machine(apart).info().height > stuck + 10);
 });
 
-test("detects a share with a flipped byte and asks another holder", () => {
+test("a node detects a share with a flipped byte and asks another holder", () => {
   const members = [["one", "two"]];
   const da: DaParams = { shares: 1, needed: 1, members, samples: 1 };
   const { blob, shares } = encodeBlob(DATA, 1, 1);
@@ -154,7 +157,7 @@ test("detects a share with a flipped byte and asks another holder", () => {
   const second = first === "one" ? "two" : "one";
   assert.deepEqual(asked(outputs), [second]);
   const warning = outputs.find((output) => output.type === "log" && output.level === "WARN");
-  assert.ok(warning?.type === "log" && warning.text.includes(`${first} sent an invalid one`));
+  assert.ok(warning?.type === "log" && warning.text.includes(`${first} sent an invalid share`));
   const good = { type: "sample-reply", blob, index: 0, share } as const;
   const ignored = machine.handle({ type: "message", from: first, message: good }, 20);
   assert.deepEqual(ignored.outputs, [], "the answer of a node that wasn't asked counts");

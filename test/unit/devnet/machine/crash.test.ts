@@ -81,7 +81,7 @@ test("a paused node doesn't propose for the slots it missed", () => {
   assert.deepEqual(slotsOf(machine.handle({ type: "tick" }, slotTime(40) + 900).outputs), [40]);
 });
 
-test("persists a proposal before sending the block", () => {
+test("a node persists a proposal before sending the block", () => {
   const world = createWorld({ nodes: 2, consensus: { f: 1 } });
   const machine = createMachine(world.config(world.names[0] as string), null, 0);
   machine.start(0);

@@ -37,7 +37,7 @@ function branch(forge: Forge, name: string, parent: string, fromSlot: number, le
   return blocks;
 }
 
-test("breaks a tie between chains by the smaller tip id or by first-seen, as configured", () => {
+test("a node breaks a tie between chains by the smaller tip id or by first-seen, as configured", () => {
   for (const tieBreak of ["smaller-id", "first-seen"] as const) {
     const { world, forge } = worldOf(tieBreak);
     const rivals = world.names.map((name) => forge.block(name, 1)).sort((a, b) => (a.id < b.id ? -1 : 1));
@@ -50,7 +50,7 @@ test("breaks a tie between chains by the smaller tip id or by first-seen, as con
   }
 });
 
-test("follows the longer chain and finalises the block k below its tip", () => {
+test("a node follows the longer chain and finalises the block k below its tip", () => {
   const { world, forge } = worldOf("smaller-id");
   const short = branch(forge, "validator-1", world.genesis.id, 1, 2);
   const long = branch(forge, "validator-2", world.genesis.id, 1, 5);
@@ -75,7 +75,7 @@ test("follows the longer chain and finalises the block k below its tip", () => {
   assert.ok(logs.some((text) => text === `block 0x${long[1]?.id} at height 2 is final`));
 });
 
-test("refuses a longer chain that forked below the LIB", () => {
+test("a node refuses a longer chain that forked below the LIB", () => {
   const { world, forge } = worldOf("smaller-id");
   const machine = observer(world);
   const mine = branch(forge, "validator-1", world.genesis.id, 1, 5);
@@ -87,7 +87,7 @@ test("refuses a longer chain that forked below the LIB", () => {
   assert.ok(!outputs.some((output) => output.type === "send"), "nothing is fetched or passed on");
 });
 
-test("imports blocks that arrive in reverse order", () => {
+test("a node imports blocks that arrive in reverse order", () => {
   const { world, forge } = worldOf("smaller-id");
   const machine = observer(world);
   const blocks = branch(forge, "validator-1", world.genesis.id, 1, 6);
@@ -95,7 +95,7 @@ test("imports blocks that arrive in reverse order", () => {
   assert.equal(machine.info().tip, blocks[5]?.id);
 });
 
-test("accepts two blocks of one leader in one slot and logs a warning", () => {
+test("a node accepts two blocks of one leader in one slot and logs a warning", () => {
   const { world, forge } = worldOf("first-seen");
   const machine = observer(world);
   const [base] = branch(forge, "validator-1", world.genesis.id, 1, 1) as [Block];
@@ -105,7 +105,7 @@ test("accepts two blocks of one leader in one slot and logs a warning", () => {
   assert.ok(outputs.some((output) => output.type === "log" && /has two blocks in slot 2/.test(output.text)));
 });
 
-test("asks another neighbour when one doesn't answer within a quarter of a slot", () => {
+test("a node asks another neighbour when one doesn't answer within a quarter of a slot", () => {
   const { world, forge } = worldOf("smaller-id");
   const machine = observer(world);
   for (const peer of ["peer", "other"]) machine.handle({ type: "connected", peer }, NOW);
@@ -121,7 +121,7 @@ test("asks another neighbour when one doesn't answer within a quarter of a slot"
   assert.ok(machine.headers(machine.info().tip, world.genesis.id).includes(tip));
 });
 
-test("fetches nothing from a neighbour on another network", () => {
+test("a node fetches nothing from a neighbour on another network", () => {
   const { world } = worldOf("smaller-id");
   const machine = observer(world);
   machine.handle({ type: "connected", peer: "peer" }, NOW);

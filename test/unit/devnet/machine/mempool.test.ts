@@ -74,7 +74,7 @@ function pipeline(length: number): SignedTx[] {
   return txs;
 }
 
-test("includes dependent channel messages in one block, whatever their order of arrival", () => {
+test("a node includes dependent channel messages in one block, whatever their order of arrival", () => {
   const node = new Lonely();
   const messages = pipeline(8);
   for (const tx of messages.toReversed()) assert.equal(node.submit(tx), null);
@@ -86,7 +86,7 @@ test("includes dependent channel messages in one block, whatever their order of 
   assert.match(line, /^proposed block with id 0x[0-9a-f]{64} containing 8 transactions \(0 removed\)$/);
 });
 
-test("includes a chain of transfers in one block", () => {
+test("a node includes a chain of transfers in one block", () => {
   const node = new Lonely();
   const first = signTransfer(node.wallet(0), [node.note(0)], [{ value: WALLET_VALUE, pk: node.wallet(1).pk }]);
   const passed = outputNotes(first.tx.ledger)[0]?.id ?? "";
@@ -100,7 +100,7 @@ test("includes a chain of transfers in one block", () => {
   assert.equal(node.machine.totalValue(), 1_000n + 3n * WALLET_VALUE);
 });
 
-test("refuses a transaction that is already pending or included", () => {
+test("a node refuses a transaction that is already pending or included", () => {
   const node = new Lonely();
   const tx = signSelfTransfer(node.wallet(0), node.note(0), WALLET_VALUE);
   assert.equal(node.submit(tx), null);
@@ -114,7 +114,7 @@ test("refuses a transaction that is already pending or included", () => {
   assert.equal(node.machine.mempoolMetrics().pendingItems, 0);
 });
 
-test("refuses transactions that can never be valid", () => {
+test("a node refuses transactions that can never be valid", () => {
   const node = new Lonely();
   const good = signSelfTransfer(node.wallet(0), node.note(0), WALLET_VALUE);
   const manyOutputs = {
@@ -136,7 +136,7 @@ test("refuses transactions that can never be valid", () => {
   assert.equal(node.submit(good), null, "an invalid copy blocks the valid one");
 });
 
-test("drops a conflicting transfer once the other one is final", () => {
+test("a node drops a conflicting transfer once the other one is final", () => {
   const node = new Lonely();
   const one = signSelfTransfer(node.wallet(0), node.note(0), WALLET_VALUE);
   const two = signTransfer(node.wallet(0), [node.note(0)], [{ value: WALLET_VALUE, pk: node.wallet(1).pk }]);
@@ -151,14 +151,14 @@ test("drops a conflicting transfer once the other one is final", () => {
   assert.match(refusal?.reason ?? "", /already taken by a final transaction/);
 });
 
-test("includes at most 1,024 transactions in a block", () => {
+test("a node includes at most 1,024 transactions in a block", () => {
   const node = new Lonely();
   for (const tx of pipeline(1_030)) assert.equal(node.submit(tx), null);
   assert.equal(node.slot().txs.length, 1_024);
   assert.equal(node.slot().txs.length, 6);
 });
 
-test("never includes a blob that wasn't dispersed", () => {
+test("a node never includes a blob that wasn't dispersed", () => {
   const node = new Lonely();
   const tx = signBlobOp({ channel: CHANNEL, parent: ZERO_ID, blob: "b0".repeat(32), size: 31 });
   assert.equal(node.submit(tx), null);

@@ -11,7 +11,7 @@ import type { Machine } from "../../../../lib/devnet/machine/types.ts";
 import { Forge } from "./support/blocks.ts";
 import { createWorld, slotTime, WALLET_VALUE } from "./support/network.ts";
 
-/** f is small enough for slots to have losers. */
+/** f is small enough that some nodes lose the lottery in each slot. */
 const world = createWorld({ nodes: 4, wallets: 3, consensus: { f: 0.5 } });
 const forge = new Forge(world);
 const [alice, bob] = world.wallets as [Wallet, Wallet, Wallet];
@@ -53,11 +53,11 @@ test("every node accepts an honest block", () => {
   assert.deepEqual(verdicts(block), { accepted: [true, true, true, true], logs: [] });
 });
 
-test("refuses a header from a node that lost the lottery", () => {
+test("a node refuses a header from a node that lost the lottery", () => {
   assertRefused(forge.block(forge.loser(slot), slot), /did not win slot/);
 });
 
-test("refuses a header with another leader's proof of leadership", () => {
+test("a node refuses a header with another leader's proof of leadership", () => {
   const loser = forge.leader(forge.loser(slot));
   const { leadership } = withTxs().header;
   const header: Header = { parent: world.genesis.id, slot, blockRoot: blockRoot([]), leadership };
@@ -65,7 +65,7 @@ test("refuses a header with another leader's proof of leadership", () => {
   assertRefused({ id, header, signature: loser.sign(hexToBytes(id)), txs: [] }, /signature is not the leader's/);
 });
 
-test("refuses a proof of leadership that its leader reuses in another slot", () => {
+test("a node refuses a proof of leadership that its leader reuses in another slot", () => {
   const leader = forge.leader(winner);
   let other = slot + 1;
   while (forge.leads(winner, other)) other++;
@@ -75,7 +75,7 @@ test("refuses a proof of leadership that its leader reuses in another slot", () 
   assertRefused({ id, header, signature: leader.sign(hexToBytes(id)), txs: [] }, /VRF proof is invalid/);
 });
 
-test("refuses a block that was changed after signing", () => {
+test("a node refuses a block that was changed after signing", () => {
   const block = withTxs();
   const header = { ...block.header, parent: ZERO_ID };
   assertRefused({ ...block, header }, /id is not the hash/);
@@ -83,7 +83,7 @@ test("refuses a block that was changed after signing", () => {
   assertRefused({ ...block, txs: [signSelfTransfer(alice, aliceNote, WALLET_VALUE)] }, /block root/);
 });
 
-test("refuses a block whose slot is before its parent's", () => {
+test("a node refuses a block whose slot is before its parent's", () => {
   const later = forge.winner(slot + 1);
   const parent = forge.block(later.name, later.slot);
   const { accepted, logs } = verdicts(forge.block(winner, slot, parent.id), [parent]);
@@ -92,7 +92,7 @@ test("refuses a block whose slot is before its parent's", () => {
   for (const text of logs) assert.match(text, /its slot is not after its parent's/);
 });
 
-test("refuses a block far ahead of the clock and holds one slightly ahead", () => {
+test("a node refuses a block far ahead of the clock and holds one slightly ahead", () => {
   const name = world.names[0] as string;
   const { name: leader, slot: due } = forge.winner(20);
   const block = forge.block(leader, due);
@@ -109,7 +109,7 @@ test("refuses a block far ahead of the clock and holds one slightly ahead", () =
   assert.ok(machine.block(block.id));
 });
 
-test("refuses a block with a double spend", () => {
+test("a node refuses a block with a double spend", () => {
   const one = signSelfTransfer(alice, aliceNote, WALLET_VALUE);
   const two = signTransfer(alice, [aliceNote], [{ value: WALLET_VALUE, pk: bob.pk }]);
   assertRefused(withTxs(one, two), /transaction 1: input .* does not exist or is spent/);
@@ -126,7 +126,7 @@ test("refuses a block with a double spend", () => {
   for (const text of logs) assert.match(text, /does not exist or is spent/);
 });
 
-test("refuses a block that creates or burns value", () => {
+test("a node refuses a block that creates or burns value", () => {
   assertRefused(
     withTxs(signTransfer(alice, [aliceNote], [{ value: WALLET_VALUE + 1n, pk: bob.pk }])),
     /is not the gas cost/,
@@ -138,7 +138,7 @@ test("refuses a block that creates or burns value", () => {
   assertRefused(withTxs(signTransfer(alice, [], [{ value: 1n, pk: alice.pk }])), /is not the gas cost/);
 });
 
-test("refuses a block with an invalid transaction signature", () => {
+test("a node refuses a block with an invalid transaction signature", () => {
   const good = signSelfTransfer(alice, aliceNote, WALLET_VALUE);
   const flipped = good.ledgerProof.slice();
   flipped[40] = (flipped[40] ?? 0) ^ 1;
@@ -152,14 +152,14 @@ test("refuses a block with an invalid transaction signature", () => {
   assertRefused(withTxs(forged), /operation 0 is not signed/);
 });
 
-test("refuses a block that spends a leader note", () => {
+test("a node refuses a block that spends a leader note", () => {
   const { signer } = forge.leader(winner);
   const note = world.genesis.leaders.find(({ key }) => key === signer.key)?.note ?? "";
   const owner: Wallet = { signer, pk: notePk(signer.key) };
   assertRefused(withTxs(signTransfer(owner, [note], [{ value: 1_000n, pk: bob.pk }])), /is a leader note/);
 });
 
-test("accepts a block after a copy with the same id but invalid signatures", () => {
+test("a node accepts a block after a copy with the same id but invalid signatures", () => {
   const good = withTxs(signSelfTransfer(alice, aliceNote, WALLET_VALUE));
   const tampered: Block = { ...good, txs: good.txs.map((tx) => ({ ...tx, ledgerProof: new Uint8Array(128) })) };
   assert.equal(tampered.id, good.id);

@@ -13,7 +13,7 @@ const seeds = Number(argv[2] ?? 20);
 for (const { title, world: options, chaos } of CHAOS_SERIES) {
   const started = performance.now();
   for (let i = 0; i < seeds; i++) {
-    // A new world for every ten seeds, with other keys, leaders and links.
+    // Every ten seeds, switch to a new network with different keys, leaders and links.
     const world = createWorld({ ...options, seed: `soak-${Math.floor(i / 10)}` });
     const result = runChaos(world, { ...chaos, seed: `soak-${i}` });
     try {

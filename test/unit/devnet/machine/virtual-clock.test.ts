@@ -18,7 +18,7 @@ test("the event queue orders events by time, then by insertion", () => {
   );
 });
 
-test("runs events at their time, and overdue ones next", () => {
+test("the virtual clock runs each event at its scheduled time, and overdue events immediately", () => {
   const clock = new VirtualClock(100);
   const seen: string[] = [];
   clock.at(130, () => {
@@ -34,7 +34,7 @@ test("runs events at their time, and overdue ones next", () => {
   assert.equal(seen.at(-1), "c at 140");
 });
 
-test("runs sleeps, polls and deadlines in virtual time", async () => {
+test("sleeps, polls and deadlines run in virtual time", async () => {
   const clock = new VirtualClock();
   let ready = false;
   clock.at(5_000, () => {
@@ -60,7 +60,7 @@ test("runs sleeps, polls and deadlines in virtual time", async () => {
   assert.equal(await clock.drive(work(), 100_000), 62_000);
 });
 
-test("reports work that can never finish instead of hanging", async () => {
+test("the virtual clock reports work that can never finish instead of hanging", async () => {
   const clock = new VirtualClock();
   await assert.rejects(
     clock.drive(Promise.withResolvers<void>().promise, 1_000),
@@ -68,7 +68,7 @@ test("reports work that can never finish instead of hanging", async () => {
   );
 });
 
-test("ends a sleep when it is aborted", async () => {
+test("a virtual sleep ends when it is aborted", async () => {
   const clock = new VirtualClock();
   const abort = new AbortController();
   const sleep = clock.sleep(1_000, abort.signal);
@@ -86,7 +86,7 @@ test("code resumes at the virtual time at which its sleep was aborted", async ()
   assert.equal(await clock.drive(aborted), 10);
 });
 
-test("doesn't advance while real work that an event started is in progress", async () => {
+test("the virtual clock doesn't advance while real work that an event started is in progress", async () => {
   const clock = new VirtualClock();
   const done = Promise.withResolvers<number>();
   clock.at(10, () => void clock.outside(() => systemClock.sleep(5)).then(() => done.resolve(clock.now())));

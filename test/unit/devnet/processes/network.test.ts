@@ -84,7 +84,7 @@ test("two node processes build one chain that includes a transaction and a blob"
   });
 });
 
-test("sends shares directly to subnetwork members that aren't neighbours, without counting them as peers", async (t) => {
+test("the embedded node sends shares directly to subnetwork members that aren't neighbours, without counting them as peers", async (t) => {
   const network = await layOut(t, { validators: 2, executors: 1 });
   await boot(network);
   const [hub, spoke, executor] = network.nodes as [TestNode, TestNode, TestNode];

@@ -28,7 +28,7 @@ test("a busy or idle node shuts down cleanly within a second of SIGTERM", async 
   await hasPeers(other, 1);
 });
 
-test("logs one line per event, in the format of tracing-subscriber", async (t) => {
+test("the embedded node logs one line per event, in the format of tracing-subscriber", async (t) => {
   const network = await layOut(t, { validators: 1 });
   const [node] = network.nodes as [TestNode];
   node.start();
@@ -42,7 +42,7 @@ test("logs one line per event, in the format of tracing-subscriber", async (t) =
   assert.ok(lines.some((line) => / INFO cryptarchia::service: proposed block with id 0x[0-9a-f]{64} /.test(line)));
 });
 
-test("exits with code 3 and names the port if it is in use", async (t) => {
+test("the embedded node exits with code 3 and names the port if that port is in use", async (t) => {
   for (const [port, what] of [
     ["apiPort", "HTTP API"],
     ["testingPort", "testing API"],
@@ -62,7 +62,7 @@ test("exits with code 3 and names the port if it is in use", async (t) => {
   }
 });
 
-test("exits with code 64 and names the field if its configuration is invalid", async (t) => {
+test("the embedded node exits with code 64 and names the field if its configuration is invalid", async (t) => {
   const network = await layOut(t, { validators: 2 });
   const [node] = network.nodes as [TestNode];
   const spoil = async (change: (config: Record<string, unknown>) => unknown, said: string | RegExp) => {
@@ -93,7 +93,7 @@ test("exits with code 64 and names the field if its configuration is invalid", a
   );
   await spoil(
     (config) => ({ ...config, peers: { ...(config.peers as object), neighbours: ["validator-7"] } }),
-    "node.json: peers.nodes: has no entry for validator-7",
+    "node.json: peers.nodes has no entry for validator-7",
   );
   await writeFile(`${node.folder}/node.json`, "{ this is not JSON");
   node.err = "";
@@ -102,7 +102,7 @@ test("exits with code 64 and names the field if its configuration is invalid", a
   assert.match(node.err, /^NR-NODE-CONFIG node\.json: invalid JSON: /);
 });
 
-test("exits with code 70 and leaves the store untouched if it belongs to another node", async (t) => {
+test("the embedded node exits with code 70 and leaves the store untouched if it belongs to another node", async (t) => {
   const network = await layOut(t, { validators: 2 });
   const [node, other] = network.nodes as [TestNode, TestNode];
   node.start();
@@ -143,7 +143,7 @@ test("exits with code 70 and leaves the store untouched if it belongs to another
   await node.answers();
 });
 
-test("prints an internal error before it exits", async (t) => {
+test("the embedded node prints an internal error before it exits", async (t) => {
   const network = await layOut(t, { validators: 1 });
   const [node] = network.nodes as [TestNode];
   node.start();

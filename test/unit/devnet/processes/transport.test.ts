@@ -63,7 +63,7 @@ function logs(node: TestNode, line: string): Promise<void> {
   );
 }
 
-test("logs a malformed frame and closes only the connection that sent it", async (t) => {
+test("the embedded node logs a malformed frame and closes only the connection that sent it", async (t) => {
   const { node, greeting, network } = await alone(t);
   const cases: { what: string; greet: boolean; bytes: Uint8Array; says: string }[] = [
     {
@@ -115,7 +115,7 @@ test("logs a malformed frame and closes only the connection that sent it", async
       what: "bytes after a message",
       greet: true,
       bytes: writeFrame({ type: 16, body: new Uint8Array(32 + 32 + 8 + 1) }),
-      says: "can't decode a peer message: 1 bytes follow the end at byte 72",
+      says: "can't decode a peer message: unexpected trailing data (length 1) at byte 72",
     },
   ];
   for (const { what, greet, bytes, says } of cases) {
@@ -132,7 +132,7 @@ test("logs a malformed frame and closes only the connection that sent it", async
   assert.equal(node.err, "");
 });
 
-test("disconnects a peer that doesn't belong to the network, and sends it the reason", async (t) => {
+test("the embedded node disconnects a peer that doesn't belong to the network, and sends it the reason", async (t) => {
   const { node, greeting } = await alone(t);
   const cases: [string, Greeting, string][] = [
     [
@@ -182,15 +182,15 @@ test("two nodes that dial each other at the same time keep one connection", asyn
   }
 });
 
-test("connections time out", { concurrency: true }, async (t) => {
+test("unresponsive peer connections time out", { concurrency: true }, async (t) => {
   await Promise.all([
-    t.test("closes a connection that never sends a greeting", async (t) => {
+    t.test("the embedded node closes a connection that never sends a greeting", async (t) => {
       const { node } = await alone(t);
       const stranger = new Stranger(node);
       await stranger.closed;
       await logs(node, "the peer sent no greeting");
     }),
-    t.test("disconnects a paused peer, and reconnects when it resumes", async (t) => {
+    t.test("the embedded node disconnects a paused peer, and reconnects when it resumes", async (t) => {
       const network = await layOut(t, { validators: 2, chainStartsIn: 3_600_000 });
       await boot(network);
       const [a, b] = network.nodes as [TestNode, TestNode];

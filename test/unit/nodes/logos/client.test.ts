@@ -39,7 +39,7 @@ function recorded(name: string): Reply {
 const TIP = { lib: "11".repeat(32), tip: "22".repeat(32), slot: 266, height: 43 };
 const ANSWER = { ...TIP, lib_slot: 202 };
 
-test("parses the chain info format of every release", async (t) => {
+test("the logos client parses the chain info format of every release", async (t) => {
   const forms: [json: unknown, mode: string][] = [
     [{ ...ANSWER, mode: "Online" }, "Online"],
     [{ ...ANSWER, mode: "Bootstrapping" }, "Bootstrapping"],
@@ -55,7 +55,7 @@ test("parses the chain info format of every release", async (t) => {
   }
 });
 
-test("reads recorded blocks, and ignores unknown operations", async (t) => {
+test("the logos client reads recorded blocks, and ignores unknown operations", async (t) => {
   for (const block of blocks) {
     const strange = { mantle_tx: { hash: "ab".repeat(32), ops: [{ opcode: 99, payload: [1, { new: null }] }] } };
     const client = await facing(t, { json: { ...block, transactions: [...block.transactions, strange] } });
@@ -77,14 +77,14 @@ test("reads recorded blocks, and ignores unknown operations", async (t) => {
   }
 });
 
-test("returns null if the node responds with 404 for a block or key", async (t) => {
+test("the logos client returns null if the node responds with 404 for a block or key", async (t) => {
   const without = await facing(t, recorded("block, unknown"));
   assert.equal(await without.outline("ab".repeat(32)), null);
   const stranger = await facing(t, recorded("balance, foreign key"));
   assert.equal(await stranger.balance("ab".repeat(32)), null);
 });
 
-test("returns the node's error message when its wallet rejects a transfer", async (t) => {
+test("the logos client returns the node's error message when its wallet rejects a transfer", async (t) => {
   const transfer = { from: "11".repeat(32), to: "22".repeat(32), amount: 5n };
   const reasons: [name: string, status: number, reason: string][] = [
     ["transfer, too much", 500, "Wallet does not have enough funds, available=189998322"],
@@ -96,7 +96,7 @@ test("returns the node's error message when its wallet rejects a transfer", asyn
   }
 });
 
-test("detects that a different node is using the address", async (t) => {
+test("the logos client detects that a different node is using the address", async (t) => {
   const { peer_id, n_peers } = recorded("network").json as { peer_id: string; n_peers: number };
   const own = await facing(t, recorded("network"), peer_id);
   assert.equal((await own.networkInfo()).peers, n_peers);

@@ -15,18 +15,18 @@ import { toYaml } from "../../../../lib/nodes/real/yaml.ts";
 const FORM = { lengthBytes: 1, timeBytes: 4, root: "body_root", isVersioned: true } as const;
 const SECRET = fromLittleEndian(Buffer.from("6c645cd4636d9c4c36a37a9aeabcaa33", "hex"));
 
-test("derives the same public keys as the real node", () => {
+test("nomos-run derives the same public keys as the real node", () => {
   assert.equal(zkKey(SECRET).public, "2e03b2eff5a45478e7e79668d2a146cf2c5c7925bce927f2b1c67f2ab4fc0d26");
 });
 
-test("hashes a genesis with one note as the real node does", () => {
+test("nomos-run hashes a genesis with one note as the real node does", () => {
   const notes = [{ value: 1_000_000, pk: zkKey(SECRET).public }];
   const { tx, root } = genesisBlock(FORM, "nomos-run", 1_800_000_000, notes);
   assert.equal(tx, "36607a7190a23057f70c994a13ba16bc273aa1ebc0cffda72f0844fa39e53fbd");
   assert.equal(root, "90240881aadc001876251f729f022d8fb985e0269204301f69ba38c7da9b20c5");
 });
 
-test("computes the same genesis id for the public network as release 0.3.6", () => {
+test("nomos-run computes the same genesis id for the public network as release 0.3.6", () => {
   const root = "b9a5cface3548cc248e40a0a4633c46c6f6298d01b916465baf84808c95f069b";
   const id = "6e82a56ced487ec9ef2442c8734465704d184719b499f03213138993535fb8d7";
   assert.equal(genesisId({ isVersioned: false }, root), id);
@@ -35,7 +35,7 @@ test("computes the same genesis id for the public network as release 0.3.6", () 
 /** The deployment file from a successful run of three real nodes. */
 const RECORDED = readFileSync(join(import.meta.dirname, "recorded/deployment.yaml"), "utf8");
 
-test("reproduces the genesis block of a recorded run with three real nodes", () => {
+test("nomos-run reproduces the genesis block of a recorded run with three real nodes", () => {
   const tags = ["ZkSig", "Ed25519Sig"];
   const customTags = tags.flatMap((tag) => [
     { tag: `!${tag}`, resolve: (text: string) => ({ tag, text }) },
@@ -47,7 +47,7 @@ test("reproduces the genesis block of a recorded run with three real nodes", () 
   assert.deepEqual(parse(toYaml(document), { customTags }), recorded);
 });
 
-test("derives the same peer id as the real node", () => {
+test("nomos-run derives the same peer id as the real node", () => {
   const secret = Buffer.from("326553dc1717aefb583407c081370e930bcc55ef637d6d630ff6e5bb0088fa9f", "hex");
   assert.equal(peerId(publicKeyOf(secret)), "12D3KooWNaCvh3ZhnXMCLN8tYcrtzLTQqGs7Vu4jpXp6qZ1YciJf");
 });

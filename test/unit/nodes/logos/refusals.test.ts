@@ -118,10 +118,11 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
 };
 
 for (const [what, [write, ...texts]] of Object.entries(REFUSED)) {
-  test(`rejects ${what} for real nodes, and suggests an alternative`, () => assert.deepEqual(refusals(write), texts));
+  test(`planning rejects ${what} for real nodes, and suggests an alternative`, () =>
+    assert.deepEqual(refusals(write), texts));
 }
 
-test("rejects the fast profile for real nodes", () => {
+test("planning rejects the fast profile for real nodes", () => {
   assert.deepEqual(
     refusals((r) => r, "fast"),
     [

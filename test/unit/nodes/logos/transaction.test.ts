@@ -8,13 +8,13 @@ import { inscriptionId, transactionHash } from "../../../../lib/nodes/logos/tran
 /** Blocks that `logos-blockchain-node` served. */
 const BLOCKS = JSON.parse(readFileSync(join(import.meta.dirname, "recorded/blocks.json"), "utf8"));
 
-test("hashes recorded transactions as the real node does", () => {
+test("nomos-run hashes recorded transactions as the real node does", () => {
   const transactions = BLOCKS.flatMap((block: { transactions: unknown[] }) => block.transactions);
   assert.ok(transactions.length >= 5);
   for (const { mantle_tx } of transactions) assert.equal(transactionHash(mantle_tx.ops), mantle_tx.hash);
 });
 
-test("hashes recorded headers as the real node does", () => {
+test("nomos-run hashes recorded headers as the real node does", () => {
   for (const { header } of BLOCKS) {
     const {
       proof,

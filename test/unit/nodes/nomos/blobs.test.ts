@@ -16,7 +16,7 @@ function columnOf(data: Uint8Array): Uint8Array {
   return hexToBytes(bytesToHex(data).replace(/.{62}/g, "$&00"));
 }
 
-test("verifies the shares of blobs dispersed by the real node, and recovers their data", () => {
+test("nomos-run verifies the shares of blobs dispersed by the real node, and recovers their data", () => {
   for (const { data, blob } of recorded("blobs.json") as { data: string; blob: string }[]) {
     const column = columnOf(hexToBytes(data));
     const share = shareOf(blob, { index: 0, column });
@@ -30,7 +30,7 @@ test("verifies the shares of blobs dispersed by the real node, and recovers thei
   }
 });
 
-test("computes the id of a blob of zeros, whose commitment is the point at infinity", () => {
+test("nomos-run computes the id of a blob of zeros, whose commitment is the point at infinity", () => {
   // The BLAKE2b-256 of 0x40 and 95 zeros.
   const blob = "1233a65c64d319406dd020524ab1e85f260c778ef91e0ff5674e8f981da94ce9";
   assert.ok(code.isSound(shareOf(blob, { index: 0, column: new Uint8Array(32) })));

@@ -50,7 +50,7 @@ function replaying(name: string) {
 
 const TIP = "a15df80496080b403db5bcce7c7c6e69cb18e83cc2255177f2d7405b5f8711cd";
 
-test("parses the real node's chain, network and mempool responses", async () => {
+test("the nomos client parses the real node's chain, network and mempool responses", async () => {
   assert.equal((await replaying("info").client.info()).mode, "Online");
   assert.ok((await replaying("headers").client.headers()).length > 1);
   assert.equal((await replaying("network").client.networkInfo()).peers, 2);
@@ -61,13 +61,13 @@ test("parses the real node's chain, network and mempool responses", async () => 
   await assert.rejects(replaying("block").client.outline("ab".repeat(32)), /instead of abab/);
 });
 
-test("reads balances, and returns null for a key that isn't in the node's wallet", async () => {
+test("the nomos client reads balances, and returns null for a key that isn't in the node's wallet", async () => {
   const keyIn = (name: string) => (EXCHANGES[name] as Exchange).path.split("/")[2] as string;
   assert.equal(await replaying("balance").client.balance(keyIn("balance")), 1_000n);
   assert.equal(await replaying("foreignBalance").client.balance(keyIn("foreignBalance")), null);
 });
 
-test("sends an inscription in the format that the real node accepted", async () => {
+test("the nomos client sends an inscription in the format that the real node accepted", async () => {
   const { mantle_tx, ops_proofs } = JSON.parse((EXCHANGES["accepted"] as Exchange).body as string);
   const { channel_id: channel, parent, inscription } = mantle_tx.ops[0].payload;
   const message = { from: "", channel, parent, inscription: Uint8Array.from(inscription) };
@@ -80,7 +80,7 @@ test("sends an inscription in the format that the real node accepted", async () 
   assert.ok(refused && !refused.accepted && refused.status === 422);
 });
 
-test("disperses only whole chunks, and lists the members of each subnetwork", async () => {
+test("the nomos client disperses only whole chunks, and lists the members of each subnetwork", async () => {
   const {
     channel_id: channel,
     parent_msg_id: parent,
@@ -97,7 +97,7 @@ test("disperses only whole chunks, and lists the members of each subnetwork", as
   });
 });
 
-test("reads shares of blobs", async () => {
+test("the nomos client reads the shares of a blob", async () => {
   const { body } = EXCHANGES["share"] as Exchange;
   const blob = bytesToHex(Uint8Array.from(JSON.parse(body as string).blob_id));
   const { client, asked } = replaying("share");
@@ -108,7 +108,7 @@ test("reads shares of blobs", async () => {
   assert.equal(await replaying("noShare").client.share(blob, 9), null);
 });
 
-test("tracks the wallets' notes separately for each block", async () => {
+test("the nomos client tracks the wallets' notes separately for each block", async () => {
   const { notes } = COMMON;
   const [[first] = [""]] = await notes.at(FIRST, () => Promise.reject(new Error("the first block is known")));
   const spend = { inputs: [first], outputs: [{ value: 100, pk: OTHER.public }] };

@@ -31,7 +31,7 @@ const CASES: readonly [file: string, index: number, network: string, executors: 
   ["executor.yaml", 2, "127.77.10", 1],
 ];
 for (const [file, index, network, executors] of CASES) {
-  test(`reproduces a configuration that worked with a real node: ${file}`, () => {
+  test(`nomos-run reproduces a configuration that worked with a real node: ${file}`, () => {
     const expected = read(recordedText(file));
     const nodes = IDS.map((id, n): KeyedNode => {
       const host = `${network}.${n + 1}`;

@@ -7,7 +7,7 @@ import type { JsonMantleTx } from "../../../../lib/nodes/nomos/transaction.ts";
 import { elementFromHex, peerId } from "../../../../lib/nodes/real/keys.ts";
 import { recorded } from "./recorded.ts";
 
-test("derives the same public keys as the real node", () => {
+test("nomos-run derives the same public keys as the real node", () => {
   const pairs: readonly [string, string][] = recorded("zk-keys.json").secret_to_public_key;
   for (const [secret, key] of pairs) assert.equal(zkKey(elementFromHex(secret)).public, key);
 });
@@ -26,7 +26,7 @@ const CASES: readonly [string, readonly Service[]][] = [
   ["genesis-3-validators-2-executors-50-wallets.json", ["DA", "BN"]],
 ];
 for (const [file, services] of CASES) {
-  test(`creates the same genesis as the Rust framework: ${file}`, () => {
+  test(`nomos-run creates the same genesis as the Rust framework: ${file}`, () => {
     const vector: Vector = recorded(file);
     const keys = vector.node_ids.map((id) => nodeKeys(hexToBytes(id)));
     assert.deepEqual(

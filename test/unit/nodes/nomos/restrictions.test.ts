@@ -8,7 +8,7 @@ import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registry } from "../../plan/registry.ts";
 
-test("rejects each setting that the December 2025 nodes don't support", () => {
+test("planning rejects each setting that the December 2025 nodes don't support", () => {
   const written = scenario("much")
     .topologyWith((t) => t.networkStar().validators(29).executors(1))
     .wallets(200)
@@ -47,7 +47,7 @@ function refusalOf(plan: () => unknown): string {
   assert.fail("the plan was accepted");
 }
 
-test("rejects a pause long enough to isolate a node permanently", () => {
+test("planning rejects a pause long enough to isolate a node permanently", () => {
   assert.equal(planWith("pause", "8s").nodeKind, "nomos");
   assert.equal(
     refusalOf(() => planWith("pause", "9s")),
@@ -55,14 +55,14 @@ test("rejects a pause long enough to isolate a node permanently", () => {
   );
 });
 
-test("rejects even a short partition", () => {
+test("planning rejects even a short partition between nomos nodes", () => {
   assert.match(
     refusalOf(() => planWith("partition", "8s")),
     /link[.]partition.*nomos/,
   );
 });
 
-test("infers the node kind from the variable or flag that sets the program's path", () => {
+test("planning infers the node kind from the variable or flag that sets the program's path", () => {
   const kindBy = (env: Record<string, string>, flags = {}) =>
     resolve(three().build(), { drawnSeed: "1", environment: readEnvironment(env), ...flags }, builtIn().registry).plan
       .nodeKind;
@@ -74,7 +74,7 @@ test("infers the node kind from the variable or flag that sets the program's pat
   assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar", NOMOS_TESTNET_IMAGE: "image" }), "reference");
 });
 
-test("warns that faults can lose blobs", () => {
+test("planning warns that nomos nodes can lose blobs during faults", () => {
   const blobs = () =>
     scenario("blobs")
       .topologyWith((t) => t.networkFull().validators(3).executors(2))

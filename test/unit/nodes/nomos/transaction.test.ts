@@ -25,7 +25,7 @@ interface Vector {
 const VECTORS: readonly Vector[] = recorded("transactions.json");
 
 for (const vector of VECTORS) {
-  test(`hashes a transaction as the node does: ${vector.name}`, () => {
+  test(`nomos-run hashes a transaction as the node does: ${vector.name}`, () => {
     const tx = vector.json.mantle_tx;
     assert.equal(bytesToHex(encodeTransaction(tx)), vector.mantle_tx_bytes);
     assert.equal(transactionHash(tx), vector.tx_hash);
@@ -58,7 +58,7 @@ interface RecordedBlock {
   readonly real_code_says: { readonly txs: readonly string[] };
 }
 
-test("hashes the headers and transactions of recorded blocks as the node does", () => {
+test("nomos-run hashes the headers and transactions of recorded blocks as the node does", () => {
   const blocks: readonly RecordedBlock[] = recorded("blocks.json");
   for (const { asked_for, block, real_code_says } of blocks) {
     const { parent_block: parent, slot, block_root: blockRoot, proof_of_leadership } = block.header;

@@ -56,7 +56,7 @@ async function fails(work: Promise<unknown>, code: string, says: RegExp): Promis
   });
 }
 
-test("reports a refused connection", async (t) => {
+test("the node client reports a refused connection", async (t) => {
   const { client, server, url } = await facing(t, json(null));
   server.close();
   await fails(
@@ -66,7 +66,7 @@ test("reports a refused connection", async (t) => {
   );
 });
 
-test("times out on a paused node that still accepts connections", async (t) => {
+test("the node client times out on a paused node that still accepts connections", async (t) => {
   const network = await layOut(t, { validators: 1 });
   const [node] = network.nodes as [TestNode];
   node.start();
@@ -82,7 +82,7 @@ test("times out on a paused node that still accepts connections", async (t) => {
   assert.equal((await client.info({ timeoutMs: 20_000 })).height >= 0, true);
 });
 
-test("reports an HTTP error with the node's message", async (t) => {
+test("the node client reports an HTTP error with the node's message", async (t) => {
   const { client } = await facing(t, (_request, response) => response.writeHead(500).end("the disk is gone"));
   await fails(
     client.headers(),
@@ -91,7 +91,7 @@ test("reports an HTTP error with the node's message", async (t) => {
   );
 });
 
-test("reports responses that don't match the API", async (t) => {
+test("the node client reports responses that don't match the API", async (t) => {
   const cases: [string, unknown, (client: NodeClient) => Promise<unknown>, RegExp][] = [
     [
       "JSON with the wrong shape",
@@ -148,7 +148,7 @@ test("a call cancelled by its caller fails with the caller's reason", async (t) 
   await assert.rejects(client.info({ signal: cancel.signal }), reason);
 });
 
-test("reports whether a node accepted a transaction, already had it or rejected it", async (t) => {
+test("the node client reports whether a node accepted a transaction, already had it or rejected it", async (t) => {
   const tx = signInscription({ channel: ZERO_ID, inscription: new Uint8Array(1), parent: ZERO_ID });
   const submitTo = async (status: number, text: string) => {
     const { client } = await facing(t, (_request, response) => response.writeHead(status).end(text));
@@ -164,7 +164,7 @@ test("reports whether a node accepted a transaction, already had it or rejected 
   assert.deepEqual(await submitTo(422, "bad proof"), { accepted: false, status: 422, reason: "bad proof" });
 });
 
-test("retries a GET once if a keep-alive connection breaks, but never a POST", async (t) => {
+test("the node client retries a GET once if a keep-alive connection breaks, but never a POST", async (t) => {
   const good: Answer = (_request, response) => response.end(JSON.stringify([]));
   let breaks = 0;
   const { client, asked } = await facing(t, (request, response) => {

@@ -4,7 +4,7 @@ import fc from "fast-check";
 import { FIELD, permute, poseidon2 } from "../../../../lib/nodes/real/poseidon2.ts";
 import { permute as plainPermute } from "../../../stand-in/crypto/poseidon2.ts";
 
-test("hashes field elements as the real node does", () => {
+test("nomos-run hashes field elements as the real node does", () => {
   const known: [number[], bigint][] = [
     [[0], 14440562208246903332530876912784724937356723424375796042690034647976142142243n],
     [[1], 13955187255749411516377601857453481686854514827536340092448578824571923228920n],

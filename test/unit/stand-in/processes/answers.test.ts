@@ -25,7 +25,7 @@ interface Recorded {
   error?: string;
 }
 
-/** Keys that are ids differ between chains. */
+/** Object keys that are ids differ from one chain to another. */
 const isRecord = (value: object) => Object.keys(value).some((key) => /^[0-9a-f]{64}$/.test(key));
 
 /** Compares only types and field names. For non-empty lists and maps, it compares one item. */
@@ -101,7 +101,7 @@ function compare(reply: Reply, entry: Recorded): void {
 
 test("the API responds to each recorded request like the real node", async (t) => {
   const change = (user: FileValue) => {
-    // The time that the node waits for an unreachable peer.
+    // The node waits this long for an unreachable peer.
     user.api.backend.timeout = 5;
   };
   const nodes = await network(t, resolve(scratch(t)), { names: ["a", "b"], k: 2, chance: [4, 5], change });

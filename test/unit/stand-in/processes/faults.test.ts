@@ -16,7 +16,7 @@ async function alone(t: TestContext, change?: (user: FileValue, deployment: File
   return node as RunningNode;
 }
 
-test("reports the version set in STAND_IN_VERSION", async (t) => {
+test("the stand-in reports the version set in STAND_IN_VERSION", async (t) => {
   const env = { NODE_BINARY: process.execPath, STAND_IN_VERSION: "0.4.1" };
   const { code, stdout } = await nomosRun(t, ["--version"], { cwd: scratch(t), program: [STAND_IN], env });
   assert.equal(code, 0);

@@ -51,7 +51,7 @@ function littleEndian(bytes: Uint8Array): bigint {
   return BigInt(`0x${bytesToHex(Uint8Array.from(bytes).reverse())}`);
 }
 
-test("rejects a block with a tampered leadership proof, even if the leader signed it", () => {
+test("a node rejects a block with a tampered leadership proof, even if the leader signed it", () => {
   assert.equal(reasonAgainst(good), "");
   const { proof } = good.header.leadership;
   for (let at = 0; at < 128; at++) {
@@ -73,7 +73,7 @@ test("rejects a block with a tampered leadership proof, even if the leader signe
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
 });
 
-test("refuses a leader key of small order, regardless of its proof", () => {
+test("a node refuses a leader key of small order, regardless of its proof", () => {
   const torsion = ["01", "ec", "00"].map(
     (first) => first + (first === "ec" ? `${"ff".repeat(30)}7f` : "00".repeat(31)),
   );
@@ -85,7 +85,7 @@ test("refuses a leader key of small order, regardless of its proof", () => {
   }
 });
 
-test("rejects a block with an invalid slot and keeps running", () => {
+test("a node rejects a block with an invalid slot and keeps running", () => {
   for (const bad of [0, -1, -0, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, Number.MAX_SAFE_INTEGER]) {
     const block: Block = { ...good, header: { ...good.header, slot: bad } };
     const machine = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
@@ -132,7 +132,7 @@ test("every valid proof that a leader can create for a slot yields the same lott
   assert.ok(shown > 1, `${shown} proofs`);
 });
 
-test("refuses signatures with a non-canonical scalar or key", () => {
+test("a node refuses signatures with a non-canonical scalar or key", () => {
   const beyond = (signature: Uint8Array) => {
     const s = littleEndian(signature.subarray(32)) + ORDER;
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => Number((s >> BigInt(8 * i)) & 0xffn));
@@ -167,7 +167,7 @@ function faultOf(bytes: Uint8Array): string {
   return reason || (defect && !defect.ok ? defect.reason : "");
 }
 
-test("rejects a block with any bit changed, added or removed", () => {
+test("a node rejects a block with any bit changed, added or removed", () => {
   const bytes = encodeBlock(good);
   assert.equal(faultOf(bytes), "");
   for (let at = 0; at < bytes.length; at++) {

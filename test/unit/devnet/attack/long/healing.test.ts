@@ -4,7 +4,7 @@ import type { VirtualNetwork } from "../../../../../lib/deployers/simulation/vir
 import { FinalityWatch } from "../../machine/support/finality.ts";
 import { createNetwork, createWorld, slotTime, type WorldOptions } from "../../machine/support/network.ts";
 
-/** The offset into a slot by which its blocks have reached every node. */
+/** The time within a slot by which its blocks have reached every node. */
 const MID_SLOT = 900;
 
 interface Disruption {
@@ -16,7 +16,7 @@ interface Disruption {
 
 /**
  * Returns the slots from the end of the disruption until all tips are equal, or -1 after 20 slots. Asserts that no two
- * nodes ever differ in what is final.
+ * nodes ever finalise different blocks.
  */
 function slotsToHeal(options: WorldOptions, seed: string, disruption: Disruption): number {
   const world = createWorld(options);

@@ -106,7 +106,7 @@ function bestHeight(machine: Machine, blocks: readonly Block[], genesis: HeaderI
 }
 
 for (const tieBreak of ["smaller-id", "first-seen"] as const) {
-  test(`never reverts its LIB and picks the best tip, for any order of blocks and crashes (${tieBreak})`, () => {
+  test(`a node never reverts its LIB and picks the best tip, for any order of blocks and crashes (${tieBreak})`, () => {
     let restarts = 0;
     for (let seed = 0; seed < 6; seed++) {
       const { world, forge } = worldOf(tieBreak);
@@ -132,7 +132,7 @@ for (const tieBreak of ["smaller-id", "first-seen"] as const) {
   });
 }
 
-test("ignores a long branch that forks below the LIB, and stops fetching it", () => {
+test("a node ignores a long branch that forks below the LIB, and stops fetching it", () => {
   const { world, forge } = worldOf("smaller-id");
   const machine = createMachine({ ...world.config("validator-0"), neighbours: ["mallory"] }, null, NOW, world.memo);
   machine.start(NOW);

@@ -66,7 +66,7 @@ test("even with the largest transactions, each block fits in a frame and the mem
   assert.ok(machine.txStatus(taken.map(({ tx }) => txHash(tx))).every(({ type }) => type === "in-block"));
 });
 
-test("rejects an oversized block, and a transaction too large for any block", () => {
+test("a node rejects an oversized block, and a transaction too large for any block", () => {
   const machine = lonely();
   const block = new Forge(world).block(NAME, 1, world.genesis.id, large.slice(0, 2));
   const { outputs } = machine.handle({ type: "message", from: "peer", message: { type: "block", block } }, slotTime(1));
@@ -80,7 +80,7 @@ test("rejects an oversized block, and a transaction too large for any block", ()
   );
 });
 
-test("computes a transaction's length without encoding it", () => {
+test("a transaction's computed length matches the length of its encoding", () => {
   const wallet = walletOf(new Uint8Array(32).fill(1));
   const blob = { channel: ZERO_ID, parent: ZERO_ID, blob: ZERO_ID, size: 1 };
   const note = { value: 1n, pk: wallet.pk };

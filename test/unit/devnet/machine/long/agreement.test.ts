@@ -13,7 +13,7 @@ for (const { title, world: options, chaos, seeds } of CHAOS_SERIES) {
   });
 }
 
-test("finds the height at which a partition that outlasts finality breaks agreement", () => {
+test("a partition that outlasts finality breaks agreement, and the height of the fork is detected", () => {
   const world = createWorld({ nodes: 10 });
   const { network, clock } = createNetwork(world);
   const finality = new FinalityWatch(network, world.genesis.id, 10_000n);

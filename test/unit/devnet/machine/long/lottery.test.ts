@@ -18,7 +18,7 @@ const SLOTS = 150;
 const NODES = 5;
 const world = createWorld({ nodes: NODES });
 
-/** Everything public: the genesis and all gossiped blocks. */
+/** All public data of the network: the genesis and the gossiped blocks. */
 const gossiped = new Map<string, Block>();
 const { clock } = createNetwork(world, {
   watch: (_, output) => {

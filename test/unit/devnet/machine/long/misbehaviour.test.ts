@@ -165,7 +165,7 @@ test("honest nodes refuse blocks of a node that accepts double spends", () => {
   assert.equal(network.machine(BAD).info().lib, network.machine("validator-0").info().lib);
 });
 
-test("a blob is included although a node loses, corrupts or withholds its shares", async () => {
+test("a blob is included even if a node loses, corrupts or withholds its shares", async () => {
   for (const kind of ["lose-shares", "corrupt-shares", "withhold-shares"] as const) {
     const { network, clock } = networkWith({ kind });
     clock.runUntil(slotTime(1));
@@ -190,14 +190,14 @@ test("a blob is included although a node loses, corrupts or withholds its shares
   }
 });
 
-test("a stalled node answers but doesn't follow the chain", () => {
+test("a stalled node responds to requests but doesn't follow the chain", () => {
   const { network, clock } = networkWith({ kind: "stall", fromSlot: 10 });
   clock.runUntil(slotTime(30));
   assert.ok(network.machine(BAD).info().slot < 10);
   assert.ok(network.machine("validator-0").info().slot > 25);
 });
 
-test("names the offending field of an invalid misbehaviour setting", () => {
+test("the error for an invalid misbehaviour setting names the offending field", () => {
   const text = (value: unknown) => {
     const defect = misbehaviourDefect(value);
     return defect && `${defect.field}: ${defect.message}`;

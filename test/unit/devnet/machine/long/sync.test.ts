@@ -73,7 +73,7 @@ test("a wiped node fetches the whole chain again", () => {
   assertOneTip(network);
 });
 
-test("includes a transaction again after a reorganisation drops its block", () => {
+test("a node includes a transaction again after a reorganisation drops its block", () => {
   const world = createWorld({ nodes: 8, wallets: 1 });
   const { network, clock } = createNetwork(world);
   const [minority, majority] = [world.names.slice(0, 1), world.names.slice(1)];
@@ -104,7 +104,7 @@ test("includes a transaction again after a reorganisation drops its block", () =
   }
 });
 
-test("sends pending transactions to nodes that were cut off when they arrived", () => {
+test("a node sends pending transactions to nodes that were cut off when they arrived", () => {
   const world = createWorld({ nodes: 4, wallets: 1 });
   const { network, clock } = createNetwork(world);
   clock.runUntil(slotTime(0));

@@ -6,13 +6,13 @@ interface ChaosSeries {
   readonly title: string;
   readonly world: WorldOptions;
   readonly chaos: Omit<ChaosOptions, "seed">;
-  /** The number of seeds in the test suite. The soak runs more. */
+  /** The number of seeds in the test suite. The soak test uses more. */
   readonly seeds: number;
 }
 
 /**
- * The networks that go through chaos. At k = 10, a partition of up to 6 slots is shorter than finality: the probability
- * that both sides finalise different blocks is below 1e-6.
+ * The networks that the chaos tests use. At k = 10, a partition of up to 6 slots is shorter than finality: the
+ * probability that both sides finalise different blocks is below 1e-6.
  */
 export const CHAOS_SERIES: readonly ChaosSeries[] = [
   {
@@ -35,7 +35,7 @@ export const CHAOS_SERIES: readonly ChaosSeries[] = [
   },
 ];
 
-/** Asserts that the chaos broke nothing, and that there was some. */
+/** Asserts that faults were injected and that they broke nothing. */
 export function assertHolds(result: ChaosResult): void {
   assert.equal(result.divergence, null, "two nodes have different final blocks");
   assert.deepEqual(result.proposedTwice, []);

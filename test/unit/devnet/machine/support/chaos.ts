@@ -10,7 +10,7 @@ import { Traffic } from "./traffic.ts";
 
 /** Quiet slots after the chaos, in which the nodes must converge. */
 const SETTLE_SLOTS = 20;
-/** The most that a node's clock may differ from the common one. */
+/** The maximum clock skew of a node. */
 const SKEW_MS = 50;
 /** The largest share of nodes that may be down at the same time. */
 const MAX_DOWN = 0.3;
@@ -28,7 +28,7 @@ export interface ChaosResult {
   readonly kills: number;
   readonly partitions: number;
   readonly proposals: number;
-  /** The node and slot of each second proposal in a slot. */
+  /** Each case in which a node proposed twice in one slot. */
   readonly proposedTwice: readonly string[];
   /**
    * The number of transactions that a node accepted, and of those in the final chain. They may differ, since a killed
@@ -90,7 +90,7 @@ export function runChaos(world: World, { seed, slots, maxPartitionSlots }: Chaos
   };
 }
 
-/** Records proposals, to find second ones in the same slot. */
+/** Records proposals, to detect a node that proposes twice in one slot. */
 class Proposals {
   readonly #seen = new Set<string>();
   readonly twice: string[] = [];
@@ -131,7 +131,7 @@ class Chaos {
     this.#split(slot);
   }
 
-  /** Kills a node at one of its next records, and restarts it up to five slots later. */
+  /** Kills a node during one of its next writes, and restarts it up to five slots later. */
   #kill(name: string): void {
     this.kills++;
     this.#network.killAfter(name, this.#random.int(0, 4));

@@ -12,7 +12,7 @@ import { type RawRequest, raw, rawBytes } from "./raw.ts";
 const TX = "/mempool/add/tx";
 const BODY = "Failed to deserialize the JSON body into the target type: ";
 
-test("returns each API error with its status and exact text", async (t) => {
+test("the embedded node returns each API error with its status and exact text", async (t) => {
   const network = await layOut(t, { validators: 1, chainStartsIn: 3_600_000 });
   const [node] = network.nodes as [TestNode];
   node.start();
@@ -130,7 +130,7 @@ test("returns each API error with its status and exact text", async (t) => {
     });
   }
 
-  await t.test("rejects a transaction that is already in the mempool", async () => {
+  await t.test("the embedded node rejects a transaction that is already in the mempool", async () => {
     const send = () => raw({ method: "POST", url: `${node.api}${TX}`, body: JSON.stringify(transfer) });
     const first = await send();
     assert.deepEqual([first.status, first.text], [200, "null"]);
@@ -138,18 +138,18 @@ test("returns each API error with its status and exact text", async (t) => {
     assert.deepEqual([second.status, second.text], [500, "Item already in mempool"]);
   });
 
-  await t.test("rejects link conditions for an unknown node", async () => {
+  await t.test("the embedded node rejects link conditions for an unknown node", async () => {
     const answer = await raw({ method: "POST", url: `${node.testing}/test/links`, body: '{"nobody":{"delayMs":1}}' });
-    assert.deepEqual([answer.status, answer.text], [422, `${BODY}nobody: no node of this network`]);
+    assert.deepEqual([answer.status, answer.text], [422, `${BODY}nobody is not a node of this network`]);
   });
 
-  await t.test("rejects a request that isn't HTTP", async () => {
+  await t.test("the embedded node rejects a request that isn't HTTP", async () => {
     const answer = await rawBytes(node.bound.host, node.bound.apiPort, "no such thing\r\n\r\n");
     assert.match(answer, /^HTTP\/1\.1 400 Bad Request\r\n[\s\S]*\r\n\r\nBad Request$/);
   });
 });
 
-test("enforces HTTP timeouts", async (t) => {
+test("the embedded node enforces HTTP timeouts", async (t) => {
   const configPatch = { http: { timeoutMs: 300 } };
   const network = await layOut(t, { validators: 2, executors: 1, configPatch });
   const executor = must(network.nodes[2], "the executor");
@@ -158,12 +158,12 @@ test("enforces HTTP timeouts", async (t) => {
   const data = { channel_id: ZERO_ID, parent_msg_id: ZERO_ID, signer: ZERO_ID, data: [1] };
   const disperse = () => raw({ method: "POST", url: `${executor.api}/disperse-data`, body: JSON.stringify(data) });
 
-  await t.test("times out a slow response", async () => {
+  await t.test("the embedded node times out a slow response", async () => {
     const answer = await disperse();
     assert.deepEqual([answer.status, answer.text], [408, "Request Timeout"]);
   });
 
-  await t.test("times out a slow request", async () => {
+  await t.test("the embedded node times out a slow request", async () => {
     const head =
       "POST /storage/block HTTP/1.1\r\nhost: x\r\ncontent-type: application/json\r\ncontent-length: 9\r\n\r\n";
     const answer = await rawBytes(executor.bound.host, executor.bound.apiPort, head);
@@ -171,7 +171,7 @@ test("enforces HTTP timeouts", async (t) => {
   });
 });
 
-test("enforces a rate limit", async (t) => {
+test("the embedded node enforces a rate limit", async (t) => {
   const configPatch = { http: { rateLimit: { burst: 6, perSecond: 0.2 } } };
   const network = await layOut(t, { validators: 1, configPatch });
   const [node] = network.nodes as [TestNode];
@@ -190,7 +190,7 @@ test("enforces a rate limit", async (t) => {
   assert.ok(answered <= 6 + 0.2 * seconds, `${answered} answers in ${seconds} s`);
 });
 
-test("returns 500 if subnetworks don't accept a dispersal", async (t) => {
+test("the embedded node returns status 500 if a subnetwork doesn't acknowledge a dispersed share", async (t) => {
   const network = await layOut(t, { validators: 2, executors: 1 });
   const executor = must(network.nodes[2], "the executor");
   executor.start();
@@ -198,5 +198,5 @@ test("returns 500 if subnetworks don't accept a dispersal", async (t) => {
   const data = { channel_id: ZERO_ID, parent_msg_id: ZERO_ID, signer: ZERO_ID, data: [1] };
   const answer = await raw({ method: "POST", url: `${executor.api}/disperse-data`, body: JSON.stringify(data) });
   assert.equal(answer.status, 500);
-  assert.match(answer.text, /^InsufficientSubnetworkConnections: no member of subnetwork 1 took its share$/);
+  assert.match(answer.text, /^InsufficientSubnetworkConnections: no member of subnetwork 1 acknowledged its share$/);
 });

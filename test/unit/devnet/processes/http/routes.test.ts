@@ -23,7 +23,7 @@ import { boot, layOut, patient, reaches, type TestNode, until } from "../network
 import { raw } from "./raw.ts";
 
 /** Calls every API route on real node processes, and checks both the exact JSON and the typed client's result. */
-test("serves every route of the HTTP API", async (t) => {
+test("the embedded node serves every route of the HTTP API", async (t) => {
   const network = await layOut(t, { validators: 1, executors: 1, k: 3 });
   await boot(network);
   const [validator, executor] = network.nodes as [TestNode, TestNode];
@@ -50,7 +50,7 @@ test("serves every route of the HTTP API", async (t) => {
     return JSON.parse(answer.text);
   };
 
-  await t.test("serves chain info, headers and blocks", async () => {
+  await t.test("the embedded node serves chain info, headers and blocks", async () => {
     const info = await json(validator, "/cryptarchia/info");
     assert.deepEqual(Object.keys(info), ["lib", "tip", "slot", "height", "mode"]);
     assert.equal(info.mode, "Online");
@@ -76,7 +76,7 @@ test("serves every route of the HTTP API", async (t) => {
     assert.equal(await json(validator, "/storage/block", `0x${"ab".repeat(32)}`), null);
   });
 
-  await t.test("streams finalised blocks", async () => {
+  await t.test("the embedded node streams finalised blocks", async () => {
     called.add("GET /cryptarchia/lib-stream");
     const { contentType, lines } = await firstLines(`${validator.api}/cryptarchia/lib-stream`, 2);
     assert.equal(contentType, NDJSON_TYPE);
@@ -87,7 +87,7 @@ test("serves every route of the HTTP API", async (t) => {
     assert.equal(block?.header.parent, first.header_id);
   });
 
-  await t.test("reports its connections", async () => {
+  await t.test("the embedded node reports its peer connections", async () => {
     // Both nodes dial, so the second attempt may still be in flight.
     await until("the end of all attempts to connect", async () => {
       const { pendingConnections } = await validator.client.networkInfo();
@@ -104,7 +104,7 @@ test("serves every route of the HTTP API", async (t) => {
     assert.equal((await call(executor, ROUTES.networkInfo, null)).peers, 1);
   });
 
-  await t.test("accepts transactions, and reports the mempool and balances", async () => {
+  await t.test("the embedded node accepts transactions, and reports the mempool and balances", async () => {
     const wallet = walletOf(walletSecret(network.plan.seed, 0));
     const { id, note } = must(genesisNoteOf(network.genesis, wallet.pk), "a genesis note");
     const transfer = signSelfTransfer(wallet, id, note.value);
@@ -131,9 +131,11 @@ test("serves every route of the HTTP API", async (t) => {
     assert.deepEqual([old.status, old.text], [500, `Ledger state of block ${network.genesis.id} not found`]);
   });
 
-  await t.test("disperses blobs and serves their shares", () => dataAvailability({ validator, executor, call, json }));
+  await t.test("the embedded node disperses blobs and serves their shares", () =>
+    dataAvailability({ validator, executor, call, json }),
+  );
 
-  await t.test("reports peer statistics, and blocks and unblocks peers", async () => {
+  await t.test("the embedded node reports peer statistics, and blocks and unblocks peers", async () => {
     assert.equal(await json(validator, "/da/block-peer", "executor-0"), true);
     assert.equal(await call(validator, ROUTES.blockPeer, "executor-0"), false);
     assert.deepEqual(await call(validator, ROUTES.blacklistedPeers, null), ["executor-0"]);
@@ -150,14 +152,14 @@ test("serves every route of the HTTP API", async (t) => {
     assert.equal(await json(validator, "/test/links", {}), null);
   });
 
-  await t.test("lists the tips of its branches", async () => {
+  await t.test("the embedded node lists the tips of its branches", async () => {
     const tips = await call(validator, ROUTES.branches, null);
     assert.ok(tips.length > 0 && tips.every((id) => /^[0-9a-f]{64}$/.test(id)), String(tips));
     assert.equal((await raw({ url: `${validator.api}/test/branches` })).status, 404);
     assert.ok(Array.isArray(await json(validator, "/test/branches")));
   });
 
-  await t.test("measures the round trip to its peers", async () => {
+  await t.test("the embedded node measures the round trip to its peers", async () => {
     const trips = await call(validator, ROUTES.roundTrips, { timeout_ms: 20_000 });
     assert.deepEqual(Object.keys(trips), ["executor-0"]);
     assert.ok((trips["executor-0"] ?? -1) >= 0);
@@ -166,14 +168,14 @@ test("serves every route of the HTTP API", async (t) => {
     ]);
   });
 
-  await t.test("lets a test offset its clock", async () => {
+  await t.test("the embedded node lets a test offset its clock", async () => {
     assert.deepEqual(await call(validator, ROUTES.clock, null), { offset_ms: 0 });
     assert.equal(await json(validator, "/test/clock", { offset_ms: 250 }), null);
     assert.deepEqual(await json(validator, "/test/clock"), { offset_ms: 250 });
     await call(validator, ROUTES.setClock, { offset_ms: 0 });
   });
 
-  await t.test("serves Prometheus metrics", async () => {
+  await t.test("the embedded node serves Prometheus metrics", async () => {
     const { headers, text } = await raw({ url: `${validator.api}/metrics` });
     assert.equal(headers["content-type"], "text/plain; version=0.0.4; charset=utf-8");
     assert.match(text, /^# TYPE consensus_tip_height gauge\nconsensus_tip_height \d+$/m);
@@ -183,7 +185,7 @@ test("serves every route of the HTTP API", async (t) => {
     assert.equal(typeof (await call(executor, ROUTES.metrics, null)), "string");
   });
 
-  await t.test("returns 404 for routes that belong to another role or port", async () => {
+  await t.test("the embedded node returns 404 for routes that belong to another role or port", async () => {
     const wallet = await raw({ url: `${executor.api}/wallet/${ZERO_ID}/balance` });
     assert.deepEqual([wallet.status, wallet.text], [404, `Not Found: /wallet/${ZERO_ID}/balance`]);
     const stream = await raw({ url: `${executor.api}/cryptarchia/lib-stream` });

@@ -68,7 +68,7 @@ const RESEMBLES =
   "Use one of these releases, or set LOGOS_BLOCKCHAIN_NODE_VERSION to the release closest to your build.";
 
 describe("findProgram", { concurrency: 2 }, () => {
-  it("finds the node program in the PATH or at the given path", async (t) => {
+  it("findProgram finds the node program in the PATH or at the given path", async (t) => {
     const folder = scratch(t);
     const named = join(folder, "logos-blockchain-node");
     writeFileSync(named, reporting("0.3.0"), { mode: 0o755 });
@@ -79,7 +79,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.deepEqual([isAbsolute(given.path), given.version], [true, "0.0.0"]);
   });
 
-  it("reports a missing program", async (t) => {
+  it("findProgram reports a missing program", async (t) => {
     const folder = scratch(t);
     await refuses(find(undefined), `NR-NODE-MISSING logos-blockchain-node is not in the PATH | ${GIVE}`);
     await refuses(find("my-node"), `NR-NODE-MISSING my-node is not in the PATH | ${GIVE}`);
@@ -91,12 +91,12 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("rejects a file that isn't executable", async (t) => {
+  it("findProgram rejects a file that isn't executable", async (t) => {
     const path = program(t, reporting("0.3.0"), 0o644);
     await refuses(find(path), `NR-NODE-MISSING ${path} is not executable | Run chmod +x ${path}.`);
   });
 
-  it("rejects a program built for another CPU", async (t) => {
+  it("findProgram rejects a program built for another CPU", async (t) => {
     const other = program(t, elf(MACHINES[OTHER] ?? 0));
     await refuses(
       find(other),
@@ -109,7 +109,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("rejects a program built for another operating system", async (t) => {
+  it("findProgram rejects a program built for another operating system", async (t) => {
     const path = program(t, Buffer.from("cffaedfe0c000001", "hex"));
     await refuses(
       find(path),
@@ -117,15 +117,15 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("reports a C library that is missing or too old", async (t) => {
+  it("findProgram reports a C library that is missing or too old", async (t) => {
     const message = "/lib/x86_64-linux-gnu/libc.so.6: version `GLIBC_2.39' not found (required by ./x)";
     const newer = program(t, script(`echo "./x: ${message.replace("`", "\\`")}" >&2`, "exit 1"));
-    await refuses(find(newer), `NR-NODE-PROGRAM ${newer} needs a newer C library, with GLIBC_2.39 | ${NEWER}`);
+    await refuses(find(newer), `NR-NODE-PROGRAM ${newer} needs a newer C library that provides GLIBC_2.39 | ${NEWER}`);
     const without = program(t, elf(MACHINES[OWN] ?? 0));
     await refuses(find(without), `NR-NODE-PROGRAM ${without} needs the GNU C library | ${NEWER}`);
   });
 
-  it("rejects a program that isn't the node", async (t) => {
+  it("findProgram rejects a program that isn't the node", async (t) => {
     const other = program(t, script("echo other 1.2.3"));
     await refuses(
       find(other),
@@ -138,7 +138,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("times out if the program doesn't print its version", async (t) => {
+  it("findProgram times out if the program doesn't print its version", async (t) => {
     const path = program(t, script("sleep 60"));
     const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms / 100, signal) };
     await refuses(
@@ -147,7 +147,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     );
   });
 
-  it("rejects an unknown version unless a known one is set explicitly", async (t) => {
+  it("findProgram rejects an unknown version unless a known one is set explicitly", async (t) => {
     const path = program(t, reporting("0.4.0"));
     await refuses(
       find(path),
@@ -160,12 +160,12 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.equal((await find(path, { version: "0.3.6" })).version, "0.4.0");
   });
 
-  it("detects which duration format the program accepts", async (t) => {
+  it("findProgram detects which duration format the program accepts", async (t) => {
     const secondOf = async (version: string) => (await find(program(t, reporting(version)))).dialect.second;
     assert.deepEqual([await secondOf("0.3.1"), await secondOf("0.3.6")], ["1.000000000", "1s"]);
   });
 
-  it("fails if the program rejects the sample configuration", async (t) => {
+  it("findProgram fails if the program rejects the sample configuration", async (t) => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
       find(path, { version: "0.3.0" }),

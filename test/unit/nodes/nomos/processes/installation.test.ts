@@ -18,7 +18,7 @@ const WHOLE: NomosSettings = {
   image: undefined,
 };
 
-test("finds the executor next to the node, as well as the circuits and KZG parameters", async () => {
+test("findInstallation finds the executor next to the node, as well as the circuits and KZG parameters", async () => {
   const found = await findInstallation({ ...WHOLE, executor: undefined }, {}, new Set(["validator", "executor"]));
   assert.deepEqual(
     [...found.programs.values()].map(({ path }) => path),
@@ -89,7 +89,7 @@ const FAULTS: readonly [what: string, given: (t: TestContext) => Partial<NomosSe
     ],
   ];
 for (const [what, given, code, says] of FAULTS) {
-  test(`reports ${what}`, async (t) => {
+  test(`findInstallation reports ${what}`, async (t) => {
     await assert.rejects(findInstallation({ ...WHOLE, ...given(t) }, {}, new Set(["validator"])), (error) => {
       assert.ok(error instanceof CodedError);
       assert.equal(error.code, code);
