@@ -14,6 +14,27 @@ const FIELD_BITS = 254;
 
 type State = [bigint, bigint, bigint];
 
+interface Constants {
+  readonly first: readonly State[];
+  readonly partial: readonly bigint[];
+  readonly last: readonly State[];
+}
+
+let known: Constants | undefined;
+
+/** Returns the round constants. They are generated on first use, which takes a few milliseconds. */
+export function constants(): Constants {
+  known ??= makeConstants();
+  return known;
+}
+
+function makeConstants(): Constants {
+  const element = fieldElements();
+  const row = (): State => [element(), element(), element()];
+  const rows = () => Array.from({ length: FULL_ROUNDS / 2 }, row);
+  return { first: rows(), partial: Array.from({ length: PARTIAL_ROUNDS }, element), last: rows() };
+}
+
 /** The constant generator from the Poseidon papers: a shift register that is seeded with the parameters. */
 function fieldElements(): () => bigint {
   const bits = [
@@ -49,13 +70,11 @@ function fieldElements(): () => bigint {
 /** Loads the field arithmetic and returns the permutation. Each `number` here is the memory address of an element. */
 function createPermute() {
   const { add, multiply, create, write, read } = loadField(FIELD);
-  const nextElement = fieldElements();
-  const nextConstant = () => create(nextElement());
-  const nextRow = () => [nextConstant(), nextConstant(), nextConstant()] as const;
-  const first = Array.from({ length: FULL_ROUNDS / 2 }, nextRow);
-  const partial = Array.from({ length: PARTIAL_ROUNDS }, nextConstant);
-  const last = Array.from({ length: FULL_ROUNDS / 2 }, nextRow);
-  const [a, b, c] = [create(0n), create(0n), create(0n)];
+  const createRow = ([x, y, z]: State) => [create(x), create(y), create(z)] as const;
+  const first = constants().first.map(createRow);
+  const partial = constants().partial.map(create);
+  const last = constants().last.map(createRow);
+  const [a, b, c] = createRow([0n, 0n, 0n]);
   const [one, sum, double, power] = [create(1n), create(0n), create(0n), create(0n)];
 
   const power5 = (x: number, constant: number) => {
@@ -72,7 +91,7 @@ function createPermute() {
     add(b, b, sum);
     add(c, third, sum);
   };
-  const fullRound = ([ofA, ofB, ofC]: ReturnType<typeof nextRow>) => {
+  const fullRound = ([ofA, ofB, ofC]: ReturnType<typeof createRow>) => {
     power5(a, ofA);
     power5(b, ofB);
     power5(c, ofC);
@@ -100,7 +119,6 @@ function createPermute() {
   };
 }
 
-/** Created on first use, because generating the round constants takes a few milliseconds. */
 let loaded: ReturnType<typeof createPermute> | undefined;
 
 export function permute(elements: Readonly<State>): State {

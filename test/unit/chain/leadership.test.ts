@@ -122,7 +122,7 @@ test("the chance of winning a slot doesn't depend on how stake is split between 
 
 test("a leader wins slots as often as the formula predicts, within 4 sigma", () => {
   const slots = 120;
-  const draws = net.leaders.map(({ vrf }) =>
+  const draws = net.leaders.map((vrf) =>
     Array.from({ length: slots }, (_, i) => wins(drawTicket(vrf, electorate.nonce, i + 1), 0.9, 1_000n, 3_000n)),
   );
   const expectWithin = (won: number, n: number, p: number) => {

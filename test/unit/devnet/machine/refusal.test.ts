@@ -153,7 +153,7 @@ test("a node refuses a block with an invalid transaction signature", () => {
 });
 
 test("a node refuses a block that spends a leader note", () => {
-  const { signer } = forge.leader(winner);
+  const signer = forge.leader(winner);
   const note = world.genesis.leaders.find(({ key }) => key === signer.key)?.note ?? "";
   const owner: Wallet = { signer, pk: notePk(signer.key) };
   assertRefused(withTxs(signTransfer(owner, [note], [{ value: 1_000n, pk: bob.pk }])), /is a leader note/);
