@@ -50,7 +50,7 @@ export class Reader {
   /** Returns a copy, so the decoded value doesn't keep the whole buffer in memory. */
   bytes(length: number): Uint8Array {
     const at = this.#take(length);
-    return this.#bytes.slice(at, at + length);
+    return new Uint8Array(this.#bytes.subarray(at, at + length));
   }
 
   id(): Hex32 {

@@ -59,16 +59,30 @@ function importKey(key: Hex32): KeyObject | null {
   return createPublicKey({ key: { ...JWK, x: Buffer.from(key, "hex").toString("base64url") }, format: "jwk" });
 }
 
+interface OwnSignature {
+  readonly key: Hex32;
+  readonly message: Uint8Array;
+  readonly signature: Uint8Array;
+  /** Returns true if `key` belongs to the secret that created the signature. */
+  readonly ownsKey: () => boolean;
+}
+
 /**
  * Recent signatures that this process created, indexed by one of their bytes. The nodes of a simulation would otherwise
  * spend a sixth of their time verifying them.
  */
-const ownSignatures: { readonly key: Hex32; readonly message: Uint8Array; readonly signature: Uint8Array }[] = [];
+const ownSignatures: OwnSignature[] = [];
 const indexOf = (signature: Uint8Array) => signature[32] as number;
 
-/** Records a signature that is known to be valid, and returns it. Keeps copies, in case the caller changes the bytes. */
-export function rememberSignature(key: Hex32, message: Uint8Array, signature: Uint8Array): Uint8Array {
-  ownSignatures[indexOf(signature)] = { key, message: new Uint8Array(message), signature: new Uint8Array(signature) };
+/** Records a new signature, and returns it. Keeps copies, in case the caller changes the bytes. */
+export function rememberSignature(
+  key: Hex32,
+  message: Uint8Array,
+  signature: Uint8Array,
+  ownsKey = (): boolean => true,
+): Uint8Array {
+  const copies = { message: new Uint8Array(message), signature: new Uint8Array(signature) };
+  ownSignatures[indexOf(signature)] = { key, ...copies, ownsKey };
   return signature;
 }
 
@@ -76,7 +90,8 @@ export function rememberSignature(key: Hex32, message: Uint8Array, signature: Ui
 export function verifySignature(key: Hex32, message: Uint8Array, signature: Uint8Array): boolean {
   if (signature.length !== 64) return false;
   const own = ownSignatures[indexOf(signature)];
-  if (own?.key === key && equalBytes(own.signature, signature) && equalBytes(own.message, message)) return true;
+  const isOwn = own?.key === key && equalBytes(own.signature, signature) && equalBytes(own.message, message);
+  if (isOwn && own.ownsKey()) return true;
   const imported = getOrMake(publicKeys, key, importKey);
   return imported !== null && verify(null, message, imported, signature);
 }

@@ -8,6 +8,7 @@ import {
   encodeBlock,
   encodeShare,
   encodeSignedTx,
+  Reader,
 } from "../../../lib/chain/binary.ts";
 import {
   blobIdSchema,
@@ -32,7 +33,7 @@ const blobIdFromJson = (json: unknown) => readJson(blobIdSchema, json, "blob id"
 
 const RUNS = { numRuns: 60 };
 
-test("binary: values survive a round trip", () => {
+test("values survive a round trip through the binary encoding", () => {
   fc.assert(
     fc.property(signedTx(U64), block(U64), share, (tx, aBlock, aShare) => {
       assert.deepEqual(decodeSignedTx(encodeSignedTx(tx)), tx);
@@ -43,7 +44,7 @@ test("binary: values survive a round trip", () => {
   );
 });
 
-test("binary: refuses truncated and extended encodings", () => {
+test("the binary decoder refuses truncated input and trailing bytes", () => {
   const isCoded = { code: "NR-CHAIN-DECODE" };
   fc.assert(
     fc.property(signedTx(U64), block(U64), share, fc.nat(), (tx, aBlock, aShare, at) => {
@@ -60,7 +61,7 @@ test("binary: refuses truncated and extended encodings", () => {
   );
 });
 
-test("binary: accepts only canonical encodings", () => {
+test("the binary decoder accepts only canonical encodings", () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
       for (const [decode, encode] of [
@@ -78,19 +79,19 @@ test("binary: accepts only canonical encodings", () => {
   );
 });
 
-test("binary: reports the type, the missing bytes and the position", () => {
+test("a binary decoding error names the type, the missing bytes and the position", () => {
   assert.throws(() => decodeBlock(new Uint8Array(5)), {
-    message: "can't decode a block: 12 bytes needed, 5 left at byte 0",
+    message: "can't decode a block: expected 12 bytes but found 5 at byte 0",
   });
   assert.throws(() => decodeBlock(new Uint8Array(400)), { message: /this is not a Bedrock header/ });
-  assert.throws(() => decodeSignedTx(Uint8Array.of(1, 0x20)), { message: /opcode 32 is unknown/ });
+  assert.throws(() => decodeSignedTx(Uint8Array.of(1, 0x20)), { message: /unknown opcode 32/ });
 });
 
-test("binary: refuses to encode the genesis transaction, which has no proofs", () => {
+test("the binary encoder refuses to encode the genesis transaction, which has no proofs", () => {
   assert.throws(() => encodeSignedTx(network("codec", 1, 0).genesis.tx), { code: "NR-CHAIN-ENCODE" });
 });
 
-test("JSON: values survive a round trip", () => {
+test("values survive a round trip through JSON", () => {
   const through = (json: unknown) => JSON.parse(JSON.stringify(json)) as unknown;
   fc.assert(
     fc.property(signedTx(SAFE), block(SAFE), (tx, aBlock) => {
@@ -106,7 +107,7 @@ const [wallet] = net.wallets;
 assert.ok(wallet);
 const transfer = signSelfTransfer(wallet, net.note(0), WALLET_VALUE);
 
-test("JSON: writes a transfer in the node's format", () => {
+test("the JSON encoder writes a transfer in the node's format", () => {
   const json = signedTxToJson(transfer);
   assert.deepEqual(json.mantle_tx, {
     ops: [],
@@ -121,7 +122,7 @@ test("JSON: writes a transfer in the node's format", () => {
   assert.equal(txHash(signedTxFromJson(json).tx), txHash(transfer.tx));
 });
 
-test("JSON: writes operations in the node's format", () => {
+test("the JSON encoder writes operations in the node's format", () => {
   const channel = "ab".repeat(32);
   const inscription = signedTxToJson(
     signInscription({ channel, inscription: Uint8Array.of(104, 105), parent: "00".repeat(32) }),
@@ -149,7 +150,7 @@ test("JSON: writes operations in the node's format", () => {
   assert.deepEqual(signedTxToJson(net.genesis.tx).ops_proofs, ["NoProof"]);
 });
 
-test("JSON: writes a block without its id, and computes it when reading", () => {
+test("a block's JSON omits its id, which is recomputed on reading", () => {
   const [made] = chainOf(net, [[transfer]]);
   assert.ok(made);
   const json = blockToJson(made);
@@ -161,13 +162,13 @@ test("JSON: writes a block without its id, and computes it when reading", () => 
   assert.deepEqual(blockFromJson({ ...json, header: { ...json.header, proof_of_leadership } }), made);
 });
 
-test("JSON: reads hex with 0x and upper case", () => {
+test("the JSON decoder accepts upper-case hex and a 0x prefix", () => {
   const json = signedTxToJson(transfer);
   json.mantle_tx.ledger_tx.inputs = [`0x${net.note(0).toUpperCase()}`];
   assert.deepEqual(signedTxFromJson(json), transfer);
 });
 
-test("JSON: refuses malformed values and reports their path", () => {
+test("the JSON decoder refuses malformed values and reports their path", () => {
   const json = () => structuredClone(signedTxToJson(transfer));
   type Json = ReturnType<typeof json>;
   const cases: [RegExp, (good: Json) => unknown][] = [
@@ -215,14 +216,21 @@ function set(
   return good;
 }
 
-test("JSON: refuses to write an amount that a number can't hold exactly", () => {
+test("the JSON encoder refuses to write an amount that a number can't hold exactly", () => {
   const rich: SignedTx = { ...transfer, tx: { ...transfer.tx, executionGasPrice: 2n ** 53n } };
   assert.throws(() => signedTxToJson(rich), { code: "NR-CHAIN-JSON" });
 });
 
-test("JSON: writes a blob id as 32 numbers", () => {
+test("the JSON encoder writes a blob id as 32 numbers", () => {
   const blob = "0123456789abcdef".repeat(4);
   assert.deepEqual(blobIdToJson(blob).slice(0, 3), [1, 35, 69]);
   assert.equal(blobIdFromJson(blobIdToJson(blob)), blob);
   assert.throws(() => blobIdFromJson(blob), { code: "NR-CHAIN-JSON" });
+});
+
+test("a value decoded from a Buffer doesn't share memory with it", () => {
+  const buffer = Buffer.from([1, 2, 3]);
+  const bytes = new Reader(buffer).bytes(3);
+  buffer.fill(0);
+  assert.deepEqual([...bytes], [1, 2, 3]);
 });

@@ -35,7 +35,7 @@ function decodeWithNoble(bytes: Uint8Array) {
 
 test("field arithmetic matches BigInt, even for unreduced and negative operands", () => {
   for (const prime of [P, BN254]) {
-    const { add, subtract, multiply, create, write, read } = loadField(prime);
+    const { add, subtract, multiply, square, create, write, read } = loadField(prime);
     const [x, y, sum, difference] = [create(0n), create(0n), create(0n), create(0n)];
     const value = fc.oneof(fc.constantFrom(0n, 1n, prime - 1n), fc.bigInt(0n, prime - 1n));
     const matches = (a: bigint, b: bigint) => {
@@ -47,12 +47,14 @@ test("field arithmetic matches BigInt, even for unreduced and negative operands"
       add(sum, sum, sum);
       multiply(sum, sum, difference);
       assert.equal(read(sum), (2n * (a + b) * (a - b + prime)) % prime);
+      square(difference, difference);
+      assert.equal(read(difference), (a - b) ** 2n % prime);
     };
     fc.assert(fc.property(value, value, matches), { numRuns: 500 });
   }
 });
 
-test("accepts exactly the point encodings that noble accepts in strict mode", () => {
+test("the curve decoder accepts exactly the point encodings that noble accepts in strict mode", () => {
   const edges = [0n, 1n, 2n, P - 1n, P, P + 1n, 2n ** 255n - 1n].flatMap((y) => [y, y + 2n ** 255n]);
   const inputs = [...edges.map(toLittleEndian), ...ED25519_TORSION_SUBGROUP.map(hexToBytes), ...randomBytes(300)];
   for (const bytes of inputs) {
@@ -75,5 +77,15 @@ test("sums and multiples of random points match noble's", () => {
     assert.equal(hexOf(multiplyPoint(point, -scalar)), multiple.negate().toHex());
     assert.equal(hexOf(clearCofactor(point)), expected.clearCofactor().toHex());
     assert.equal(hexOf(addPoints(point, BASE_POINT)), expected.add(ed25519.Point.BASE).toHex());
+  }
+});
+
+test("multiples of small-order points match noble's", () => {
+  for (const hex of ED25519_TORSION_SUBGROUP) {
+    const point = must(decodePoint(hexToBytes(hex)), "point");
+    for (const scalar of [0n, 1n, 2n, 7n, 8n, ORDER - 1n]) {
+      const expected = ed25519.Point.fromHex(hex).multiplyUnsafe(scalar % 8n);
+      assert.equal(hexOf(multiplyPoint(point, scalar)), expected.toHex());
+    }
   }
 });

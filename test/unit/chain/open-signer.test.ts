@@ -14,7 +14,7 @@ import { scratch } from "../../support/program.ts";
 
 const bytes = (minLength: number, maxLength = minLength) => fc.uint8Array({ minLength, maxLength });
 
-test("creates signatures that OpenSSL and noble verify strictly", () => {
+test("the fast signer's signatures pass strict verification by OpenSSL and noble", () => {
   fc.assert(
     fc.property(bytes(32), bytes(0, 300), fc.nat(), (secret, message, at) => {
       const { key, sign } = openSignerOf(secret);
@@ -34,7 +34,7 @@ test("creates signatures that OpenSSL and noble verify strictly", () => {
   );
 });
 
-test("refuses a signature made in this process after the caller has changed it or its message", () => {
+test("a cached signature is refused after the caller modifies it or its message", () => {
   for (const { key, sign } of [signerOf, openSignerOf].map((create) => create(new Uint8Array(32).fill(3)))) {
     const message = Uint8Array.of(1);
     const signature = sign(message);
@@ -46,12 +46,12 @@ test("refuses a signature made in this process after the caller has changed it o
   }
 });
 
-test("refuses a secret of the wrong length", () => {
+test("the fast signer refuses a secret of the wrong length", () => {
   assert.throws(() => openSignerOf(new Uint8Array(31)), /32 bytes, not 31/);
   assert.equal(bytesToHex(openSignerOf(new Uint8Array(32)).sign(new Uint8Array())).length, 128);
 });
 
-test("treats keys from users as secret: no two signatures share the same R", (t) => {
+test("signatures with user-supplied keys never reuse a nonce", (t) => {
   const path = join(scratch(t), "keys.json");
   writeFileSync(path, JSON.stringify([{ secret: "07".repeat(32), note: "ab".repeat(32), value: "1" }]));
   const signers = readKeys(path).map((keys) => walletWithKeys(keys).signer);
@@ -60,4 +60,11 @@ test("treats keys from users as secret: no two signatures share the same R", (t)
   );
   assert.equal(points.length, 2);
   assert.notEqual(points[0], points[1]);
+});
+
+test("signatures are refused if the fast signer was given someone else's public key", () => {
+  const { key } = signerOf(new Uint8Array(32).fill(1));
+  const impostor = openSignerOf(new Uint8Array(32).fill(2), key);
+  const message = Uint8Array.of(1);
+  assert.equal(verifySignature(key, message, impostor.sign(message)), false);
 });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { type VrfKey, vrfEvaluate, vrfKey, vrfProve, vrfVerify } from "../../../lib/chain/vrf.ts";
 import { bytesToHex, hexToBytes } from "../../../lib/core/bytes.ts";
+import { deriveBytes } from "../../../lib/core/random.ts";
 
 /** RFC 9381, appendix B.3, examples 16 to 18. */
 const EXAMPLES = [
@@ -35,9 +36,9 @@ const EXAMPLES = [
 ] as const;
 
 for (const [index, example] of EXAMPLES.entries()) {
-  test(`RFC 9381 example ${16 + index}: computes key, proof and output`, () => {
+  test(`RFC 9381 example ${16 + index}: the VRF key, proof and output match`, () => {
     const alpha = hexToBytes(example.alpha);
-    // Comes first, since a proof made in this process needs no arithmetic to be verified.
+    // Verify before proving, because a proof created in this process would be accepted from the cache.
     const shown = vrfVerify(hexToBytes(example.key), alpha, hexToBytes(example.proof));
     assert.equal(shown && bytesToHex(shown), example.output);
     const key = vrfKey(hexToBytes(example.secret));
@@ -50,9 +51,19 @@ for (const [index, example] of EXAMPLES.entries()) {
   });
 }
 
+test("VRF proofs from random keys verify even when they aren't cached", () => {
+  for (let i = 0; i < 50; i++) {
+    // Only the original key's draws are cached, not those of a copy.
+    const key = { ...vrfKey(deriveBytes("vrf", "key", i)) };
+    const alpha = deriveBytes("vrf", "input", i);
+    const { proof, output } = vrfProve(key, alpha);
+    assert.deepEqual(vrfVerify(key.keyBytes, alpha, proof), output);
+  }
+});
+
 const [{ key: KEY, proof: PROOF, alpha: ALPHA }] = EXAMPLES;
 
-test("refuses a proof with an altered byte, another input or another key", () => {
+test("a VRF proof is refused if one of its bytes, its input or its key is changed", () => {
   const key = hexToBytes(KEY);
   const alpha = hexToBytes(ALPHA);
   for (let i = 0; i < 80; i++) {
@@ -65,14 +76,14 @@ test("refuses a proof with an altered byte, another input or another key", () =>
   assert.equal(vrfVerify(key, alpha, hexToBytes(PROOF).subarray(0, 79)), null);
 });
 
-test("refuses a proof made with another key's secret in this process", () => {
+test("a VRF proof created with another key's secret is refused, even within the same process", () => {
   const [anna, carl] = EXAMPLES.map(({ secret }) => vrfKey(hexToBytes(secret))) as [VrfKey, VrfKey, VrfKey];
   const alpha = hexToBytes(ALPHA);
   const { proof } = vrfProve({ ...carl, key: anna.key, keyBytes: anna.keyBytes }, alpha);
   assert.equal(vrfVerify(anna.keyBytes, alpha, proof), null);
 });
 
-test("refuses a response that isn't below the group's order, even if it is congruent", () => {
+test("a VRF proof is refused if its scalar isn't reduced modulo the group order", () => {
   const proof = hexToBytes(PROOF);
   const order = 2n ** 252n + 27742317777372353535851937790883648493n;
   const view = proof.subarray(48);
@@ -82,7 +93,7 @@ test("refuses a response that isn't below the group's order, even if it is congr
   assert.equal(vrfVerify(hexToBytes(KEY), hexToBytes(ALPHA), proof), null);
 });
 
-test("refuses keys of small order, keys off the curve and non-canonical keys", () => {
+test("VRF verification refuses keys of small order, keys off the curve and non-canonical keys", () => {
   const bad = {
     "order 1": `01${"00".repeat(31)}`,
     "order 4": "00".repeat(32),
