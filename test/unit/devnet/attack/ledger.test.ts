@@ -136,7 +136,7 @@ test("the ledger rejects an empty transaction, because it could be replayed inde
   assert.equal(machine.block(block.id), null);
   const { outputs } = machine.handle({ type: "submit", call: 0, tx: priced({}) }, slotTime(1));
   const answer = outputs.find((output) => output.type === "submitted");
-  assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /empty transaction/);
+  assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /transaction is empty/);
 });
 
 test("the ledger rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
