@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
 import { OPCODE } from "./encoding.ts";
+import { check } from "./http/codec.ts";
 import { MAX_BLOCK_TXS } from "./ledger.ts";
 import { headerId } from "./suite.ts";
 import type { BlobId, Block, Op, OpProof, SignedTx } from "./types.ts";
@@ -25,7 +26,7 @@ export const hex32Schema = v.pipe(
 const fieldSchema = v.pipe(hex32Schema, v.check(isFieldElement, "not a field element"));
 
 function isFieldElement(hex: string): boolean {
-  // The highest byte almost always decides, and is much cheaper to compare.
+  // Comparing only the highest byte is much cheaper, and almost always sufficient.
   return hex.slice(-2) < FIELD_ORDER.slice(0, 2) || bytesToHex(hexToBytes(hex).reverse()) < FIELD_ORDER;
 }
 
@@ -189,13 +190,8 @@ export const blockSchema = v.pipe(
 
 /** Parses a JSON value with a schema. @throws CodedError NR-CHAIN-JSON with the path of the first problem */
 export function readJson<T>(schema: v.GenericSchema<unknown, T>, json: unknown, what: string): T {
-  const result = v.safeParse(schema, json, { abortEarly: true });
-  if (result.success) return result.output;
-  const [issue] = result.issues;
-  const path = v.getDotPath(issue);
-  throw new CodedError("NR-CHAIN-JSON", `${what}: ${path === null ? "" : `${path}: `}${issue.message}`, {
-    hint: "docs/chain.md describes the format.",
-  });
+  const hint = "See docs/chain.md for the format.";
+  return check(schema, json, (problem) => new CodedError("NR-CHAIN-JSON", `${what}: ${problem}`, { hint }));
 }
 
 /** Converts bytes to a JSON array. Uses a loop, because the iterator of a typed array takes ten times as long. */
@@ -285,7 +281,7 @@ function opToJson(op: Op) {
 
 function amountToJson(amount: bigint): number {
   if (amount <= BigInt(Number.MAX_SAFE_INTEGER)) return Number(amount);
-  throw new CodedError("NR-CHAIN-JSON", `${amount} is beyond 2^53 and has no exact JSON number`, {
+  throw new CodedError("NR-CHAIN-JSON", `${amount} is too large for a JSON number, which is only exact below 2^53`, {
     hint: "Keep values below 9007199254740992.",
   });
 }

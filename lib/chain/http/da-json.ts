@@ -78,7 +78,7 @@ export const commitmentsRequestCodec: Codec<{ readonly blob: BlobId }> = codec(
   ({ blob }) => ({ blob_id: blobIdToJson(blob), session: 0 }),
 );
 
-export const shareRequestCodec = renamed<{ readonly blob: BlobId; readonly index: number }>({
+export const shareRequestCodec = renamed({
   blob: ["blob_id", blobIdCodec],
   index: ["share_idx", indexCodec],
 });
@@ -104,7 +104,7 @@ export const sharesRequestCodec = renamed<SharesRequest>({
 export interface DisperseData {
   readonly channel: string;
   readonly parent: string;
-  /** Part of the contract, but ignored: the embedded node, like the real one, signs with its own key. */
+  /** The API requires this field but ignores it: the embedded node, like the real one, signs with its own key. */
   readonly signer: string;
   readonly data: Uint8Array;
 }

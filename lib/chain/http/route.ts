@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { errorText } from "../../core/errors.ts";
 import { type Codec, check } from "./codec.ts";
 import { refuse } from "./refusal.ts";
 
@@ -10,7 +11,7 @@ export const JSON_TYPE = "application/json";
 export const TEXT_TYPE = "text/plain; charset=utf-8";
 export const NDJSON_TYPE = "application/x-ndjson";
 
-/** Where a route takes its input from. As in the real node, some GET routes have a JSON body. */
+/** The part of the request that holds a route's input. As in the real node, some GET routes have a JSON body. */
 export type RequestShape<Q> =
   | { readonly in: "none" }
   | { readonly in: "url"; readonly schema: v.GenericSchema<unknown, Q> }
@@ -28,7 +29,7 @@ export type Lines<L> = (send: (line: L) => void, signal: AbortSignal) => Promise
 /** The type of one line in a streamed response. */
 type LineOf<A> = A extends Lines<infer L> ? L : never;
 
-/** One route of the contract. `Q` is the type of a decoded request, `A` of a decoded response. */
+/** One route of the HTTP API. `Q` is the type of a decoded request, `A` of a decoded response. */
 export interface Route<Q, A> {
   readonly method: "GET" | "POST";
   /** The path; `{name}` matches one segment. */
@@ -43,10 +44,10 @@ export interface Route<Q, A> {
 export type RequestOf<R> = R extends Route<infer Q, infer _A> ? Q : never;
 export type AnswerOf<R> = R extends Route<infer _Q, infer A> ? A : never;
 
-/** An HTTP request as the contract sees it, independent of sockets. */
+/** An HTTP request as plain data, independent of any socket. */
 export interface PlainRequest {
   readonly method: "GET" | "POST";
-  /** Path and query. */
+  /** The URL's path and query string. */
   readonly target: string;
   readonly body: string | Uint8Array | null;
 }
@@ -87,10 +88,17 @@ export function readRequest<Q, A>(
   if (shape.in === "url") {
     const strings = { ...Object.fromEntries(new URLSearchParams(query)), ...parameters };
     const refusal = Object.keys(parameters).length > 0 ? "badPath" : "badQuery";
-    return orRefuse(refusal, () => check(shape.schema, strings));
+    return check(shape.schema, strings, (problem) => refuse(refusal, problem));
   }
-  const json = orRefuse("badJson", () => JSON.parse(body) as unknown);
-  return orRefuse("badBody", () => shape.codec.decode(json));
+  return check(shape.codec.schema, parseBody(body), (problem) => refuse("badBody", problem));
+}
+
+function parseBody(body: string): unknown {
+  try {
+    return JSON.parse(body);
+  } catch (error) {
+    throw refuse("badJson", errorText(error));
+  }
 }
 
 /** Returns the parameters of `path` if it matches the pattern, else null. */
@@ -123,14 +131,6 @@ export function writeAnswer<Q, A>(route: Route<Q, A>, answer: A): string | Lines
 export function readAnswer<Q, A>(route: Route<Q, A>, text: string): A {
   const shape = route.answer;
   if (shape.type === "text") return text as A;
-  if (shape.type === "json") return shape.codec.decode(JSON.parse(text));
+  if (shape.type === "json") return check(shape.codec.schema, JSON.parse(text), TypeError);
   throw new TypeError(`${route.path} streams its response`);
-}
-
-function orRefuse<T>(row: "badJson" | "badQuery" | "badPath" | "badBody", read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    throw refuse(row, error instanceof Error ? error.message : String(error));
-  }
 }

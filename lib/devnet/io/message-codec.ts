@@ -1,11 +1,12 @@
 import {
+  decode,
   decodeBlock,
   decodeShare,
   decodeSignedTx,
   encodeBlock,
   encodeShare,
   encodeSignedTx,
-  Reader,
+  type Reader,
 } from "../../chain/binary.ts";
 import { Writer } from "../../chain/encoding.ts";
 import type { Message } from "../machine/types.ts";
@@ -82,11 +83,9 @@ export function readMessage({ type, body }: Frame): Message {
       return { type: "tx", tx: decodeSignedTx(body) };
     case TYPE.share:
       return { type: "share", share: decodeShare(body) };
+    default:
+      return decode(body, "peer message", (input) => readFields(type, input));
   }
-  const input = new Reader(body, "peer message");
-  const message = readFields(type, input);
-  input.end();
-  return message;
 }
 
 function readFields(type: number, input: Reader): Message {
@@ -123,6 +122,6 @@ function readPart(input: Reader): Uint8Array {
 
 function readFlag(input: Reader): boolean {
   const flag = input.u8();
-  if (flag > 1) throw input.malformed(`a flag must be 0 or 1, not ${flag},`);
+  if (flag > 1) throw input.malformed(`expected a flag of 0 or 1 but found ${flag}`);
   return flag === 1;
 }

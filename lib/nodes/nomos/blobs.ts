@@ -1,10 +1,10 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { type KzgPoint, Point } from "../../chain/kzg-group.ts";
+import { fromLittleEndian } from "../../chain/scalars.ts";
 import type { BlobId, Share } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { BlobCode } from "../../model/node-kind.ts";
-import { numberOf } from "../real/keys.ts";
 import { CHUNK, ELEMENT } from "./shares.ts";
 
 /*
@@ -18,7 +18,7 @@ const COORDINATE = 48;
 /** The offset of the first point in the KZG parameter file. */
 const FIRST_POINT = 8;
 
-/** Returns the blob code of nodes that use these KZG parameters. */
+/** Returns the blob encoding of nodes that use these KZG parameters. */
 export function blobCodeOf(kzgFile: Uint8Array): BlobCode {
   const coordinate = (at: number) => BigInt(`0x${bytesToHex(kzgFile.subarray(at, at + COORDINATE))}`);
   const pointAt = (at: number) => Point.fromAffine({ x: coordinate(at), y: coordinate(at + COORDINATE) });
@@ -50,13 +50,13 @@ function dataOf(column: Uint8Array): Uint8Array {
 /** Returns the id of the blob whose first share has this column. */
 function blobIdOf(column: Uint8Array, unit: KzgPoint): BlobId {
   const commitments = Array.from({ length: column.length / ELEMENT }, (_, row) => {
-    const element = Point.Fn.create(numberOf(column.subarray(row * ELEMENT, (row + 1) * ELEMENT)));
+    const element = Point.Fn.create(fromLittleEndian(column.subarray(row * ELEMENT, (row + 1) * ELEMENT)));
     return encodePoint(unit.multiplyUnsafe(element));
   });
   return bytesToHex(blake2b256(concatBytes(...commitments)));
 }
 
-/** The flag of the point at infinity, which has no coordinates. */
+/** The flag that marks the point at infinity, which has no coordinates. */
 const INFINITY = 0x40;
 
 function encodePoint(point: KzgPoint): Uint8Array {

@@ -83,7 +83,7 @@ function createPermute() {
     multiply(power, power, power);
     multiply(x, x, power);
   };
-  /** Adds the sum of all three to `a`, `b` and a third element, and makes them the new state. */
+  /** Computes the sum of `a`, `b` and `c`, then sets the state to (a + sum, b + sum, third + sum). */
   const mix = (third: number) => {
     add(sum, a, b);
     add(sum, sum, c);

@@ -101,7 +101,7 @@ test("two transactions with the same inputs and outputs create their notes only 
   assertRefused(judge(stateAfter(judge(net.state, dressed)), plain), "one after the other");
 });
 
-test("rejects a replayed transaction, even after its outputs have returned to the sender", () => {
+test("the ledger rejects a replayed transaction, even after its outputs have returned to the sender", () => {
   const there = signTransfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: bob.pk }]);
   const back = signTransfer(bob, [outputNotes(there.tx.ledger)[0]?.id ?? ""], [{ value: WALLET_VALUE, pk: anna.pk }]);
   const inscription = signInscription({ channel: "aa".repeat(32), inscription: Uint8Array.of(1), parent: ZERO_ID });
@@ -116,7 +116,7 @@ test("a leader can't spend its stake, but can spend other notes that it receives
   const [leader] = net.leaders;
   const [stake] = net.genesis.leaders;
   assert.ok(leader && stake);
-  const owner: Wallet = { signer: leader.signer, pk: notePk(leader.key) };
+  const owner: Wallet = { signer: leader, pk: notePk(leader.key) };
   const spend = (inputs: string[], value: bigint) => signTransfer(owner, inputs, [{ value, pk: bob.pk }]);
   assertRefused(judge(net.state, spend([stake.note], stake.value)), "stake");
   const gift = signTransfer(anna, [net.note(0)], [{ value: WALLET_VALUE, pk: owner.pk }]);
@@ -126,7 +126,7 @@ test("a leader can't spend its stake, but can spend other notes that it receives
   stateAfter(judge(state, spend([given], WALLET_VALUE)));
 });
 
-test("rejects an empty transaction, because it could be replayed indefinitely", () => {
+test("the ledger rejects an empty transaction, because it could be replayed indefinitely", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const block = new Forge(world).block(name, 1, world.genesis.id, [priced({}), priced({})]);
@@ -136,10 +136,10 @@ test("rejects an empty transaction, because it could be replayed indefinitely", 
   assert.equal(machine.block(block.id), null);
   const { outputs } = machine.handle({ type: "submit", call: 0, tx: priced({}) }, slotTime(1));
   const answer = outputs.find((output) => output.type === "submitted");
-  assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /empty transaction/);
+  assert.match((answer?.type === "submitted" && answer.refusal?.reason) || "", /transaction is empty/);
 });
 
-test("rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
+test("the ledger rejects an operation with an integer too large for JSON, because its block would be unreadable over HTTP", () => {
   const world = createWorld({ nodes: 1, consensus: { f: 1 } });
   const [name] = world.names as [string];
   const op: Op = {

@@ -35,7 +35,7 @@ const ORDER = Point.Fn.ORDER;
 function resealed(change: Partial<Header>, by: Leader = leader): Block {
   const header = { ...good.header, ...change };
   const id = headerId(header);
-  return { id, header, signature: by.signer.sign(hexToBytes(id)), txs: good.txs };
+  return { id, header, signature: by.sign(hexToBytes(id)), txs: good.txs };
 }
 
 function withProof(change: Partial<ProofOfLeadership>, by: Leader = leader): Block {
@@ -51,7 +51,7 @@ function littleEndian(bytes: Uint8Array): bigint {
   return BigInt(`0x${bytesToHex(Uint8Array.from(bytes).reverse())}`);
 }
 
-test("rejects a block with a tampered leadership proof, even if the leader signed it", () => {
+test("a node rejects a block with a tampered leadership proof, even if the leader signed it", () => {
   assert.equal(reasonAgainst(good), "");
   const { proof } = good.header.leadership;
   for (let at = 0; at < 128; at++) {
@@ -73,7 +73,7 @@ test("rejects a block with a tampered leadership proof, even if the leader signe
   for (const [what, block] of Object.entries(refused)) assert.notEqual(reasonAgainst(block), "", what);
 });
 
-test("refuses a leader key of small order, regardless of its proof", () => {
+test("a node refuses a leader key of small order, regardless of its proof", () => {
   const torsion = ["01", "ec", "00"].map(
     (first) => first + (first === "ec" ? `${"ff".repeat(30)}7f` : "00".repeat(31)),
   );
@@ -85,7 +85,7 @@ test("refuses a leader key of small order, regardless of its proof", () => {
   }
 });
 
-test("rejects a block with an invalid slot and keeps running", () => {
+test("a node rejects a block with an invalid slot and keeps running", () => {
   for (const bad of [0, -1, -0, 0.5, Number.NaN, Number.POSITIVE_INFINITY, 2 ** 53, Number.MAX_SAFE_INTEGER]) {
     const block: Block = { ...good, header: { ...good.header, slot: bad } };
     const machine = createMachine({ ...world.config(winner), neighbours: ["peer"] }, null, slotTime(slot));
@@ -101,7 +101,7 @@ test("rejects a block with an invalid slot and keeps running", () => {
 function hashToPoint(alpha: Uint8Array) {
   for (let counter = 0; ; counter++) {
     const head = Uint8Array.of(3, 1);
-    const digest = sha512(concatBytes(head, leader.vrf.keyBytes, alpha, Uint8Array.of(counter, 0)));
+    const digest = sha512(concatBytes(head, leader.keyBytes, alpha, Uint8Array.of(counter, 0)));
     try {
       return Point.fromBytes(digest.subarray(0, 32), false).clearCofactor();
     } catch {
@@ -112,27 +112,27 @@ function hashToPoint(alpha: Uint8Array) {
 
 test("every valid proof that a leader can create for a slot yields the same lottery ticket", () => {
   const alpha = lotteryInput(electorate.nonce, slot);
-  const honest = vrfEvaluate(leader.vrf, alpha);
+  const honest = vrfEvaluate(leader, alpha);
   const hashed = hashToPoint(alpha);
   const eighth = Point.fromHex("c7176a703d4dd84fba3c0b760d10670f2a2053fa2c39ccc64ec7fd7792ac037a");
   assert.ok(eighth.isSmallOrder());
   let shown = 0;
   for (let nonce = 1n; nonce < 60n; nonce++) {
     // Adding a point of order 8 to gamma passes if the challenge is a multiple of 8.
-    const gamma = hashed.multiplyUnsafe(leader.vrf.scalar).add(eighth.multiplyUnsafe(nonce % 8n));
+    const gamma = hashed.multiplyUnsafe(leader.scalar).add(eighth.multiplyUnsafe(nonce % 8n));
     const points = [hashed, gamma, Point.BASE.multiply(nonce), hashed.multiply(nonce)].map((point) => point.toBytes());
-    const digest = sha512(concatBytes(Uint8Array.of(3, 2), leader.vrf.keyBytes, ...points, Uint8Array.of(0)));
+    const digest = sha512(concatBytes(Uint8Array.of(3, 2), leader.keyBytes, ...points, Uint8Array.of(0)));
     const c = littleEndian(digest.subarray(0, 16));
-    const s = Point.Fn.create(nonce + c * leader.vrf.scalar);
+    const s = Point.Fn.create(nonce + c * leader.scalar);
     const proof = concatBytes(gamma.toBytes(), digest.subarray(0, 16), Point.Fn.toBytes(s));
-    const output = vrfVerify(leader.vrf.keyBytes, alpha, proof);
+    const output = vrfVerify(leader.keyBytes, alpha, proof);
     if (output) assert.deepEqual(output, honest);
     if (output) shown++;
   }
   assert.ok(shown > 1, `${shown} proofs`);
 });
 
-test("refuses signatures with a non-canonical scalar or key", () => {
+test("a node refuses signatures with a non-canonical scalar or key", () => {
   const beyond = (signature: Uint8Array) => {
     const s = littleEndian(signature.subarray(32)) + ORDER;
     const bytes = Uint8Array.from({ length: 32 }, (_, i) => Number((s >> BigInt(8 * i)) & 0xffn));
@@ -167,7 +167,7 @@ function faultOf(bytes: Uint8Array): string {
   return reason || (defect && !defect.ok ? defect.reason : "");
 }
 
-test("rejects a block with any bit changed, added or removed", () => {
+test("a node rejects a block with any bit changed, added or removed", () => {
   const bytes = encodeBlock(good);
   assert.equal(faultOf(bytes), "");
   for (let at = 0; at < bytes.length; at++) {
