@@ -77,7 +77,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     tighter: { set: "withinMs", value: "0.001", to: "failed" },
   },
   coverage: {
-    passes: { run: runs.someSkipped, says: /^1 of 5 planned faults was skipped \(10s of the drive are left/ },
+    passes: { run: runs.someSkipped, says: /^1 of 5 planned faults was skipped \(only 10s of the drive is left/ },
     fails: "skipped faults and outages are caused by the run or the machine, not by the network",
     inconclusive: {
       run: runs.allDown,
@@ -90,7 +90,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     fails: {
       run: runs.corrupt,
       options: { maxBadSharesPercent: 0 },
-      says: /(validator-\d): corrupt, \d+ of its shares, first ([0-9a-f]{64}) share \d/,
+      says: /(validator-\d): \d+ shares? corrupt, starting with blob ([0-9a-f]{64}), share \d/,
     },
     inconclusive: { run: runs.quiet, says: /no channel was opened/ },
     tighter: { set: "maxBadSharesPercent", value: "0", to: "failed" },

@@ -88,7 +88,7 @@ describe("recheck", { concurrency: 2 }, () => {
     const isolated = spawnSync("unshare", ["--net", EXECUTABLE, "recheck", folder], { cwd: "/", encoding: "utf8" });
     if (/Operation not permitted/.test(isolated.stderr)) return t.skip("needs the right to make a network namespace");
     assert.equal(isolated.status, 0, isolated.stderr);
-    assert.match(isolated.stdout, /the verdict is as recorded: passed\n$/);
+    assert.match(isolated.stdout, /the verdict is unchanged: passed\n$/);
   });
 
   it("judges a run when its folder and the home folder are read-only", (t) => {
@@ -110,22 +110,22 @@ describe("recheck", { concurrency: 2 }, () => {
     );
     if (/Operation not permitted|permission denied/i.test(stderr)) return t.skip("needs the right to mount");
     assert.deepEqual([status, stderr], [0, ""]);
-    assert.match(stdout, /the verdict is as recorded: passed\n$/);
+    assert.match(stdout, /the verdict is unchanged: passed\n$/);
   });
 
   it("fails with a limit that the run exceeds, and says what changed", async (t) => {
     const { code, stdout } = await recheck(t, copy(t), "--set", "expectations.own.most=10");
     assert.equal(code, 1);
     assert.match(stdout, /^FAILED {2}recorded, run .* judged again\n {2}own: counted events/);
-    assert.match(stdout, /the verdict was passed and is now failed\n {4}- own: was passed, failed now\n/);
-    assert.match(stdout, /- own: limit most was 100000, 10 now/);
+    assert.match(stdout, /the verdict was passed and is now failed\n {4}- own: was passed, now failed\n/);
+    assert.match(stdout, /- own: limit most was 100000, now 10/);
   });
 
   it("is inconclusive when the evidence is too weak for a limit", async (t) => {
     const set = "expectations.liveness.options.power=0.9999999999999999";
     const { code, stdout } = await recheck(t, copy(t), "--set", set);
     assert.equal(code, 2, stdout);
-    assert.match(stdout, /- liveness: was passed, inconclusive now/);
+    assert.match(stdout, /- liveness: was passed, now inconclusive/);
   });
 
   it("refuses an event stream that is incomplete or altered", async (t) => {

@@ -103,5 +103,8 @@ test("replay refuses damaged runs and warns about a run of another build", async
   );
   const { code, stdout, stderr } = await nomosRun(t, ["replay", other], { cwd });
   assert.ok(code === 0 || code === 2, stdout + stderr);
-  assert.match(stderr, /that run was recorded by 0\.0\.9 \(abc\), and this is 0\.1\.0 .*the faults are the same/);
+  assert.match(
+    stderr,
+    /the run was recorded by version 0\.0\.9 \(abc\), but this is version 0\.1\.0 .*the faults are the same/,
+  );
 });

@@ -77,7 +77,7 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
       `Transactions: ${due.size} offered, ${distinct(all("tx.accepted").map(({ tx }) => tx))} accepted, ${latencies.length} included`,
       `Time until inclusion in ms: p50 ${at(50)}, p95 ${at(95)}, p99 ${at(99)}, max ${at(100)}`,
       `Blobs: ${distinct(all("blob.submitted").map(({ n }) => n))} offered, ${distinct(all("blob.dispersed").map(({ n }) => n))} dispersed, ${distinct(blobs)} included`,
-      "Transactions by their time until inclusion",
+      "Distribution of inclusion latency",
     ]);
     assert.deepEqual(
       await rowsOf(page, "Stages"),

@@ -121,7 +121,7 @@ test("removes only the oldest lines of a full log and adds a note about it", asy
   await once(log, "close");
   assert.ok(cuts > 3);
   const [note, ...lines] = readFileSync(path, "utf8").split("\n");
-  assert.equal(note, "[nomos-run] older lines of this log were removed: a node's log may take 0.1 MiB");
+  assert.equal(note, "[nomos-run] older lines of this log were removed: a node's log is limited to 0.1 MiB");
   assert.equal(lines.pop(), "the end, not yet with its line's");
   assert.ok(lines.length > most / 2 / 12);
   assert.deepEqual(

@@ -47,7 +47,7 @@ test("the smoke scenario passes and can be rechecked with only Deno on the PATH"
 
     const again = await nomosRun(t, ["recheck", "latest"], options);
     assert.equal(again.code, 0, again.stderr);
-    assert.match(again.stdout, /the verdict is as recorded: passed/);
+    assert.match(again.stdout, /the verdict is unchanged: passed/);
   }));
 
 test("under Deno, a killed run leaves nothing behind, and clean removes a run whose guardian was killed", async (t) => {

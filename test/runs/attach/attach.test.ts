@@ -133,7 +133,7 @@ describe("attach", { concurrency: 2 }, () => {
     assert.equal(other.code, 64);
     assert.match(
       other.stderr,
-      /NR-ATTACH-NETWORK: run .* deployed a different network. its slot: 500 ms; the plan's: 2000 ms/,
+      /NR-ATTACH-NETWORK: run .* deployed a different network. Slot length: 500 ms in the run, but 2000 ms in the plan/,
     );
     const readOnly = await nomosRun(t, ["attach", "load.scenario.ts", "--run", network.run], { cwd, env });
     assert.equal(readOnly.code, 64);
@@ -169,7 +169,7 @@ describe("attach", { concurrency: 2 }, () => {
     process.kill(killed?.pid ?? 0, "SIGKILL");
     const watch = await nomosRun(t, ["attach", "watch.scenario.ts", "--run", network.run], { cwd, env });
     assert.equal(watch.code, 3, watch.stdout);
-    assert.match(watch.stdout, /NR-ATTACH-NODE.*1 of 3 addresses doesn't answer as a node.*validator-1/s);
+    assert.match(watch.stdout, /NR-ATTACH-NODE.*1 of 3 addresses doesn't respond like a node.*validator-1/s);
   });
 
   it("keeps custom workloads from writing, controlling nodes or recording the user's keys", async (t) => {
@@ -218,15 +218,15 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ["attach watch.scenario.ts", /NR-CLI-OPTION: attach needs either --run or --node/],
       [`attach watch.scenario.ts --run latest ${all}`, /NR-CLI-OPTION: --run and --node can't be used together/],
       ["attach watch.scenario.ts --run latest", /NR-CLI-RUN-UNKNOWN: there is no latest run/],
-      ["attach watch.scenario.ts --node validator-0", /NR-CLI-VALUE: --node validator-0 can't be read/],
-      ["attach watch.scenario.ts --node validator-0=nowhere", /NR-CLI-VALUE: the address of validator-0 can't be read/],
+      ["attach watch.scenario.ts --node validator-0", /NR-CLI-VALUE: --node validator-0 must have the form/],
+      ["attach watch.scenario.ts --node validator-0=nowhere", /NR-CLI-VALUE: the address of validator-0 is not a URL/],
       [
         "attach watch.scenario.ts --node validator-0=https://h:1",
-        /NR-CLI-VALUE: the address of validator-0, https:\/\/h:1, can't/,
+        /NR-CLI-VALUE: the address of validator-0 must be an http URL without a path, but is https:\/\/h:1/,
       ],
       [
         "attach watch.scenario.ts --node validator-0=http://me:hunter2@h:1",
-        /NR-CLI-VALUE: the address of validator-0, which has a password, can't/,
+        /NR-CLI-VALUE: the address of validator-0 must not contain a user name or password/,
       ],
       [
         "attach watch.scenario.ts --node validator-0=http://h:1 --node validator-1=http://h:1/",
@@ -242,7 +242,7 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ],
       [
         `attach watch.scenario.ts ${all} --node validator-2=http://h:1`,
-        /NR-ATTACH-NETWORK: the plan has no node validator-2\n.*validator-/,
+        /NR-ATTACH-NETWORK: the plan has no node named validator-2\n.*validator-/,
       ],
       [
         `attach watch.scenario.ts ${all} --testing validator-7=1`,
@@ -250,7 +250,7 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ],
       [
         `attach watch.scenario.ts ${all} --testing validator-0=99999`,
-        /NR-CLI-VALUE: --testing validator-0=99999 can't be read/,
+        /NR-CLI-VALUE: --testing validator-0=99999 has an invalid port/,
       ],
       [`attach chaos.scenario.ts ${all}`, /NR-PLAN-CAPABILITY\n.*a run can't control the nodes of an attached network/],
       [

@@ -66,7 +66,7 @@ for (const { run, name, verdict, scenario } of RUNS) {
       assert.ok(text.includes(reason.text.replaceAll(/\s+/g, " ")), reason.text);
     }
     assert.ok(text.startsWith(`${judged.verdict.toUpperCase()} ${name}, run ${recorded.runId} judged again`), text);
-    if (judged.verdict === verdict) assert.match(text, new RegExp(`the verdict is as recorded: ${verdict}`));
+    if (judged.verdict === verdict) assert.match(text, new RegExp(`the verdict is unchanged: ${verdict}`));
     else {
       assert.match(text, new RegExp(`the verdict was ${verdict} and is now ${judged.verdict}`));
       assert.ok(judged.reasons.length > 0, "a changed verdict has a reason");
@@ -124,7 +124,7 @@ test("replay repeats the plan, the seed and the faults of an earlier build's sim
     assert.equal(again.code, verdictExit(report.verdict, null));
     if (verdict === "failed") assert.equal(report.verdict, "failed", "a planted fault is found again");
     else assert.notEqual(report.verdict, "failed", again.stdout);
-    assert.match(again.stderr, /that run was recorded by 0\.1\.0 \(5ceec8b489ec, .*the faults are the same/);
+    assert.match(again.stderr, /the run was recorded by version 0\.1\.0 \(5ceec8b489ec, .*the faults are the same/);
     assert.equal(report.seed, readReport(join(RELEASED, run)).seed);
     assert.deepEqual(plannedFaults(latestRun(cwd)), plannedFaults(join(RELEASED, run)));
   }

@@ -507,7 +507,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown option of a task",
     line: "task doctor backedn=local",
     says: `error NR-TASK-OPTION: task doctor has no option backedn
-  The closest match is backend. It has backend.`,
+  The closest match is backend. Options: backend.`,
   },
   {
     what: "an unknown option of a task, written as a flag",
@@ -538,7 +538,7 @@ const REFUSALS: readonly Refusal[] = [
     line: "task setup-circuits sha256=abc",
     says: `error NR-TASK-OPTION: task setup-circuits can't use sha256 "abc": it is not 64 hexadecimal digits
   at sha256=abc
-  sha256 is: expected SHA-256 of that file.`,
+  sha256 is: expected SHA-256 of the release archive.`,
   },
   {
     what: "a variable with a value that a task can't use",
@@ -546,7 +546,7 @@ const REFUSALS: readonly Refusal[] = [
     env: { LOGOS_BLOCKCHAIN_CIRCUITS_PLATFORM: "dos" },
     says: `error NR-TASK-OPTION: task setup-circuits can't use platform "dos": it must be one of linux-x86_64, linux-aarch64, macos-x86_64, macos-aarch64
   at LOGOS_BLOCKCHAIN_CIRCUITS_PLATFORM
-  platform is: platform to download them for.`,
+  platform is: platform to download the circuits for.`,
   },
   {
     what: "a missing tasks file",

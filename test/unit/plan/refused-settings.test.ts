@@ -44,7 +44,7 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(3, { misbehave: 'stall' }))",
     ],
     problems: [
-      `:4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: misbehave.kind: there is no such misbehaviour, "sulk" | ${MISBEHAVIOURS}`,
+      `:4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: misbehave.kind: unknown misbehaviour "sulk" | ${MISBEHAVIOURS}`,
       `:5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: misbehave.percent: Invalid value: Expected >0 but received 0 | ${MISBEHAVIOURS}`,
       `:6 NR-PLAN-VALUE nodeConfigPatch(2, ...) for validator-2: misbehave.percent: Invalid key: Expected never but received "percent" | ${MISBEHAVIOURS}`,
       `:7 NR-PLAN-VALUE nodeConfigPatch(3, ...) for validator-3: misbehave: Invalid type: Expected Object but received "stall" | ${MISBEHAVIOURS}`,
@@ -159,7 +159,7 @@ const cases: readonly Case[] = [
       ".withRunDuration('120m')",
     ],
     problems: [
-      ":5 NR-PLAN-EXPECTATION the search tries 10 transactions per block at most, so it can't show that 30 are sustained | Search up to 30 or more, or use an atLeast of 10 at most.",
+      ":5 NR-PLAN-EXPECTATION the search tries 10 transactions per block at most, so it can't show that 30 are sustained | Extend the search to 30 or more, or lower atLeast to 10.",
     ],
   },
   {
@@ -282,11 +282,11 @@ const cases: readonly Case[] = [
       ".expectThreshold('transaction-inclusion.inclusionP99Ms < 10s')",
     ],
     problems: [
-      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? There are agreement, no-contradiction, no-unexpected-exit, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql.",
-      ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? There are naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
-      `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? There are ${METRIC_NAMES.join(", ")}.`,
-      ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | There are readMs, failures.",
-      ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 refers to reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? There are reads, mute.",
+      ":6 NR-PLAN-EXPECTATION livenes.blocks > 3 can't be checked: the plan has no expectation livenes | Did you mean liveness? Available: agreement, no-contradiction, no-unexpected-exit, coverage, data-availability, divergence, fault-recovery, liveness, transaction-inclusion, transaction-limit, conservation, convergence, fair-share, logs, resources, sometimes, transaction-throughput, bench, promql.",
+      ":7 NR-PLAN-EXPECTATION agreement.highest > 3 can't be checked: agreement has no figure highest | Did you mean highestFinal? Available: naturalConflict, nodes, highestFinal, lowestFinal, firstConflict.",
+      `:8 NR-PLAN-EXPECTATION max(mempool_pending) < 3 refers to the metric mempool_pending, which no node exports | Did you mean tx_mempool_pending_items? Available: ${METRIC_NAMES.join(", ")}.`,
+      ":9 NR-PLAN-EXPECTATION max(reads.writeMs) < 3s refers to the metric writeMs, which reads doesn't declare | Available: readMs, failures.",
+      ":10 NR-PLAN-EXPECTATION count(reeds.failures) == 0 refers to reeds, but the plan has no custom workload or expectation of that name | Did you mean reads? Available: reads, mute.",
       ':11 NR-PLAN-EXPECTATION count(mute.failures) == 0 refers to a metric of mute, which declares no metrics | Add metrics: ["failures"] to mute.',
       ":12 NR-PLAN-EXPECTATION transaction-inclusion.inclusionP99Ms < 10s can't be checked: the plan has no expectation transaction-inclusion | Add the expectation transaction-inclusion to the scenario. It currently has agreement, no-contradiction, no-unexpected-exit, coverage.",
     ],

@@ -221,7 +221,7 @@ export const LINE_ROWS: readonly OddInput[] = [
     what: "a device instead of a scenario file",
     line: "/dev/null",
     says: `error NR-HOST-SCENARIO-FILE: /dev/null is a pipe or a device, but a scenario must be a file
-  Write it to a file first: imports and stack traces need its path.`,
+  Save the scenario to a file first, because imports and stack traces need a path.`,
   },
   {
     what: "a file that is neither TypeScript nor JavaScript",

@@ -175,7 +175,7 @@ export const SCENARIO_ROWS: readonly OddInput[] = [
     Give one of fork, nodeBehind, mempool.
   DIR/log-node.scenario.ts:4  NR-PLAN-VALUE
     logs of validator-9 and __proto__ can't be read: the plan has no such nodes
-    There are validator-0, validator-1.`,
+    Available: validator-0, validator-1.`,
   },
   {
     what: "a name that is too long",
