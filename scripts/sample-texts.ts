@@ -10,8 +10,12 @@ import { type Comment, parseSync, type Span, Visitor } from "oxc-parser";
 import { randomStream } from "../lib/core/random.ts";
 
 const REPOSITORY = resolve(import.meta.dirname, "..");
-/** Four words in a row. Shorter strings are mostly names, paths or pieces of other messages. */
-const PROSE = /[a-z']+,? [a-z']+,? [a-z']+,? [a-z']+/i;
+/** Three words in a row. Shorter strings are mostly names or paths. */
+const PROSE = /[a-z']+,? [a-z']+,? [a-z']+/i;
+/** Hints are complete sentences, wherever they are in the code. */
+const SENTENCE = /^[A-Z].*\.$/;
+/** The code before any other complete message: a field that holds one, or an error code. Other strings are fragments. */
+const BEFORE_MESSAGE = /(\b(message|summary|title|description)(:| =)|"NR-[A-Z0-9-]+",|\.warn\()\s*$/;
 
 const [seed, count = "20"] = process.argv.slice(2);
 if (seed === undefined || !/^\d+$/.test(count)) {
@@ -36,9 +40,11 @@ function collect(file: string, source: string): void {
   const unquoted = ({ start, end }: Span) => oneLine(source.slice(start + 1, end - 1));
   let messageEnd = 0;
   const addMessage = (literal: Span) => {
+    const text = unquoted(literal);
     // Strings inside a template are part of its message.
-    if (!file.startsWith("lib/") || literal.start < messageEnd || !PROSE.test(unquoted(literal))) return;
-    texts.messages.push(unquoted(literal));
+    if (!file.startsWith("lib/") || literal.start < messageEnd || !PROSE.test(text)) return;
+    if (!SENTENCE.test(text) && !BEFORE_MESSAGE.test(source.slice(0, literal.start).slice(-60))) return;
+    texts.messages.push(text);
     messageEnd = literal.end;
   };
   new Visitor({

@@ -163,7 +163,7 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that occupy a port on all addresses, or time their kills. No other test of processes runs beside them. */
 const ALONE = /^test\/runs\/alone\//;
-/** Tests of whole runs that must keep up with real time. Only low-priority tests run beside them. */
+/** Tests of whole runs that must keep up with real time. Only low-priority tests and `LONG_SLOTS` run beside them. */
 const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
 /** A paced test whose slots are long and mostly idle, so that another one can run beside it. */
 const LONG_SLOTS = /\/nomos-nodes\.test\.ts$/;

@@ -68,7 +68,7 @@ export function verifyShare(share: Share): Check {
  * Recovers a blob from its shares. Duplicate shares count once.
  * @throws CodedError NR-CHAIN-SHARES-TOO-FEW if there are fewer than needed, NR-CHAIN-SHARE-INVALID if a share
  *   doesn't verify or belongs to another blob, NR-CHAIN-BLOB-INCONSISTENT if the disperser committed to columns that
- *   are not a valid code word
+ *   are not a valid codeword
  */
 export function recoverBlob(shares: readonly Share[]): Uint8Array {
   const first = shares[0];
@@ -87,7 +87,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
   const columns = Array.from({ length: total }, (_, index) => byIndex.get(index)?.column);
   const data = concatBytes(...restoreData(columns, needed)).slice(0, size);
   if (commit(columnsOf(data, total, needed)).root !== root) {
-    throw new CodedError("NR-CHAIN-BLOB-INCONSISTENT", `the columns of blob ${first.blob} are not a valid code word`, {
+    throw new CodedError("NR-CHAIN-BLOB-INCONSISTENT", `the columns of blob ${first.blob} are not a valid codeword`, {
       hint: "The node that dispersed the blob committed to inconsistent columns, so it can't be recovered.",
     });
   }

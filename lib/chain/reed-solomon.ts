@@ -7,10 +7,10 @@ import { must } from "../core/errors.ts";
  *
  * Implemented here because no package fits. @subspace/reed-solomon-erasure.wasm 0.2.5 frees its flags twice in each
  * reconstruction, which corrupts its heap for the next one. The others are native addons, which a single executable
- * can't contain, or correct errors within a code word instead of restoring columns.
+ * can't contain, or correct errors within a codeword instead of restoring columns.
  */
 
-/** The maximum number of columns in a code word, which is the size of GF(2^8). */
+/** The maximum number of columns in a codeword, which is the size of GF(2^8). */
 export const MAX_COLUMNS = 256;
 
 /** x^8 + x^4 + x^3 + x^2 + 1, for which 2 generates the field's multiplicative group. */
@@ -64,7 +64,7 @@ export function parityColumn(data: readonly Uint8Array[], i: number): Uint8Array
 }
 
 /**
- * Returns the `needed` data columns of a code word, if at least as many columns are given.
+ * Returns the `needed` data columns of a codeword, if at least as many columns are given.
  * @param columns by index, data first, then parity; undefined if missing
  */
 export function restoreData(columns: readonly (Uint8Array | undefined)[], needed: number): Uint8Array[] {

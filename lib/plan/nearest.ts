@@ -67,7 +67,7 @@ export function theNearest(written: string, candidates: readonly string[]): stri
 export function nearestOrAll(written: string, candidates: readonly string[], place = ""): string {
   const candidate = meant(written, candidates);
   if (candidate !== undefined) return `The closest match${place} is ${candidate}.`;
-  return `There ${candidates.length === 1 ? "is" : "are"} ${listed(candidates)}${place}.`;
+  return `Available${place}: ${listed(candidates)}.`;
 }
 
 /** Joins the names with commas, and truncates a long list. */

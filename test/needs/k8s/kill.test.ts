@@ -78,6 +78,8 @@ describe("other ways for a run to end", { concurrency: 2 }, () => {
     const state = async () =>
       new RegExp(`^${runId} +(\\w+)`, "m").exec((await withKubeconfig(t, cwd, ["ps"])).stdout)?.[1];
     assert.equal(await state(), "leftover");
+    await change({ holderIdentity: "" });
+    assert.equal(await state(), "leftover", "an empty holder means that the Lease was released");
     await change({ holderIdentity: "laptop/0" });
     assert.equal(await state(), "elsewhere");
     assert.match((await withKubeconfig(t, cwd, ["clean", runId])).stderr, /NR-CLI-RUN-ALIVE.*started on laptop/);

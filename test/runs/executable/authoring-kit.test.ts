@@ -124,7 +124,7 @@ test("refuses arguments that name no usable folder or shell", (t) => {
     [["init", "file"], /NR-CLI-VALUE: file is a file/],
     [["init", "file/below"], /NR-CLI-VALUE: file\/below is a file/],
     [["types", "absent"], /NR-CLI-VALUE: there is no folder absent/],
-    [["completion", "tcsh"], /NR-CLI-VALUE: there is no completion script for "tcsh"[^]*There are bash, zsh, fish/],
+    [["completion", "tcsh"], /NR-CLI-VALUE: there is no completion script for "tcsh"[^]*Available: bash, zsh, fish/],
     [["init", "a", "b"], /NR-CLI-ARGUMENT/],
   ] as const) {
     const { status, stderr } = nomosRun(folder, args);

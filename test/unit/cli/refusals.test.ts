@@ -126,7 +126,7 @@ const REFUSALS: readonly Refusal[] = [
     line: "missing.scenario.ts",
     says: `error NR-HOST-SCENARIO-IMPORT: there is no module "./missing.ts"
   at DIR/missing.scenario.ts:1
-  There are empty.scenario.ts, five.scenario.ts, import.scenario.ts, mixed.scenario.ts, named.scenario.ts, ok.scenario.ts, syntax.scenario.ts, throws.scenario.ts, type.scenario.ts, unbuilt.scenario.ts in DIR.`,
+  Available in DIR: empty.scenario.ts, five.scenario.ts, import.scenario.ts, mixed.scenario.ts, named.scenario.ts, ok.scenario.ts, syntax.scenario.ts, throws.scenario.ts, type.scenario.ts, unbuilt.scenario.ts.`,
   },
   {
     what: "two scenario files, of which the second is invalid",

@@ -31,12 +31,12 @@ test("suggestions for flags ignore the leading dashes", () => {
 test("suggestions for file names ignore the extension", () => {
   const files = ["smoke.scenario.ts", "chaos.scenario.ts"];
   assert.equal(nearestOrAll("smok.scenario.ts", files), "The closest match is smoke.scenario.ts.");
-  assert.equal(nearestOrAll("mine.scenario.ts", files), "There are smoke.scenario.ts, chaos.scenario.ts.");
+  assert.equal(nearestOrAll("mine.scenario.ts", files), "Available: smoke.scenario.ts, chaos.scenario.ts.");
   assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "The closest match in /here is chaos.scenario.ts.");
 });
 
 test("without a close match, the hint lists the candidates and truncates a long list", () => {
-  assert.equal(nearestOrAll("x", ["validator-0"]), "There is validator-0.");
+  assert.equal(nearestOrAll("x", ["validator-0"]), "Available: validator-0.");
   const many = Array.from({ length: 30 }, (_, i) => `validator-${i}`);
-  assert.equal(nearestOrAll("x", many), `There are ${many.slice(0, 12).join(", ")} and 18 more.`);
+  assert.equal(nearestOrAll("x", many), `Available: ${many.slice(0, 12).join(", ")} and 18 more.`);
 });

@@ -31,7 +31,7 @@ const killing = (make: (chaos: ChaosBuilder) => ChaosBuilder) =>
 test("a run reports why faults were skipped, and is inconclusive if most are skipped", async () => {
   const some = await coverageOf(killing((c) => c.kill({ every: "15s", for: "14s", targets: one() })));
   assert.equal(some.verdict, "passed", some.why);
-  assert.match(some.summary, /^3 of 9 planned faults were skipped \(.*at most 1 may be; /);
+  assert.match(some.summary, /^3 of 9 planned faults were skipped \(.*at most 1 may be unavailable; /);
 
   const most = (c: ChaosBuilder) => c.kill({ every: "4s", for: "3s", targets: one() });
   const few = await coverageOf(killing(most));
