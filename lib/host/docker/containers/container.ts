@@ -20,6 +20,7 @@ import { identityOf, inspectContainer } from "../runs/things.ts";
 import { carrying } from "./carried-files.ts";
 import { containerOptions } from "./container-settings.ts";
 import { usageOf } from "./container-usage.ts";
+import { ranOutOfMemory } from "./memory-kill.ts";
 
 export interface ContainerSpec {
   readonly runId: string;
@@ -85,6 +86,8 @@ export class NodeContainer {
   #files: readonly RenderedFile[];
   /** True if the container got its files through its environment. */
   #isCarrying = false;
+  /** True if we have sent SIGKILL since the last start. */
+  #wasKilled = false;
   #id: string | null = null;
   /** Bytes of the container's output that are in its log, counted since it was created. */
   #logged = 0;
@@ -160,6 +163,7 @@ export class NodeContainer {
 
   /** Starts the container and logs its output from the first byte on. @throws CodedError NR-DOCKER-* */
   async start(): Promise<StartedContainer> {
+    this.#wasKilled = false;
     const log = new NodeLog(this.#spec.logFile, this.#spec.onLogCut);
     const unwritable = once(log, "error").then(([error]) => Promise.reject(error));
     unwritable.catch(() => undefined); // `exited` reports the error.
@@ -182,10 +186,9 @@ export class NodeContainer {
       .then(async ({ StatusCode: code }: { StatusCode: number }) => {
         await Promise.race([recorded, unwritable]);
         const signal = code > SIGNAL_BASE ? (SIGNALS.get(code - SIGNAL_BASE) ?? null) : null;
-        if (signal !== "SIGKILL") return { code: signal === null ? code : null, signal };
-        // The kernel may have killed it for exceeding its memory limit.
-        const ended = await inspectContainer(this.#engine, this.name);
-        return { code: null, signal, ...(ended?.State.OOMKilled && { memoryBytes: this.#spec.memoryBytes }) };
+        if (signal !== "SIGKILL" || this.#wasKilled) return { code: signal === null ? code : null, signal };
+        const isOutOfMemory = await ranOutOfMemory(this.#engine, this.name);
+        return { code: null, signal, ...(isOutOfMemory && { memoryBytes: this.#spec.memoryBytes }) };
       });
     return { exited: Promise.race([exited, unwritable]) };
   }
@@ -202,6 +205,7 @@ export class NodeContainer {
       // The engine can't signal a paused container.
       if (look.paused) await this.#container.unpause();
       const sent = signal === "SIGTERM" ? (this.#spec.stopSignal ?? signal) : signal;
+      if (sent === "SIGKILL") this.#wasKilled = true;
       if (sent !== "SIGCONT") await this.#container.kill({ signal: sent });
     };
     return (await this.#engine.does(`send ${signal} to ${this.name}`, () => ifThere(send(), ENDED))) !== null;
