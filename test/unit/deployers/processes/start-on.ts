@@ -77,9 +77,21 @@ export async function startOn(
       emit: (type, data) => events.push({ v: 1, seq: events.length, t: 0, type, ...data } as unknown as RunEvent),
     },
   });
-  const binding = await deployment.reserve(signal);
-  await reserved?.(binding);
-  const cluster = await deployment.deploy(binding, signal);
+  const remove = async () => {
+    await deployment.sweep(AbortSignal.abort());
+    await guardian.stop();
+    await rm(folder, { recursive: true });
+  };
+  const deploy = async () => {
+    const binding = await deployment.reserve(signal);
+    await reserved?.(binding);
+    return await deployment.deploy(binding, signal);
+  };
+  const cluster = await deploy().catch(async (thrown: unknown) => {
+    // A half-started run would keep the test's process alive.
+    await remove();
+    throw thrown;
+  });
   return {
     folder,
     cluster,
@@ -90,13 +102,7 @@ export async function startOn(
       return items.filter((_, i) => !gone[i]).map(({ item }) => item);
     },
     sweep: () => deployment.sweep(signal),
-    async [Symbol.asyncDispose]() {
-      const now = new AbortController();
-      now.abort();
-      await deployment.sweep(now.signal);
-      await guardian.stop();
-      await rm(folder, { recursive: true });
-    },
+    [Symbol.asyncDispose]: remove,
   };
 }
 
