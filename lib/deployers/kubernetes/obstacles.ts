@@ -7,13 +7,19 @@ import type { PodImage } from "./node-images.ts";
 /** A problem that prevents a pod from running. */
 export interface Obstacle {
   readonly error: CodedError;
-  /** True if waiting can't help. */
-  readonly isFinal: boolean;
+  /** How long the problem may last before the run fails. It is 0 if waiting can't help. */
+  readonly patienceMs: number;
 }
 
 const WAIT_LONGER = "If the cluster just needs more time, use --set kubernetes.graceMs=5m.";
 /** Warnings that no longer apply once the pod's containers have been created. */
 const SETUP_WARNINGS = /^Failed(Mount|AttachVolume|CreatePodSandBox)$/;
+
+/**
+ * How long the kubelet may need to recover after it fails to set up a pod. It tries again every 10 to 15 s, and its
+ * second attempt can fail on an error that is left over from the first.
+ */
+const KUBELET_RETRY_MS = 30_000;
 
 /**
  * Explains why a pod isn't running; null if nothing is known to be wrong.
@@ -24,16 +30,20 @@ export function obstacleOf(
   pod: V1Pod | undefined,
   warning: CoreV1Event | undefined,
   images: readonly PodImage[],
+  graceMs: number,
 ): Obstacle | null {
-  const found = (code: ErrorCode, text: string, hint: string, isFinal = false) => ({
+  const found = (code: ErrorCode, text: string, hint: string, patienceMs = graceMs) => ({
     error: new CodedError(code, `the pod of ${name} ${text}`, { hint }),
-    isFinal,
+    patienceMs,
   });
+  // This also happens on a healthy cluster, such as when a pod starts just before its volume claim is marked as bound.
+  const notSetUp = (why?: string) =>
+    found("NR-K8S-POD", `can't start: ${why}`, WAIT_LONGER, KUBELET_RETRY_MS + graceMs);
   if (!pod) {
     if (warning?.reason !== "FailedCreate") return null;
     const message = (warning.message ?? "").replace(/^.*? failed error: /, "");
     const error = knownRefusal(`create the pod of ${name}`, message);
-    return error ? { error, isFinal: true } : found("NR-K8S-POD", `can't be created: ${message}`, WAIT_LONGER);
+    return error ? { error, patienceMs: 0 } : found("NR-K8S-POD", `can't be created: ${message}`, WAIT_LONGER);
   }
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unplaced = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
@@ -46,7 +56,8 @@ export function obstacleOf(
     const { reason = "", message = reason } = state?.waiting ?? {};
     if (/Image|Registry/.test(reason)) {
       const hint = images.find((each) => image.endsWith(each.name))?.hint ?? WAIT_LONGER;
-      return found("NR-K8S-IMAGE", `can't pull its image ${image}: ${message}`, hint, /NeverPull|Invalid/.test(reason));
+      const patienceMs = /NeverPull|Invalid/.test(reason) ? 0 : graceMs;
+      return found("NR-K8S-IMAGE", `can't pull its image ${image}: ${message}`, hint, patienceMs);
     }
     const end = state?.terminated ?? lastState?.terminated;
     if (end && end.exitCode !== 0) {
@@ -54,9 +65,9 @@ export function obstacleOf(
       const hint = "Check that the nomos-run image matches this version and the cluster's processor architecture.";
       return found("NR-K8S-POD", `keeps crashing: ${why}`, hint);
     }
-    if (reason.endsWith("Error")) return found("NR-K8S-POD", `can't start: ${message}`, WAIT_LONGER);
+    if (reason.endsWith("Error")) return notSetUp(message);
   }
   const isSetUp = conditions.some(({ type, status }) => type === "PodReadyToStartContainers" && status === "True");
   if (isSetUp || !SETUP_WARNINGS.test(warning?.reason ?? "")) return null;
-  return found("NR-K8S-POD", `can't start: ${warning?.message}`, WAIT_LONGER);
+  return notSetUp(warning?.message);
 }

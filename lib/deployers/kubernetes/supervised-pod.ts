@@ -192,10 +192,10 @@ export class SupervisedPod {
       const isWaiting = this.isConnected;
       const obstacle =
         this.#isWanted && !isWaiting
-          ? obstacleOf(this.shape.name, instance, warning, [this.shape.image, ownImage])
+          ? obstacleOf(this.shape.name, instance, warning, [this.shape.image, ownImage], graceMs)
           : null;
       if (!obstacle) clearAt = now;
-      else if (obstacle.isFinal || now - clearAt >= graceMs) throw obstacle.error;
+      else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;
       if (now - began < timeoutMs + (isWaiting ? 4 * CHECK_MS : 0)) return false;
       const message = `gave up waiting for the pod of ${this.shape.name} ${what} after ${formatDuration(timeoutMs)}; last seen: ${this.#describe()}`;
       const hint = "If the cluster is just slow, use --set kubernetes.timeoutMs=10m.";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { describe, it } from "node:test";
+import { describe, it, type TestContext } from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { createKubernetesDeployer } from "../../../lib/deployers/kubernetes/kubernetes.ts";
 import { readPlace } from "../../../lib/host/kubernetes/run-place.ts";
@@ -15,7 +15,7 @@ import type { BackendRun } from "../../unit/deployers/processes/conformance.ts";
 import { conformance } from "../../unit/deployers/processes/conformance.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
-import { kubectl } from "./cluster-world.ts";
+import { givenNamespace, kubectl } from "./cluster-world.ts";
 
 await loadImage(`program=${process.execPath}`);
 
@@ -45,6 +45,38 @@ async function firstNode({ cluster }: BackendRun, starts: number): Promise<Runni
     30_000,
   );
   return node;
+}
+
+/** Makes the scheduler and the volume controller look at the namespace's claims now, not at their next periodic pass. */
+const touchClaims = (namespace: string) => kubectl(`label pvc --all --overwrite at=${Date.now()} -n ${namespace}`);
+
+/**
+ * Keeps the namespace's volume claims Pending after they get a volume. The scheduler then places their pods, but the
+ * kubelet can't mount them, as happens briefly on a busy cluster. Returns a function that ends this.
+ */
+async function holdClaimsPending(t: TestContext, namespace: string): Promise<() => Promise<void>> {
+  const head = { apiVersion: "admissionregistration.k8s.io/v1", metadata: { name: namespace } };
+  const resources = ["persistentvolumeclaims/status", "configmaps"];
+  const matchConstraints = {
+    namespaceSelector: { matchLabels: { "kubernetes.io/metadata.name": namespace } },
+    resourceRules: [{ apiGroups: [""], apiVersions: ["v1"], operations: ["UPDATE"], resources }],
+  };
+  const items = [
+    { ...head, kind: "ValidatingAdmissionPolicy", spec: { matchConstraints, validations: [{ expression: "false" }] } },
+    { ...head, kind: "ValidatingAdmissionPolicyBinding", spec: { policyName: namespace, validationActions: ["Deny"] } },
+  ];
+  const policy = JSON.stringify({ apiVersion: "v1", kind: "List", items });
+  const remove = () => kubectl("delete --ignore-not-found -f -", policy);
+  // A policy takes effect after a delay. It also covers ConfigMaps, so that a dry run shows when.
+  const tryUpdate = () => kubectl(`label configmap kube-root-ca.crt a=b --dry-run=server -n ${namespace}`);
+  t.after(remove);
+  await kubectl("create -f -", policy);
+  await eventually("the policy", () => assert.rejects(tryUpdate(), /denied request/));
+  return async () => {
+    await remove();
+    await eventually("the end of the policy", async () => void (await tryUpdate()));
+    await touchClaims(namespace);
+  };
 }
 
 describe("pods", { concurrency: 2 }, () => {
@@ -83,6 +115,24 @@ describe("pods", { concurrency: 2 }, () => {
       );
     });
   }
+
+  it("waits for the kubelet to try again if a pod's volume isn't ready at first", async (t) => {
+    const namespace = await givenNamespace(t);
+    const allowBinding = await holdClaimsPending(t, namespace);
+    const afterFirstAttempt = async () => {
+      await eventually("the kubelet's first attempt", async () => {
+        await touchClaims(namespace);
+        assert.match(await kubectl(`get events -n ${namespace}`), /FailedMount.*PVC is not bound/);
+      });
+      await allowBinding();
+    };
+    const env = { ...CLUSTER_ENV, K8S_RUNNER_NAMESPACE: namespace };
+    const plan = { ...standInPlan(1), kubernetes: { ...KUBERNETES_DEFAULTS, storageMiB: 16 } };
+    const starting = startOn(createKubernetesDeployer({ env, openTransport }), plan);
+    await Promise.all([starting, afterFirstAttempt()]);
+    await using run = await starting;
+    await firstNode(run, 1);
+  });
 
   it("a pod's supervisor pauses its node, and rejects commands without the token", async () => {
     await using run = await startWith({}, standInPlan(1));
