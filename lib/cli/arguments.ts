@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { CodedError } from "../core/errors.ts";
-import { theNearest } from "../plan/nearest.ts";
+import { didYouMean } from "../plan/nearest.ts";
 import { COMMON_OPTIONS, type Command, type OptionSpec } from "./command.ts";
 import { argumentError, optionError } from "./refusals.ts";
 
@@ -123,7 +123,7 @@ function unknownOption(command: Command, written: string, flags: readonly Flag[]
   const names = [...flags.flatMap(spellings), ...more.map((name) => `--${name}`)];
   return optionError(
     `\`nomos-run ${command.name}\` has no option ${written}`,
-    `${theNearest(written, names)}\`nomos-run ${command.name} --help\` lists all options.`,
+    `${didYouMean(written, names)}\`nomos-run ${command.name} --help\` lists all options.`,
   );
 }
 

@@ -1,6 +1,6 @@
 import type { BoundNode } from "../model/binding.ts";
 import type { Plan } from "../model/plan.ts";
-import { theNearest } from "../plan/nearest.ts";
+import { didYouMean } from "../plan/nearest.ts";
 import { attachError, optionError, valueError } from "./refusals.ts";
 
 /** Node addresses from the command line. */
@@ -49,7 +49,7 @@ export function checkTargets(targets: readonly BoundNode[], { topology }: Plan):
   if (firstUnknown !== undefined) {
     throw attachError(
       `the plan has no node named ${unknown.join(", ")}`,
-      `${theNearest(firstUnknown, planned)}Its nodes are ${planned.join(", ")}.`,
+      `${didYouMean(firstUnknown, planned)}Its nodes are ${planned.join(", ")}.`,
     );
   }
   if (missing.length === 0) return;

@@ -6,7 +6,7 @@ import { CodedError, must, systemCode } from "../core/errors.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { requireNode } from "../host/runtime/runtime.ts";
-import { theNearest } from "../plan/nearest.ts";
+import { didYouMean } from "../plan/nearest.ts";
 import { renderError } from "../report/error-text.ts";
 import { readArguments } from "./arguments.ts";
 import { COMMON_OPTIONS, type Command, loadCommand } from "./command.ts";
@@ -117,7 +117,7 @@ async function choose(argv: readonly string[], folder: string): Promise<{ comman
     return { command: must(await commandNamed("run"), "the command run"), rest: argv };
   const names = COMMANDS.map(({ name }) => name);
   throw new CodedError("NR-CLI-COMMAND", `there is no command ${JSON.stringify(word)}`, {
-    hint: `${theNearest(word, names)}To run a scenario, give its whole file name: ${word}.scenario.ts.`,
+    hint: `${didYouMean(word, names)}To run a scenario, give its whole file name: ${word}.scenario.ts.`,
   });
 }
 

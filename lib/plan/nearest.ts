@@ -42,7 +42,7 @@ function withoutSharedEnding(a: string, b: string): readonly [string, string] {
   return ending !== "" && b.endsWith(ending) ? [a.slice(0, -ending.length), b.slice(0, -ending.length)] : [a, b];
 }
 
-/** Returns `Did you mean X? `, or "" if no candidate is close. Callers append the list of candidates. */
+/** Returns `Did you mean X? `, or "" if no candidate is close. Callers append more advice. */
 export function didYouMean(written: string, candidates: readonly string[]): string {
   const candidate = meant(written, candidates);
   return candidate === undefined ? "" : `Did you mean ${candidate}? `;
@@ -53,20 +53,14 @@ export function available(written: string, candidates: readonly string[]): strin
   return `${didYouMean(written, candidates)}Available: ${candidates.join(", ")}.`;
 }
 
-/** Returns `The closest match is X. `, or "" if no candidate is close. Callers append more advice. */
-export function theNearest(written: string, candidates: readonly string[]): string {
-  const candidate = meant(written, candidates);
-  return candidate === undefined ? "" : `The closest match is ${candidate}. `;
-}
-
 /**
- * Returns `The closest match is X.`, or a list of the candidates if none is near.
+ * Returns `Did you mean X?`, or a list of the candidates if none is near.
  * @param candidates at least one
  * @param place their location, such as ` in FOLDER`
  */
 export function nearestOrAll(written: string, candidates: readonly string[], place = ""): string {
   const candidate = meant(written, candidates);
-  if (candidate !== undefined) return `The closest match${place} is ${candidate}.`;
+  if (candidate !== undefined) return `Did you mean ${candidate}${place}?`;
   return `Available${place}: ${listed(candidates)}.`;
 }
 

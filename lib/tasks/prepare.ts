@@ -4,7 +4,7 @@ import { textRedactor } from "../core/redaction.ts";
 import { findTool } from "../host/programs/find-tool.ts";
 import type { Task, TaskGiven } from "../model/task.ts";
 import { ENVIRONMENT } from "../plan/environment.ts";
-import { theNearest } from "../plan/nearest.ts";
+import { didYouMean } from "../plan/nearest.ts";
 import { isSecret, meaningOf, objection } from "../plan/task.ts";
 
 /** The folder and environment of tasks. */
@@ -121,7 +121,7 @@ function readOptions(
   const unknown = Object.keys(given).find((name) => !names.includes(name));
   if (unknown !== undefined) {
     const hint =
-      names.length === 0 ? "It takes no options." : `${theNearest(unknown, names)}Options: ${names.join(", ")}.`;
+      names.length === 0 ? "It takes no options." : `${didYouMean(unknown, names)}Options: ${names.join(", ")}.`;
     throw new CodedError("NR-TASK-OPTION", `task ${task.name} has no option ${unknown}`, { hint });
   }
   const read = Object.entries(known).map(([name, option]) => {
@@ -214,7 +214,7 @@ export function findTask(name: string, known: ReadonlyMap<string, Task>, why?: s
   const task = known.get(name);
   if (task) return task;
   throw new CodedError("NR-TASK-UNKNOWN", `${why === undefined ? "" : `${why}, but `}there is no task ${name}`, {
-    hint: `${theNearest(name, [...known.keys()])}nomos-run task --list shows all tasks.`,
+    hint: `${didYouMean(name, [...known.keys()])}nomos-run task --list shows all tasks.`,
   });
 }
 

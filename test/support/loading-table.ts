@@ -172,7 +172,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     written: "caos.scenario.ts",
     code: "NR-HOST-SCENARIO-FILE",
     message: "there is no file caos.scenario.ts",
-    hint: "The closest match in FOLDER is chaos.scenario.ts.",
+    hint: "Did you mean chaos.scenario.ts in FOLDER?",
   },
   "a missing file in a folder without scenarios": {
     files: { "README.md": "" },
@@ -239,7 +239,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: 'there is no module "./helpr.ts"',
     at: "FOLDER/a.scenario.ts:2",
-    hint: "The closest match in FOLDER is helper.ts.",
+    hint: "Did you mean helper.ts in FOLDER?",
   },
   "an import from a missing folder": {
     files: { "a.scenario.ts": "import '../no/helper.ts';\n" },
@@ -326,7 +326,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     code: "NR-HOST-SCENARIO-IMPORT",
     message: "nomos-run has no export named scenaro",
     at: "FOLDER/a.scenario.ts:2",
-    hint: 'The closest match is scenario. If it is a type, use "import type".',
+    hint: 'Did you mean scenario? If it is a type, use "import type".',
   },
   "an import of a name that a file doesn't have": {
     files: { "a.scenario.ts": 'export { x } from "./b.ts";', "b.ts": "export const y = 1;" },
@@ -410,7 +410,7 @@ export const REFUSALS: Readonly<Record<string, Refusal>> = {
     written: "a.scenario.ts#smok",
     code: "NR-HOST-SCENARIO-EXPORT",
     message: "a.scenario.ts has no export named smok",
-    hint: "The closest match is a.scenario.ts#smoke.",
+    hint: "Did you mean a.scenario.ts#smoke?",
   },
   "a name unlike those of the plans, including a default plan": {
     files: {

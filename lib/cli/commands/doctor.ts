@@ -1,6 +1,6 @@
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { theNearest } from "../../plan/nearest.ts";
+import { didYouMean } from "../../plan/nearest.ts";
 import { paintFor } from "../../report/screen.ts";
 import { BACKENDS, doctorName } from "../../tasks/doctor/check.ts";
 import { type Diagnosis, diagnose } from "../../tasks/doctor/doctor.ts";
@@ -24,7 +24,7 @@ export const doctorCommand: CommandDetail = {
     if (!(BACKENDS as readonly string[]).includes(asked)) {
       throw argumentError(
         `there is no backend ${JSON.stringify(asked)}`,
-        `${theNearest(asked, BACKENDS)}The backends are ${BACKENDS.join(", ")}.`,
+        `${didYouMean(asked, BACKENDS)}The backends are ${BACKENDS.join(", ")}.`,
       );
     }
     const out = outFolder(args, world);

@@ -1,6 +1,6 @@
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { ERROR_PAGES } from "../../core/error-pages.ts";
-import { theNearest } from "../../plan/nearest.ts";
+import { didYouMean } from "../../plan/nearest.ts";
 import { tableText, wrap } from "../../report/screen.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
@@ -22,7 +22,7 @@ export const explainCommand: CommandDetail = {
     if (code === undefined) {
       throw valueError(
         `there is no error code ${JSON.stringify(written)}`,
-        `${theNearest(wanted, codes)}\`nomos-run explain\` lists all codes.`,
+        `${didYouMean(wanted, codes)}\`nomos-run explain\` lists all codes.`,
       );
     }
     const { title, class: kind } = ERROR_CODES[code];

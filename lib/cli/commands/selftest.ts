@@ -1,7 +1,7 @@
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { theNearest } from "../../plan/nearest.ts";
+import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
@@ -93,7 +93,7 @@ function chosen(names: readonly string[]): readonly SelftestCase[] {
     if (found) return found;
     throw valueError(
       `there is no case ${JSON.stringify(name)}`,
-      `${theNearest(name, known)}selftest --list shows all cases.`,
+      `${didYouMean(name, known)}selftest --list shows all cases.`,
     );
   });
 }

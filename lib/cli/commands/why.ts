@@ -3,7 +3,7 @@ import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
-import { theNearest } from "../../plan/nearest.ts";
+import { didYouMean } from "../../plan/nearest.ts";
 import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
@@ -49,6 +49,6 @@ function notFound(wanted: string, { nodes, faults }: History): CodedError {
   const names = [...nodes, ...faults].map(({ name }) => name);
   return argumentError(
     `nothing in the run has the name or id ${JSON.stringify(wanted)}`,
-    `${theNearest(wanted, names)}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
+    `${didYouMean(wanted, names)}Give at least four digits of an id, or a name such as validator-0, chaos 1, transactions 7 or slot 30.`,
   );
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
-import { didYouMean, nearestOrAll, theNearest } from "../../plan/nearest.ts";
+import { didYouMean, nearestOrAll } from "../../plan/nearest.ts";
 import { builderMethods } from "../../scenario/method-names.ts";
 import { attempt, codedErrorOf } from "../files/attempt.ts";
 import { foldersAbove } from "../files/paths.ts";
@@ -140,7 +140,7 @@ function linkError(error: SyntaxError, modules: ScenarioModules, api: readonly s
   const types = 'If it is a type, use "import type".';
   return new CodedError("NR-HOST-SCENARIO-IMPORT", `${module} has no export named ${name}`, {
     at,
-    hint: module === "nomos-run" && api.length > 0 ? `${theNearest(name, api)}${types}` : types,
+    hint: module === "nomos-run" && api.length > 0 ? `${didYouMean(name, api)}${types}` : types,
     cause: error,
   });
 }

@@ -169,9 +169,7 @@ function exportError(message: string, hint: string): CodedError {
 function nearestPlan(file: string, name: string, plans: readonly string[]): string {
   const written = (plan: string) => (plan === "default" ? file : `${file}#${plan}`);
   const found = meant(name, plans);
-  return found === undefined
-    ? `Its plans are ${plans.map(written).join(", ")}.`
-    : `The closest match is ${written(found)}.`;
+  return found === undefined ? `Its plans are ${plans.map(written).join(", ")}.` : `Did you mean ${written(found)}?`;
 }
 
 /** Lists the exports of a file that has no plan. */

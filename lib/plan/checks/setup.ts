@@ -1,7 +1,7 @@
 import type { PlannedTask } from "../../model/plan.ts";
 import type { Task } from "../../model/task.ts";
 import type { Objection } from "../../model/workload.ts";
-import { theNearest } from "../nearest.ts";
+import { didYouMean } from "../nearest.ts";
 import { isSecret, meaningOf, objection, withoutSecrets } from "../task.ts";
 import type { Customs, WrittenDocument } from "../written.ts";
 import type { CheckContext } from "./context.ts";
@@ -21,7 +21,7 @@ export function checkSetup({ plan: { setup = [] }, customs, registry }: CheckCon
   return setup.flatMap(({ task: name, options }, i) => {
     const task = known.get(name);
     if (task) return optionObjections(task, options, `setup.${i}`);
-    const hint = `${theNearest(name, [...known.keys()])}This file, or nomos.tasks.ts next to it, can export custom tasks.`;
+    const hint = `${didYouMean(name, [...known.keys()])}This file, or nomos.tasks.ts next to it, can export custom tasks.`;
     return [{ code: "NR-TASK-UNKNOWN" as const, path: `setup.${i}`, message: `there is no task ${name}`, hint }];
   });
 }
@@ -35,7 +35,7 @@ function optionObjections(task: Task, options: PlannedTask["options"], path: str
     const option = names.includes(name) ? task.options[name] : undefined;
     if (!option) {
       const hint =
-        names.length === 0 ? "It has no options." : `${theNearest(name, names)}Options: ${names.join(", ")}.`;
+        names.length === 0 ? "It has no options." : `${didYouMean(name, names)}Options: ${names.join(", ")}.`;
       return refuse(`task ${task.name} has no option ${name}`, hint);
     }
     const value = meaningOf(task, name, written);

@@ -3,7 +3,7 @@ import { resolve as resolvePath } from "node:path";
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { RunEvent } from "../../model/events.ts";
-import { theNearest } from "../../plan/nearest.ts";
+import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { shown } from "../../plan/shown.ts";
 import { isWrittenPlan, type WrittenPlan } from "../../plan/written.ts";
@@ -119,7 +119,7 @@ function checkOptions(options: unknown): void {
     const form = Object.hasOwn(FORMS, name) ? FORMS[name as keyof LibraryOptions] : undefined;
     if (!form) {
       throw new CodedError("NR-LIB-OPTION", `there is no option ${name}`, {
-        hint: `${theNearest(name, names)}The options are ${names.join(", ")}.`,
+        hint: `${didYouMean(name, names)}The options are ${names.join(", ")}.`,
       });
     }
     const [wanted, is] = form;

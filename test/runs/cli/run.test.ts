@@ -105,7 +105,7 @@ describe("run", { concurrency: 2 }, () => {
     assert.equal(none.code, 64);
     assert.match(
       none.stderr,
-      /^error NR-CLI-NODE-UNKNOWN: there is no log for "validator-2" in .+\n {2}The closest match is validator-0\.\n$/,
+      /^error NR-CLI-NODE-UNKNOWN: there is no log for "validator-2" in .+\n {2}Did you mean validator-0\?\n$/,
     );
 
     const following = start(t, ["logs", "-f", "latest", "--out", "elsewhere"], { cwd });

@@ -98,7 +98,7 @@ export default plan;
   assert.equal(status, 64);
   assert.equal(stdout, "");
   assert.match(stderr, /NR-HOST-SCENARIO-FILE: there is no file elsewhere\/awa\.scenario\.ts/);
-  assert.match(stderr, /The closest match in .*elsewhere is away\.scenario\.ts\./);
+  assert.match(stderr, /Did you mean away\.scenario\.ts in .*elsewhere\?/);
 });
 
 test("starts itself as a guardian, which starts and removes nodes", async () => {

@@ -165,7 +165,7 @@ describe("deploy", { concurrency: 2 }, () => {
     const refusals: [unknown, unknown, RegExp][] = [
       [scenario("unbuilt"), {}, /NR-LIB-PLAN: .* isn't built.*\.build\(\)/s],
       [{ name: "no plan" }, {}, /NR-LIB-PLAN: .*an object.*scenario\(/s],
-      [plan(), { out, sed: "x" }, /NR-LIB-OPTION: .*no option sed.*closest match is seed/s],
+      [plan(), { out, sed: "x" }, /NR-LIB-OPTION: .*no option sed.*Did you mean seed/s],
       [plan(), { out, seed: 7 }, /NR-LIB-OPTION: .*seed is 7.*text/s],
       [plan(), { out, deployer: "sim" }, /NR-LIB-OPTION: .*simulated.*run\(/s],
       [plan(), { out, deployer: "moon" }, /NR-PLAN-UNKNOWN/],

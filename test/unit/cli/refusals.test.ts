@@ -45,7 +45,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a missing file",
     line: "ok.scenari.ts",
     says: `error NR-HOST-SCENARIO-FILE: there is no file ok.scenari.ts
-  The closest match in DIR is ok.scenario.ts.`,
+  Did you mean ok.scenario.ts in DIR?`,
   },
   {
     what: "a folder instead of a scenario file",
@@ -83,7 +83,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "a plan that the file doesn't export",
     line: "ok.scenario.ts#othr",
     says: `error NR-HOST-SCENARIO-EXPORT: ok.scenario.ts has no export named othr
-  The closest match is ok.scenario.ts#other.`,
+  Did you mean ok.scenario.ts#other?`,
   },
   {
     what: "a file with plans but no default one",
@@ -112,14 +112,14 @@ const REFUSALS: readonly Refusal[] = [
     line: "import.scenario.ts",
     says: `error NR-HOST-SCENARIO-IMPORT: nomos-run has no export named scenaro
   at DIR/import.scenario.ts:1
-  The closest match is scenario. If it is a type, use "import type".`,
+  Did you mean scenario? If it is a type, use "import type".`,
   },
   {
     what: "an import of a type as a value",
     line: "type.scenario.ts",
     says: `error NR-HOST-SCENARIO-IMPORT: nomos-run has no export named Scenario
   at DIR/type.scenario.ts:1
-  The closest match is scenario. If it is a type, use "import type".`,
+  Did you mean scenario? If it is a type, use "import type".`,
   },
   {
     what: "an import of a missing file",
@@ -139,7 +139,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown command",
     line: "plna ok.scenario.ts",
     says: `error NR-CLI-COMMAND: there is no command "plna"
-  The closest match is plan. To run a scenario, give its whole file name: plna.scenario.ts.`,
+  Did you mean plan? To run a scenario, give its whole file name: plna.scenario.ts.`,
   },
   {
     what: "run without a scenario file",
@@ -157,7 +157,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown flag",
     line: "ok.scenario.ts --durration 5s",
     says: `error NR-CLI-OPTION: \`nomos-run run\` has no option --durration
-  The closest match is --duration. \`nomos-run run --help\` lists all options.`,
+  Did you mean --duration? \`nomos-run run --help\` lists all options.`,
   },
   {
     what: "a duration without a unit",
@@ -285,7 +285,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown error code",
     line: "explain NR-PLAN-TXRATE",
     says: `error NR-CLI-VALUE: there is no error code "NR-PLAN-TXRATE"
-  The closest match is NR-PLAN-TX-RATE. \`nomos-run explain\` lists all codes.`,
+  Did you mean NR-PLAN-TX-RATE? \`nomos-run explain\` lists all codes.`,
   },
   {
     what: "a variable that would change the network",
@@ -374,7 +374,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown selftest case",
     line: "selftest equivocate stal",
     says: `error NR-CLI-VALUE: there is no case "stal"
-  The closest match is stall. selftest --list shows all cases.`,
+  Did you mean stall? selftest --list shows all cases.`,
   },
   {
     what: "a selftest on an unknown backend",
@@ -397,6 +397,7 @@ const REFUSALS: readonly Refusal[] = [
   {
     what: "to clean up a run that has no processes",
     line: "clean no-such-run-at-all",
+    env: { DOCKER_HOST: "unix:///no-such-folder/docker.sock" },
     says: "error NR-CLI-RUN-UNKNOWN: no process, container or pod belongs to run no-such-run-at-all",
   },
   // Invalid environment variables.
@@ -477,7 +478,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an address of a node that the plan doesn't have",
     line: "attach ok.scenario.ts --node validator-1=http://127.0.0.1:1",
     says: `error NR-ATTACH-NETWORK: the plan has no node named validator-1
-  The closest match is validator-0. Its nodes are validator-0.`,
+  Did you mean validator-0? Its nodes are validator-0.`,
   },
   {
     what: "attach with both --run and --seed",
@@ -495,7 +496,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown task",
     line: "task setup-circuit",
     says: `error NR-TASK-UNKNOWN: there is no task setup-circuit
-  The closest match is setup-circuits. nomos-run task --list shows all tasks.`,
+  Did you mean setup-circuits? nomos-run task --list shows all tasks.`,
   },
   {
     what: "a task's option without its value",
@@ -507,13 +508,13 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown option of a task",
     line: "task doctor backedn=local",
     says: `error NR-TASK-OPTION: task doctor has no option backedn
-  The closest match is backend. Options: backend.`,
+  Did you mean backend? Options: backend.`,
   },
   {
     what: "an unknown option of a task, written as a flag",
     line: "task doctor --backedn=local",
     says: `error NR-CLI-OPTION: \`nomos-run task\` has no option --backedn
-  The closest match is --backend. \`nomos-run task --help\` lists all options.`,
+  Did you mean --backend? \`nomos-run task --help\` lists all options.`,
   },
   {
     what: "a task option given both as name=value and as a flag",
@@ -531,7 +532,7 @@ const REFUSALS: readonly Refusal[] = [
     what: "an unknown flag of the task command",
     line: "task --lst",
     says: `error NR-CLI-OPTION: \`nomos-run task\` has no option --lst
-  The closest match is --list. \`nomos-run task --help\` lists all options.`,
+  Did you mean --list? \`nomos-run task --help\` lists all options.`,
   },
   {
     what: "a value that a task can't use",
@@ -584,7 +585,7 @@ describe("invalid input is refused before anything starts", () => {
         cwd: folder,
         env: { ...env, HOME: join(folder, "home") },
       });
-      // Other runs on this machine and its Docker Engine don't matter here.
+      // Other runs on this machine and the missing Docker Engine don't matter here.
       const said = stderr
         .replace(/^\[warn\] can't list containers: .*\n/, "")
         .replaceAll(folder, "DIR")

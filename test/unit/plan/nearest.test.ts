@@ -30,9 +30,9 @@ test("suggestions for flags ignore the leading dashes", () => {
 
 test("suggestions for file names ignore the extension", () => {
   const files = ["smoke.scenario.ts", "chaos.scenario.ts"];
-  assert.equal(nearestOrAll("smok.scenario.ts", files), "The closest match is smoke.scenario.ts.");
+  assert.equal(nearestOrAll("smok.scenario.ts", files), "Did you mean smoke.scenario.ts?");
   assert.equal(nearestOrAll("mine.scenario.ts", files), "Available: smoke.scenario.ts, chaos.scenario.ts.");
-  assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "The closest match in /here is chaos.scenario.ts.");
+  assert.equal(nearestOrAll("chaos.ts", files, " in /here"), "Did you mean chaos.scenario.ts in /here?");
 });
 
 test("without a close match, the hint lists the candidates and truncates a long list", () => {

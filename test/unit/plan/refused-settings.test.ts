@@ -58,7 +58,7 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(1, { dispersalTimeoutSecs: 20 }))",
     ],
     problems: [
-      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | The closest match is logLevel. See docs/embedded-node.md for all fields.",
+      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | Did you mean logLevel? See docs/embedded-node.md for all fields.",
       ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | Available: version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/embedded-node.md for all fields.",
     ],
   },
@@ -72,8 +72,8 @@ const cases: readonly Case[] = [
       ".setup('doctor', { backend: 'cloud' })",
     ],
     problems: [
-      ":6 NR-TASK-UNKNOWN there is no task setup-circuit | The closest match is setup-circuits. This file, or nomos.tasks.ts next to it, can export custom tasks.",
-      ":7 NR-TASK-OPTION task setup-circuits has no option versio | The closest match is version. Options: version, dir, platform, url, archive, sha256, kzg, kzg-url, kzg-rev, kzg-sha256.",
+      ":6 NR-TASK-UNKNOWN there is no task setup-circuit | Did you mean setup-circuits? This file, or nomos.tasks.ts next to it, can export custom tasks.",
+      ":7 NR-TASK-OPTION task setup-circuits has no option versio | Did you mean version? Options: version, dir, platform, url, archive, sha256, kzg, kzg-url, kzg-rev, kzg-sha256.",
       ':8 NR-TASK-OPTION task doctor can\'t use backend "cloud": it must be one of local, compose, kubernetes | backend is: one of local, compose, kubernetes.',
     ],
   },

@@ -195,7 +195,7 @@ test("recording an undeclared metric or a non-finite value is an error", async (
     (await simulate(recording(name, value, metrics), { seed: "7", profile: "fast" })).report.why;
   assert.match(
     await why("lokMs", 1, ["lookMs"]),
-    /ctx\.metric\("lokMs"\): looks declares no such metric. The closest match is lookMs\./,
+    /ctx\.metric\("lokMs"\): looks declares no such metric. Did you mean lookMs\?/,
   );
   assert.match(await why("lookMs", 1), /looks declares no metrics; add metrics: \["lookMs"\]/);
   assert.match(

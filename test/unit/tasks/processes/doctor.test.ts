@@ -114,10 +114,7 @@ test("doctor refuses an unknown backend", async (t) => {
   const { run } = prepare(t);
   const { code, stderr } = await run(["composer"]);
   assert.equal(code, 64);
-  assert.match(
-    stderr,
-    /^error NR-CLI-ARGUMENT: there is no backend "composer"[^\n]*\n {2}The closest match is compose\./,
-  );
+  assert.match(stderr, /^error NR-CLI-ARGUMENT: there is no backend "composer"[^\n]*\n {2}Did you mean compose\?/);
 });
 
 test("runs doctor and clean as tasks", async (t) => {

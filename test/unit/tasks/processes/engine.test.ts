@@ -170,11 +170,11 @@ test("checks names, dependencies and tools before it starts any task", async (t)
   const { cwd, run } = prepare(t);
   for (const [args, code, text] of [
     [["a"], 64, "NR-TASK-CYCLE: task a needs b needs c needs a"],
-    [["needy"], 64, "NR-TASK-UNKNOWN: task needy needs trea, but there is no task trea\n  The closest match is tree."],
+    [["needy"], 64, "NR-TASK-UNKNOWN: task needy needs trea, but there is no task trea\n  Did you mean tree?"],
     [["mistaken"], 3, "NR-TASK-FAILED: the inputs, outputs or steps of task mistaken can't be determined: no"],
     [["shout", "toString=1"], 64, "NR-TASK-OPTION: task shout has no option toString"],
     [["tool"], 3, "NR-TASK-TOOL: task tool needs no-such-tool, not found on the PATH"],
-    [["shout", "Mark=1"], 64, "NR-TASK-OPTION: task shout has no option Mark\n  The closest match is mark."],
+    [["shout", "Mark=1"], 64, "NR-TASK-OPTION: task shout has no option Mark\n  Did you mean mark?"],
     [["shout", "mark"], 64, 'NR-CLI-ARGUMENT: "mark" is not an option of a task'],
     [["shout", "mark=1", "mark=2"], 64, "NR-CLI-ARGUMENT: mark is given twice"],
     [["once", "--file", "none.ts"], 64, "NR-HOST-SCENARIO-FILE: there is no file none.ts"],
