@@ -29,8 +29,6 @@ export interface GuardedProcess extends SpawnedProcess, ProcessIdentity {
 /** The runner's connection to its guardian. When the runner exits, for any reason, the guardian cleans up the run. */
 export interface Guardian extends Spawner, ProcessIdentity {
   spawn(spec: SpawnSpec, listener?: SpawnListener): Promise<GuardedProcess>;
-  /** Deletes this socket, file or folder, which is outside the run folder, when the run is removed. */
-  removeAtEnd(path: string): Promise<void>;
   /**
    * Resolves with NR-HOST-GUARDIAN-DIED if the guardian ends unexpectedly. The runner must then remove its run itself
    * with `sweepProcesses`.
@@ -159,9 +157,6 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
     },
     async atEnd(args, env) {
       await ask({ type: "at-end", ...(options.self ?? selfCommand)(args), env });
-    },
-    async removeAtEnd(path) {
-      await ask({ type: "remove-at-end", path });
     },
     async keep() {
       await ask({ type: "keep" });

@@ -8,8 +8,6 @@ export type GuardianRequest = RequestBody & { readonly id: number };
 export type RequestBody =
   | ({ readonly type: "spawn" } & SpawnSpec)
   | { readonly type: "signal"; readonly pid: number; readonly signal: ProcessSignal }
-  /** Delete this path (a socket, a file, a folder) when the run is removed. */
-  | { readonly type: "remove-at-end"; readonly path: string }
   /** Run this command during cleanup if the runner has died or the guardian was terminated. */
   | ({ readonly type: "at-end"; readonly env: Readonly<Record<string, string>> } & SelfCommand)
   /** Outlive the runner and keep the nodes running until SIGTERM. */

@@ -1,6 +1,5 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
 import { finished, type Readable, type Writable } from "node:stream";
 import { parseArgs } from "node:util";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
@@ -74,7 +73,6 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   });
   const deputy = startDeputy(marks, self.env[SUCCESSOR], log);
   const logs = new LogWatch(log, (name) => send({ type: "log-cut", name }));
-  const removals = new Set<string>();
   const atEnd: AtEnd[] = [];
   let kept = false;
   let ending = false;
@@ -99,10 +97,6 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
           }
         case "signal":
           return send({ type: "done", id, delivered: children.signal(request.pid, request.signal) });
-        case "remove-at-end":
-          removals.add(request.path);
-          deputy.forward(request);
-          return send({ type: "done", id });
         case "at-end":
           atEnd.push(request);
           deputy.forward(request);
@@ -146,7 +140,6 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
   const report = await removeRun(runId, children, end === "terminated" ? GRACE_MS : 0, log);
   await watching;
   await logs.check();
-  for (const path of removals) removePath(path, log);
   // A runner that asks for the removal has already removed everything except processes.
   if (end !== "told to stop") {
     const env = markVariables({ runId, role: "runner" });
@@ -189,14 +182,6 @@ async function removeRun(
   const left = sweep.left.map(named);
   const removed = [...nodes, ...sweep.removed.map(named)].filter(({ pid }) => !left.some((other) => other.pid === pid));
   return { removed: [...new Map(removed.map((process) => [process.pid, process])).values()], left };
-}
-
-function removePath(path: string, log: GuardianLog): void {
-  try {
-    rmSync(path, { recursive: true, force: true });
-  } catch (error) {
-    log(`could not remove ${path}: ${errorText(error)}`);
-  }
 }
 
 /** Timeout for removing a run's containers, in ms. It is long enough for the Docker Engine to restart. */

@@ -2,7 +2,6 @@
  * A runner and its guardian in one small program, so that a hundred of them start in seconds. `guardian ...` is the
  * real guardian; `run RUN_ID FOLDER` is a runner that boots nodes, then restarts them for ever.
  */
-import { writeFileSync } from "node:fs";
 import process from "node:process";
 import { startGuardian } from "../../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
@@ -27,11 +26,13 @@ if (command === "guardian") {
     clock: systemClock,
     logFile: `${folder}/guardian.log`,
     cwd: folder,
-    self: (args) => ({ command: process.execPath, args: [process.argv[1] ?? "", ...args] }),
+    self: (args) =>
+      args[0] === "guardian"
+        ? { command: process.execPath, args: [process.argv[1] ?? "", ...args] }
+        : { command: "/bin/sh", args },
   });
-  const outside = `${folder}-outside`;
-  await guardian.removeAtEnd(outside);
-  writeFileSync(outside, "something outside the run folder");
+  // The clean-up command only creates a file, which shows that it ran.
+  await guardian.atEnd(["-c", ': > "$0"', `${folder}/cleaned-up`], {});
   const start = (name: string) =>
     guardian.spawn({
       name,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import process from "node:process";
 import test, { after, before } from "node:test";
 import { waitFor } from "../../../../../lib/core/wait.ts";
@@ -7,7 +7,17 @@ import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../../../../../lib/host/processes/processes.ts";
 import { cleanRun, listRuns } from "../../../../../lib/host/processes/runs.ts";
 import { pause } from "../../../../support/pause.ts";
-import { ended, guardianLog, type Lab, nothingLeft, openLab, printed, type Runner, startRunner } from "./harness.ts";
+import {
+  ended,
+  guardianLog,
+  type Lab,
+  nothingLeft,
+  openLab,
+  printed,
+  type Runner,
+  ranCleanUp,
+  startRunner,
+} from "./harness.ts";
 
 let lab: Lab;
 before(() => {
@@ -126,6 +136,7 @@ test("a killed guardian is replaced by a new one, which waits for the runner to 
   assert.deepEqual(nodesOf(runner), before);
   runner.process.kill("SIGKILL");
   await nothingLeft(runner);
+  assert.ok(ranCleanUp(runner), "the deputy passes the clean-up command to the new guardian");
 });
 
 test("clean removes a run whose runner is gone and whose guardian is paused", async () => {
@@ -151,7 +162,7 @@ test("stopping the guardian removes all processes and lists them", async () => {
   const names = new Set<string>(report.removed.map(({ name }: { name: string }) => name));
   assert.deepEqual(names, new Set(["node-0", "node-1", "node-2"]));
   assert.deepEqual(processesOf(runner.runId), []);
-  assert.ok(!existsSync(`${runner.folder}-outside`));
+  assert.equal(ranCleanUp(runner), false, "a runner that stops its guardian has already cleaned up");
   assert.match(guardianLog(runner), /told to stop: removing 3 nodes[^]*removed: nothing is left\n$/);
 });
 
@@ -186,7 +197,7 @@ test("two simultaneous runs don't affect each other", async () => {
   one.process.kill("SIGKILL");
   await nothingLeft(one);
   assert.deepEqual(nodesOf(two), before);
-  assert.ok(existsSync(`${two.folder}-outside`));
+  assert.deepEqual([ranCleanUp(one), ranCleanUp(two)], [true, false]);
   two.process.kill("SIGKILL");
   await nothingLeft(two);
 });
@@ -199,7 +210,7 @@ test("a kept run outlives its runner until its guardian is stopped", async () =>
   assert.equal(run?.state, "kept");
   assert.equal(run?.runner, null);
   assert.equal(nodesOf(runner).length, 3);
-  assert.ok(existsSync(`${runner.folder}-outside`));
+  assert.equal(ranCleanUp(runner), false);
 
   const sweep = await cleanRun({ runId: runner.runId, clock: systemClock });
   assert.deepEqual(sweep.left, []);

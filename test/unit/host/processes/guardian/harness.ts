@@ -82,7 +82,7 @@ export async function ended(runner: Runner): Promise<void> {
   if (runner.process.exitCode === null && runner.process.signalCode === null) await once(runner.process, "exit");
 }
 
-/** Waits until two checks in a row find neither the run's processes nor its file outside the run folder. */
+/** Waits until two checks in a row find none of the run's processes. */
 export async function nothingLeft(runner: Runner, timeoutMs = 30_000): Promise<void> {
   let empty = 0;
   await waitFor({
@@ -93,11 +93,15 @@ export async function nothingLeft(runner: Runner, timeoutMs = 30_000): Promise<v
     intervalMs: 100,
     look: () => {
       const left = processesOf(runner.runId).map(({ pid, command }) => `${pid} ${command}`);
-      if (existsSync(`${runner.folder}-outside`)) left.push(`${runner.folder}-outside`);
       empty = left.length === 0 ? empty + 1 : 0;
       return empty >= 2 ? { done: true, value: undefined } : { done: false, seen: left.join("; ") };
     },
   });
+}
+
+/** Returns true if the guardian has run the command that the runner registered with `atEnd`. */
+export function ranCleanUp(runner: Runner): boolean {
+  return existsSync(join(runner.folder, "cleaned-up"));
 }
 
 export function guardianLog(runner: Runner): string {
