@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { cutNote } from "../model/log-limit.ts";
+import { isCutNote } from "../model/log-limit.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -78,7 +78,7 @@ async function search({ cluster, events, plan }: RunContext, { rules }: Options)
     let lines = 0;
     let cut = false;
     for (const text of own.length === 0 ? [] : cluster.log(name)) {
-      if (lines++ === 0) cut = text === cutNote();
+      if (lines++ === 0) cut = isCutNote(text);
       for (const one of own.filter(({ pattern }) => pattern.test(text))) {
         one.matches++;
         if (one.first.length < FIRST_LINES) one.first.push({ line: lines, text: text.slice(0, LINE_LENGTH) });

@@ -5,6 +5,8 @@ import { join } from "node:path";
 import test from "node:test";
 import { logs } from "../../../lib/expectations/logs.ts";
 import { logLines } from "../../../lib/host/run-folder/log-lines.ts";
+import type { RunContext } from "../../../lib/model/run-context.ts";
+import { cutLog } from "../../../lib/run/guardian/log-watch.ts";
 import { optionsOf, pieceOf, planOf, Recording } from "../../support/recording.ts";
 
 const plan = planOf({ validators: 2, executors: 0 });
@@ -61,4 +63,22 @@ test("long log files are read line by line, even without a final newline", (t) =
   writeFileSync(join(folder, "a.log"), lines.join("\n"));
   assert.deepEqual([...logLines(join(folder, "a.log"))], lines);
   assert.deepEqual([...logLines(join(folder, "none.log"))], []);
+});
+
+test("the logs check is inconclusive when the guardian has removed a log's oldest lines", async (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "nomos-run-log-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const path = join(folder, "node.log");
+  // The guardian pads its note to the end of a line, so these lines are much longer than the note.
+  writeFileSync(path, `Online, then a panic\n${`${"x".repeat(999)}\n`.repeat(3_000)}`);
+  assert.ok(await cutLog(path, 2 * 2 ** 20));
+
+  const recording = new Recording(plan).boot();
+  const events = { emit: recording.at.bind(recording, 9_000) };
+  const context = { plan, events, cluster: { log: () => logLines(path) } } as unknown as RunContext;
+  const options = optionsOf(logs, piece.options);
+  await logs.collect?.(context, options);
+  const { outcome, summary } = logs.judge(recording.evidence(), options);
+  assert.equal(outcome, "inconclusive");
+  assert.match(summary, /^the oldest lines of the log of .* are gone/);
 });
