@@ -81,7 +81,10 @@ function readUrl(name: string, written: string): { host: string; port: number } 
     throw valueError(`the address of ${name} must not contain a user name or password`, example);
   const isPlain = url.protocol === "http:" && url.pathname === "/" && url.search === "" && url.hash === "";
   if (!isPlain || url.hostname === "")
-    throw valueError(`the address of ${name} must be an http URL without a path, but is ${written}`, example);
+    throw valueError(
+      `the address of ${name} must be an http URL with only a host and a port, but is ${written}`,
+      example,
+    );
   // URLs put IPv6 addresses in brackets, which aren't part of the address.
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port === "" ? 80 : Number(url.port) };
 }

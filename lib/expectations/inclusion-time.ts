@@ -58,7 +58,7 @@ export function slowness(included: readonly TxLife[], latencies: Readonly<Record
 
 /** Names the transactions that took longest. */
 export function slowestText(included: readonly TxLife[]): string {
-  return `the slowest were  ${worstText(inclusionSamples(included), "<=", duration)}`;
+  return `the slowest were ${worstText(inclusionSamples(included), "<=", duration)}`;
 }
 
 /** Returns the latency of each transaction, and the nodes that accepted it. */

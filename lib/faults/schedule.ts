@@ -18,7 +18,8 @@ export interface PlannedFault {
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
-   * Set if this fault is part of a sequence. It starts `pauseMs` after the previous one is over, but not before `at`.
+   * Set for every fault of a sequence except the first. It starts `pauseMs` after the previous one is over, but not
+   * before `at`.
    */
   readonly follows?: { readonly fault: string; readonly pauseMs: number };
 }

@@ -34,7 +34,7 @@ export interface Stale {
 /**
  * Measures how far nodes lagged behind the network within the window. A lag counts only if no fault affected the node
  * from `graceMs` before the lag began until the node caught up or `limitMs` had passed.
- * @returns the nodes that lagged by more than the limit, and the greatest lag of any node
+ * @returns the nodes that lagged by more than the limit, and the greatest lag that counts
  */
 export function foldStaleness(
   { events, plan }: Evidence,

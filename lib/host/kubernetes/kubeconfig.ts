@@ -106,7 +106,7 @@ function entryOf(files: readonly KubeconfigFile[], kind: "context" | "cluster" |
   });
   const found = all.find((each) => each.name === String(name));
   if (!found) {
-    const hint = all.length === 0 ? SET_KUBECONFIG : `Choose one of ${all.map((each) => each.name).join(", ")}.`;
+    const hint = all.length === 0 ? SET_KUBECONFIG : `Its ${kind}s are ${all.map((each) => each.name).join(", ")}.`;
     throw configError(`the kubeconfig has no ${kind} ${JSON.stringify(name)}`, hint);
   }
   const { entry, folder } = found;

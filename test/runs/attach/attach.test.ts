@@ -222,7 +222,7 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ["attach watch.scenario.ts --node validator-0=nowhere", /NR-CLI-VALUE: the address of validator-0 is not a URL/],
       [
         "attach watch.scenario.ts --node validator-0=https://h:1",
-        /NR-CLI-VALUE: the address of validator-0 must be an http URL without a path, but is https:\/\/h:1/,
+        /NR-CLI-VALUE: the address of validator-0 must be an http URL with only a host and a port, but is https:\/\/h:1/,
       ],
       [
         "attach watch.scenario.ts --node validator-0=http://me:hunter2@h:1",

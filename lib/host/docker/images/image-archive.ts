@@ -141,6 +141,6 @@ function nameOf({ name, config }: ArchivedImage): string {
 
 function refused(message: string): CodedError {
   return new CodedError("NR-DOCKER-ARCHIVE", message, {
-    hint: "Use an image that matches the engine's architecture. For the embedded node, use nomos-run-image-linux-x64.tar or -arm64.tar from this program's release.",
+    hint: "Use an image for this version of nomos-run and the engine's architecture. For the embedded node, use nomos-run-image-linux-x64.tar or -arm64.tar from this program's release.",
   });
 }

@@ -83,7 +83,7 @@ export async function librariesOf(programs: readonly string[], clock: Clock): Pr
   return paths.map((path) => ({ path, mode: 0o755, content: { file: path } }));
 }
 
-/** Returns one line per file with its path, mode and content hash, for computing the image's digest. */
+/** Returns one line per file with its path, mode and content, or its hash if it is copied, for the image's digest. */
 export async function digestOf(files: readonly RootFile[]): Promise<readonly string[]> {
   return await Promise.all(
     files.map(async ({ path, mode, content }) => {
