@@ -74,21 +74,21 @@ export async function startNetwork(validators: number, late?: string): Promise<F
     inventory: { add: () => undefined, removedByOthers: () => undefined },
     events: { emit: () => undefined },
   });
-  const cluster = await deployment.deploy(await deployment.reserve(signal), signal);
-  const network: FaultNetwork = {
-    cluster,
-    plan,
-    genesis,
-    folder,
-    async [Symbol.asyncDispose]() {
-      await deployment.sweep(signal);
-      await guardian.stop();
-      await rm(folder, { recursive: true, force: true });
-    },
+  const remove = async () => {
+    await deployment.sweep(signal);
+    await guardian.stop();
+    await rm(folder, { recursive: true, force: true });
   };
-  const there = plan.topology.nodes.filter(({ joinsLate }) => !joinsLate);
-  await Promise.all(there.map(({ name }) => hasPeers(cluster, name, there.length - 1)));
-  return network;
+  try {
+    const cluster = await deployment.deploy(await deployment.reserve(signal), signal);
+    const there = plan.topology.nodes.filter(({ joinsLate }) => !joinsLate);
+    await Promise.all(there.map(({ name }) => hasPeers(cluster, name, there.length - 1)));
+    return { cluster, plan, genesis, folder, [Symbol.asyncDispose]: remove };
+  } catch (thrown) {
+    // A half-started network would keep the test's process alive.
+    await remove();
+    throw thrown;
+  }
 }
 
 export function running(cluster: Cluster, name: string): RunningNode {
