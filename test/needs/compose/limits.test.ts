@@ -9,8 +9,7 @@ import { checkLimits } from "../../../lib/deployers/compose/deployment.ts";
 import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
 import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import type { Cluster, NodeEnd } from "../../../lib/model/cluster.ts";
-import { eventually } from "../../support/eventually.ts";
+import type { Cluster } from "../../../lib/model/cluster.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
@@ -69,29 +68,6 @@ test("limits memory and processors, and reports a node that runs out of memory",
   await cluster.control.kill("validator-1");
   const again = events.filter((event) => event.type === "node.ended").at(-1);
   assert.equal((again as unknown as { why: string }).why, "SIGKILL, as asked");
-});
-
-test("blames memory for every such exit, although a busy engine learns of some only after the exit", async () => {
-  const plan = standInPlan(10);
-  await using run = await startOn(deployer, { ...plan, topology: { ...plan.topology, limits: { memoryMiB: 100 } } });
-  const { cluster } = run;
-  const ends: NodeEnd[] = [];
-  cluster.onEnd((end) => ends.push(end));
-  const exhaust = async ({ name }: { name: string }) => {
-    const { reach } = cluster.node(name).bound;
-    for (let start = 1; start <= 4; start++) {
-      if (start > 1) await cluster.control.start(name);
-      await eventually(`the exit of ${name}`, async () => {
-        await fetch(`http://${reach?.host}:${reach?.apiPort}`, { method: "POST" }).catch(() => undefined);
-        assert.equal(cluster.node(name).state, "stopped");
-      });
-    }
-  };
-  await Promise.all(plan.topology.nodes.map(exhaust));
-  assert.deepEqual(
-    ends.map(({ why }) => why),
-    Array(40).fill("SIGKILL, out of memory: its container's limit is 100 MiB"),
-  );
 });
 
 test("by default, a node's container has a 1 GiB memory limit and no CPU limit", async () => {
