@@ -23,6 +23,7 @@ export interface Results {
 
 const REPORTER = join(import.meta.dirname, "report-to-runner.ts");
 const ANNOUNCER = join(import.meta.dirname, "announce-tests.ts");
+const LOADER = join(import.meta.dirname, "load-tests.ts");
 /** The end of what a process wrote to stderr, in characters. It explains a failure outside of tests. */
 const KEPT = 4_000;
 
@@ -45,7 +46,7 @@ export async function runTestFiles(files: readonly string[], options: Options): 
     ...(lowPriority ? [LOW_PRIORITY] : []),
     `--import=${ANNOUNCER}`,
     ...reporters.flatMap((name) => [`--test-reporter=${name}`, "--test-reporter-destination=stdout"]),
-    ...(files.length > 1 ? ["--test", "--test-isolation=none"] : []),
+    ...(files.length > 1 ? [LOADER] : []),
     ...files,
   ];
   const child = spawn(process.execPath, args, {

@@ -98,6 +98,24 @@ const work = async () => { void ${error}; await new Promise(setImmediate); await
   });
 }
 
+test("untracked work skips the async hook, even if several files share a process", { timeout: 60_000 }, async (t) => {
+  const text = `import assert from "node:assert/strict";
+import { untracked } from ${JSON.stringify(import.meta.resolve("../../../../scripts/lib/error-tracking.ts"))};
+// An async hook adds properties to each promise.
+const isTracked = () => new Promise(setImmediate).then(() => Reflect.ownKeys(Promise.resolve()).length > 0);
+test("hook", async () => assert.deepEqual([await isTracked(), await untracked(isTracked)], [true, false]));`;
+  const results = await runTestFiles([fileWith(t, text), fileWith(t, text)], { limitMs: 50_000 });
+  assert.deepEqual(results, { passed: 2, skipped: [], failures: [] });
+});
+
+test("a file that can't be loaded fails the files that share its process", { timeout: 60_000 }, async (t) => {
+  const good = fileWith(t, 'test("good", () => undefined);');
+  for (const broken of ["nowhere();", 'import "./nowhere.mjs";']) {
+    const { failures } = await runTestFiles([good, fileWith(t, broken)], { limitMs: 50_000 });
+    assert.match(failures.join("\n"), /nowhere/);
+  }
+});
+
 test("lowers the priority of a test's process and of its session on request", { timeout: 60_000 }, async (t) => {
   const file = fileWith(
     t,
