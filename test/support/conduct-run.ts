@@ -1,5 +1,6 @@
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
+import type { NodeKind } from "../../lib/model/node-kind.ts";
 import type { Plan } from "../../lib/model/plan.ts";
 import type { Registry } from "../../lib/model/registry.ts";
 import { referenceKind } from "../../lib/nodes/reference/kind.ts";
@@ -20,15 +21,17 @@ export interface ConductOptions
   extends Pick<RunOptions, "runId" | "clock" | "wallAtStart" | "deployer" | "startGuardian"> {
   /** Absolute path of the run folder. */
   readonly folder: string;
+  /** The embedded node by default. */
+  readonly nodeKind?: NodeKind;
   readonly seed: string;
   readonly profile?: "default" | "fast";
 }
 
 /** Runs a scenario with the run's own stages up to the judgement, and tears it down. */
 export async function conductRun(written: WrittenPlan, options: ConductOptions): Promise<ConductedRun> {
-  const { deployer, folder, seed, profile } = options;
+  const { deployer, folder, seed, profile, nodeKind = referenceKind } = options;
   const registry: Registry = {
-    nodeKinds: new Map([[referenceKind.name, referenceKind]]),
+    nodeKinds: new Map([[nodeKind.name, nodeKind]]),
     deployers: new Map([[deployer.name, deployer]]),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
@@ -40,7 +43,7 @@ export async function conductRun(written: WrittenPlan, options: ConductOptions):
     ...resolved,
     warnings: [],
     registry,
-    nodeKind: referenceKind,
+    nodeKind,
     build: "test",
     folder: {
       path: folder,

@@ -2,11 +2,11 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createLocalDeployer } from "../../lib/deployers/local/local.ts";
-import { startGuardian } from "../../lib/host/guardian/client.ts";
 import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import { createUndiciTransport } from "../../lib/nodes/client/undici-transport.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { startRunClock } from "../../lib/run/start.ts";
+import { builtKind, startBuiltGuardian } from "./built-program.ts";
 import { type ConductedRun, type ConductOptions, conductRun } from "./conduct-run.ts";
 import { isDisturbed } from "./undisturbed.ts";
 
@@ -39,8 +39,8 @@ async function runOnce(written: WrittenPlan, options: Options): Promise<Conducte
       clock: startRunClock(systemClock),
       wallAtStart: wallNow(),
       deployer: createLocalDeployer({ openTransport: (node) => createUndiciTransport(node, systemClock) }),
-      startGuardian: () =>
-        startGuardian({ runId, clock: systemClock, logFile: join(folder, "guardian.log"), cwd: folder }),
+      nodeKind: builtKind,
+      startGuardian: () => startBuiltGuardian(runId, folder),
     });
   } finally {
     await rm(folder, { recursive: true, force: true });

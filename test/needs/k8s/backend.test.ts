@@ -29,7 +29,7 @@ function inPod({ handle }: RunningNode, code: string): Promise<string> {
   return kubectl(`exec -i -n ${namespace} -c node ${pod} -- /usr/bin/node`, `const fs = require("node:fs"); ${code}`);
 }
 
-const PID = `fs.readdirSync("/proc").find((pid) => pid > 1 && fs.readFileSync("/proc/" + pid + "/cmdline").includes("node.mts"))`;
+const PID = `fs.readdirSync("/proc").find((pid) => pid > 1 && fs.readFileSync("/proc/" + pid + "/cmdline").includes("node.mjs"))`;
 
 conformance({
   name: "k8s",

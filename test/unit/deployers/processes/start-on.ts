@@ -4,7 +4,6 @@ import { request } from "node:http";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { startGuardian } from "../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Binding, BoundNode } from "../../../../lib/model/binding.ts";
 import type { Capability } from "../../../../lib/model/capability.ts";
@@ -14,6 +13,7 @@ import type { InventoryItem } from "../../../../lib/model/inventory.ts";
 import type { Transport } from "../../../../lib/model/node-client.ts";
 import type { NodeKind } from "../../../../lib/model/node-kind.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
+import { startBuiltGuardian } from "../../../support/built-program.ts";
 import type { BackendRun } from "./conformance.ts";
 import { standInKind } from "./stand-in/kind.ts";
 
@@ -54,12 +54,7 @@ export async function startOn(
 ): Promise<BackendRun> {
   const runId = `conformance-${process.pid}-${runs++}`;
   const folder = await mkdtemp(join(tmpdir(), `nomos-run-${runId}-`));
-  const guardian = await startGuardian({
-    runId,
-    clock: systemClock,
-    logFile: join(folder, "guardian.log"),
-    cwd: folder,
-  });
+  const guardian = await startBuiltGuardian(runId, folder);
   const events: RunEvent[] = [];
   const items: { item: InventoryItem; gone: () => Promise<boolean> }[] = [];
   const signal = new AbortController().signal;

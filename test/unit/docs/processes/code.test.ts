@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
@@ -9,9 +8,8 @@ import { COMMANDS } from "../../../../lib/cli/commands.ts";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { ask } from "../../../support/ask.ts";
 import { nomosRun, readReport, scratch } from "../../../support/program.ts";
+import { typeCheck } from "../../../support/type-check.ts";
 import { commandLines, fragments, modules, wholeScenarios } from "../extract.ts";
-
-const ROOT = join(import.meta.dirname, "../../../..");
 
 /** Wraps a fragment in a scenario that defines everything a fragment may refer to. */
 const around = (fragment: string) => `import { scenario } from "nomos-run";
@@ -21,7 +19,7 @@ export default scenario("fragment")
   .withRunDuration("30m").build();
 `;
 
-test("all TypeScript in README and docs compiles", (t) => {
+test("all TypeScript in README and docs compiles", async (t) => {
   const folder = scratch(t);
   const places = new Map<string, string>();
   const write = (name: string, at: string, text: string) => {
@@ -31,22 +29,7 @@ test("all TypeScript in README and docs compiles", (t) => {
   for (const [i, { at, text }] of [...wholeScenarios(), ...modules()].entries()) write(`code-${i}.ts`, at, text);
   for (const [i, { at, text }] of fragments().entries()) write(`fragment-${i}.ts`, at, around(text));
   assert.ok(places.size > 10, `only ${places.size} pieces of code were found`);
-  writeFileSync(join(folder, "package.json"), '{ "type": "module" }\n');
-  writeFileSync(
-    join(folder, "tsconfig.json"),
-    JSON.stringify({
-      extends: join(ROOT, "tsconfig.json"),
-      compilerOptions: {
-        noUnusedLocals: false,
-        noPropertyAccessFromIndexSignature: false,
-        types: ["node"],
-        typeRoots: [join(ROOT, "node_modules/@types")],
-        paths: { "nomos-run": [join(ROOT, "lib/index.ts")] },
-      },
-      include: ["*.ts"],
-    }),
-  );
-  const { stdout, status } = spawnSync(join(ROOT, "node_modules/.bin/tsc"), ["-p", folder], { encoding: "utf8" });
+  const { stdout, status } = await typeCheck(folder);
   const said = stdout.replace(
     /(?:\.\.\/)*[^\s(]*?((?:code|fragment)-\d+\.ts)/g,
     (_, name: string) => places.get(name) ?? name,

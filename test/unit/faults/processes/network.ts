@@ -9,15 +9,14 @@ import { must } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
-import { startGuardian } from "../../../../lib/host/guardian/client.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Cluster, RunningNode } from "../../../../lib/model/cluster.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
-import { referenceKind } from "../../../../lib/nodes/reference/kind.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { BUILT_IN_WORKLOADS } from "../../../../lib/scenario/workloads.ts";
+import { builtKind, startBuiltGuardian } from "../../../support/built-program.ts";
 
 /** Embedded nodes that run as local processes, outside of any run. */
 export interface FaultNetwork extends AsyncDisposable {
@@ -27,19 +26,13 @@ export interface FaultNetwork extends AsyncDisposable {
   readonly folder: string;
 }
 
-const COMPILED = join(import.meta.dirname, "../../../../node_modules/.cache/compile");
 let networks = 0;
 
 /** @param late a node that isn't started, because it joins late */
 export async function startNetwork(validators: number, late?: string): Promise<FaultNetwork> {
   const runId = `faults-${process.pid}-${networks++}`;
   const folder = await mkdtemp(join(tmpdir(), `nomos-run-${runId}-`));
-  const guardian = await startGuardian({
-    runId,
-    clock: systemClock,
-    logFile: join(folder, "guardian.log"),
-    cwd: folder,
-  });
+  const guardian = await startBuiltGuardian(runId, folder);
   const deployer = createLocalDeployer({ openTransport: (node) => createUndiciTransport(node, systemClock) });
   const written = scenario("faults")
     // This lets the nodes converge again, even if a slow machine keeps them partitioned for a long time.
@@ -48,28 +41,23 @@ export async function startNetwork(validators: number, late?: string): Promise<F
     .withRunDuration("60s");
   if (late !== undefined) written.enableNodeControl().chaosWith((chaos) => chaos.join({ at: "10s", targets: late }));
   const registry = {
-    nodeKinds: new Map([[referenceKind.name, referenceKind]]),
+    nodeKinds: new Map([[builtKind.name, builtKind]]),
     deployers: new Map([[deployer.name, deployer]]),
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
     tasks: new Map(),
   };
   const { plan } = resolve(written.build(), { drawnSeed: "faults", profile: "fast" }, registry);
-  const genesis = referenceKind.genesis(plan);
+  const genesis = builtKind.genesis(plan);
   const { signal } = new AbortController();
   const deployment = deployer.open({
     runId,
     plan,
-    nodeKind: referenceKind,
+    nodeKind: builtKind,
     genesis,
     folder,
     clock: systemClock,
-    // Compile the nodes' sources only once, not at every start.
-    spawner: {
-      spawn: (spec) => guardian.spawn({ ...spec, env: { ...spec.env, NODE_COMPILE_CACHE: COMPILED } }),
-      signal: (pid, name) => guardian.signal(pid, name),
-      atEnd: (args, env) => guardian.atEnd(args, env),
-    },
+    spawner: guardian,
     needs: [],
     inventory: { add: () => undefined, removedByOthers: () => undefined },
     events: { emit: () => undefined },

@@ -14,7 +14,9 @@ test("reports load as the share of processor time spent working", async () => {
   const begun = systemClock.now();
   const load = measureProcessors();
   // Burn one second of CPU time, however long that takes.
-  await once(spawn(process.execPath, ["-e", "while (process.cpuUsage().user < 1e6);"], { stdio: "ignore" }), "exit");
+  const burn =
+    "for (let used = 0; used < 1e6; ) { const { user, system } = process.cpuUsage(); used = user + system; }";
+  await once(spawn(process.execPath, ["-e", burn], { stdio: "ignore" }), "exit");
   if (process.platform !== "linux") return assert.equal(load(), null);
   const { cores, busyPercent, stolenPercent } = load() ?? assert.fail("no load on Linux");
   const busyMs = ((busyPercent + stolenPercent) / 100) * cores * (systemClock.now() - begun);

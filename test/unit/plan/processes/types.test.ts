@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
-import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
-import { tmpdir } from "node:os";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import test from "node:test";
+import { scratch } from "../../../support/program.ts";
+import { typeCheck } from "../../../support/type-check.ts";
 
 const ROOT = join(import.meta.dirname, "../../../..");
 
@@ -46,31 +46,15 @@ const FINE = [
 ];
 
 test("reports typos in scenarios as compile errors, but accepts all examples", async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), "nomos-run-types-"));
-  t.after(() => rm(folder, { recursive: true }));
+  const folder = scratch(t);
   const header = 'import { scenario } from "nomos-run"; const s = scenario("typed");';
-  await writeFile(join(folder, "package.json"), '{ "type": "module" }');
   await writeFile(join(folder, "typos.ts"), [header, ...TYPOS].join("\n"));
   await writeFile(join(folder, "fine.ts"), [header, ...FINE].join("\n"));
   const page = await readFile(join(ROOT, "docs/scenarios.md"), "utf8");
   const examples = [...page.matchAll(/```ts\n(import .*?)```/gs)].map((match) => match[1] as string);
   assert.equal(examples.length, 2);
   for (const [i, example] of examples.entries()) await writeFile(join(folder, `docs${i}.ts`), example);
-  await writeFile(
-    join(folder, "tsconfig.json"),
-    JSON.stringify({
-      extends: join(ROOT, "tsconfig.json"),
-      compilerOptions: {
-        paths: { "nomos-run": [join(ROOT, "lib/index.ts")] },
-        typeRoots: [join(ROOT, "node_modules/@types")],
-      },
-      include: ["*.ts"],
-    }),
-  );
-  const output = await new Promise<string>((resolve) => {
-    const tsc = join(ROOT, "node_modules/.bin/tsc");
-    execFile(tsc, ["--project", folder, "--pretty", "false"], { cwd: folder }, (_failure, stdout) => resolve(stdout));
-  });
+  const { stdout: output } = await typeCheck(folder);
   const lines = (file: string) =>
     [...output.matchAll(new RegExp(`^${file}\\.ts\\((\\d+),`, "gm"))].map((match) => Number(match[1]));
   assert.deepEqual(

@@ -1,4 +1,5 @@
 import { readFileSync } from "node:fs";
+import { transformSync } from "esbuild";
 import type { Genesis } from "../../../../../lib/chain/types.ts";
 import { CodedError } from "../../../../../lib/core/errors.ts";
 import type { NodeClient } from "../../../../../lib/model/node-client.ts";
@@ -6,7 +7,9 @@ import type { NodeKind } from "../../../../../lib/model/node-kind.ts";
 import type { Plan } from "../../../../../lib/model/plan.ts";
 
 /** The node's program, delivered as a file because not every backend can read this machine's disk. */
-const PROGRAM = "node.mts";
+const PROGRAM = "node.mjs";
+/** Node would take longer to remove the types than to start. */
+const SOURCE = transformSync(readFileSync(new URL("node.ts", import.meta.url)), { loader: "ts" }).code;
 
 /**
  * A node kind without a blockchain: backends must be able to run any program. Its only call is `mempool`, which returns
@@ -28,7 +31,7 @@ export const standInKind: NodeKind = {
     const patch = (node.configPatch ?? {}) as { stubborn?: boolean };
     return {
       files: [
-        { path: PROGRAM, content: readFileSync(new URL("node.ts", import.meta.url)) },
+        { path: PROGRAM, content: SOURCE },
         {
           path: "config/node.json",
           content: JSON.stringify({
