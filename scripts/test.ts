@@ -5,17 +5,19 @@ import { resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
+import { THOROUGH } from "../test/support/repeats.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
 
 const HELP = `scripts/test: runs every check and test that needs only this machine's processes
 
 usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release]
-                    [--only TEXT] [--checks-only]
+                    [--thorough] [--only TEXT] [--checks-only]
 
   --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
                    processors
   --require LIST   also run the tests that need these components. A missing component or a skipped test is then a failure.
                    Without this flag, these tests are skipped and listed
+  --thorough       repeat random experiments, such as kills at random moments, more often
   --only TEXT      run only test files whose path contains TEXT, and no static checks. Includes tests that need
                    components, if these are installed
   --checks-only    run only the static checks: format, lint, types, unused code
@@ -55,6 +57,7 @@ const { values } = parseArgs({
     require: { type: "string", default: "" },
     only: { type: "string" },
     quick: { type: "boolean", default: false },
+    thorough: { type: "boolean", default: false },
     "checks-only": { type: "boolean", default: false },
     help: { type: "boolean", short: "h", default: false },
   },
@@ -125,7 +128,7 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
     if (required.length > 0) fail(skipped);
     else console.log(`left out: ${skipped}`);
   }
-  const name = files.length === 1 ? files[0] : `${files.length} short files, ${files[0]} to ${files.at(-1)}`;
+  const name = files.length === 1 ? files[0] : `${files.length} files, ${files[0]} to ${files.at(-1)}`;
   const took = seconds(performance.now() - started);
   console.log(`${results.failures.length === 0 ? "ok  " : "FAIL"} ${name} (${took})`);
 }
@@ -161,7 +164,7 @@ if (unknown.length > 0) {
 const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 /** Computed tests that take more than two seconds. */
 const LONG = /\/(simulated|long)\//;
-/** Tests that occupy a port on all addresses, or time their kills. No other test of processes runs beside them. */
+/** Tests that occupy a port on all addresses. No other test of processes runs beside them. */
 const ALONE = /^test\/runs\/alone\//;
 /** Tests of whole runs that must keep up with real time. Only low-priority tests and `LONG_SLOTS` run beside them. */
 const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
@@ -182,9 +185,9 @@ function split(files: readonly string[], pattern: RegExp): [matching: string[], 
 
 const processors = availableParallelism();
 
-/** Divides short files into a group for each processor. Each process loads the sources once, which takes most of the time. */
-function together(short: readonly string[]): Group[] {
-  return Object.values(Object.groupBy(short, (_, index) => index % processors)).map((group) => group ?? []);
+/** Divides files into a group for each processor, so that the sources are loaded and optimised only once in each. */
+function together(files: readonly string[]): Group[] {
+  return Object.values(Object.groupBy(files, (_, index) => index % processors)).map((group) => group ?? []);
 }
 
 async function allTests(files: readonly string[], installed: readonly string[]): Promise<void> {
@@ -196,13 +199,14 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   const [long, short] = split(computed, LONG);
   const [slowPaced, fastPaced] = split(paced, LONG_SLOTS);
   // A long test that starts last would leave processors idle.
-  const computing = tests([...each(long), ...together(short)], processors, true);
-  // These come first because they leave the most CPU time to the computing tests.
+  const computing = tests([...together(long), ...together(short)], processors, true);
   await tests(each(alone), 1);
+  // These come first because they leave the most CPU time to the computing tests.
   await Promise.all([tests(each(fastPaced), 1), tests(each(slowPaced), 1)]);
+  // At their low priority, they would starve beside the next tests.
+  await computing;
   // Most tests of processes spend much of their time waiting.
   await tests(each(processes), 2 * processors + 1);
-  await computing;
   await tests(each(components), processors + 1);
   await tests(each(pacedComponents), 1);
   if (inCluster.length === 0) return;
@@ -216,6 +220,7 @@ async function allTests(files: readonly string[], installed: readonly string[]):
 
 // Every test file is a process that compiles the same sources.
 process.env.NODE_COMPILE_CACHE ??= resolve("node_modules/.cache/compile");
+if (values.thorough) process.env[THOROUGH] = "1";
 const started = performance.now();
 const chosen = (files: readonly string[]) => files.filter((file) => file.includes(values.only ?? "")).toSorted();
 process.once("exit", killTests);

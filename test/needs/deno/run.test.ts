@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, readlinkSync, realpathSync, writeFileSync } 
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { killGuardianFirst, killRunner } from "../../runs/alone/kill-series.ts";
+import { killGuardianFirst, killRunner } from "../../runs/paced/kill-series.ts";
 import { denoAlone, UNDER_DENO } from "../../support/deno.ts";
 import {
   awaitEvent,

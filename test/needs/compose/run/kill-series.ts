@@ -5,7 +5,7 @@ import type { TestContext } from "node:test";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import { deputiesOf } from "../../../runs/alone/kill-series.ts";
+import { deputiesOf } from "../../../runs/paced/kill-series.ts";
 import { EXECUTABLE, nomosRun, scenario, scratch, start } from "../../../support/program.ts";
 import { markedProcesses } from "../../../support/world.ts";
 import { OwnEngine } from "../second-engine.ts";

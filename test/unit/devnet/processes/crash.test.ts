@@ -9,9 +9,10 @@ import { bytesToHex } from "../../../../lib/core/bytes.ts";
 import { must } from "../../../../lib/core/errors.ts";
 import { randomStream } from "../../../../lib/core/random.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { repeats } from "../../../support/repeats.ts";
 import { boot, layOut, reaches, type TestNode } from "./network.ts";
 
-const KILLS = 50;
+const KILLS = repeats({ usual: 20, thorough: 50 });
 
 /**
  * Repeatedly kills a node with short slots, alternately during a write and at a random time. Its store must stay

@@ -122,7 +122,7 @@ export async function killSeries(options: { count: number; parallel: number; see
       const random = randomStream(options.seed, "kill", i);
       const runner = startRunner(lab);
       // Half of the kills happen while the runner and its guardian boot, the rest while nodes start and stop.
-      if (random.float() < 0.5) {
+      if (i % 2 === 0) {
         await systemClock.sleep(random.float() * 250);
       } else {
         await printed(runner, "booted");

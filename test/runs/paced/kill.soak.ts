@@ -1,4 +1,4 @@
-/** Runs the kill series many times: `node --test test/runs/alone/kill.soak.ts`. */
+/** Runs the kill series many times: `node --test test/runs/paced/kill.soak.ts`. */
 import test from "node:test";
 import { wallNow } from "../../../lib/host/machine/system-clock.ts";
 import { endWithHidingNodes, endWithStarvedGuardian } from "./hard-series.ts";

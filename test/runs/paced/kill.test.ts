@@ -1,10 +1,10 @@
 import test from "node:test";
+import { repeats } from "../../support/repeats.ts";
 import { endWithHidingNodes, endWithStarvedGuardian } from "./hard-series.ts";
 import { killGuardianFirst, killRunner } from "./kill-series.ts";
 
-/** More in CI, where nobody waits for the result. */
-const RUNNER_KILLS = process.env.CI === "true" ? 25 : 10;
-const GUARDIAN_KILLS = 5;
+const RUNNER_KILLS = repeats({ usual: 5, thorough: 25 });
+const GUARDIAN_KILLS = repeats({ usual: 2, thorough: 5 });
 const HARD_ENDS = 3;
 
 test("a run killed at a random moment leaves no processes behind", async (t) => {
