@@ -12,12 +12,12 @@ import {
 import { drawTicket, lotteryNonce, winProbability, wins } from "../../../lib/chain/lottery.ts";
 import { blockRoot, headerId, txHash } from "../../../lib/chain/suite.ts";
 import type { Block, Header } from "../../../lib/chain/types.ts";
-import { verifyChain } from "../../../lib/chain/verify-chain.ts";
 import { leaderSecret, signSelfTransfer } from "../../../lib/chain/wallet.ts";
 import { hexToBytes } from "../../../lib/core/bytes.ts";
 import { must } from "../../../lib/core/errors.ts";
 import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
 import { chainOf, network, PARAMS, WALLET_VALUE } from "./fixture.ts";
+import { verifyChain } from "./verify-chain.ts";
 
 const net = network("leadership", 3, 2);
 const electorate = electorateOf(net.genesis);

@@ -1,8 +1,8 @@
-import { genesisLedger } from "./genesis.ts";
-import { electorateOf, verifyBlock } from "./leadership.ts";
-import { applyBlock, type LedgerState } from "./ledger.ts";
-import type { Block, ConsensusParams, Genesis, HeaderId } from "./types.ts";
-import { verifyTx } from "./verify-tx.ts";
+import { genesisLedger } from "../../../lib/chain/genesis.ts";
+import { electorateOf, verifyBlock } from "../../../lib/chain/leadership.ts";
+import { applyBlock, type LedgerState } from "../../../lib/chain/ledger.ts";
+import type { Block, ConsensusParams, Genesis, HeaderId } from "../../../lib/chain/types.ts";
+import { verifyTx } from "../../../lib/chain/verify-tx.ts";
 
 export type ChainCheck =
   | { readonly ok: true; readonly state: LedgerState }
