@@ -18,5 +18,9 @@ export const fastBlake2b: Promise<boolean> = createBLAKE2b(256).then(
 );
 
 export function blake2b256(bytes: Uint8Array): Uint8Array {
-  return compiled ? compiled.init().update(bytes).digest("binary") : blake2b(bytes, { dkLen: 32 });
+  return compiled ? compiled.init().update(bytes).digest("binary") : slowBlake2b256(bytes);
+}
+
+export function slowBlake2b256(bytes: Uint8Array): Uint8Array {
+  return blake2b(bytes, { dkLen: 32 });
 }

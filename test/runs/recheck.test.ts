@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, describe, it, type TestContext } from "node:test";
-import { Ajv } from "ajv";
-import { EXECUTABLE, latestRun, nomosRun, readEvents, readReport, scratch } from "../support/program.ts";
+import { EXECUTABLE, latestRun, nomosRun, readReport, scratch } from "../support/program.ts";
+import { assertMatchesSchemas } from "../support/published-schemas.ts";
 import { seal, writeLines } from "../unit/evidence/recorded.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
@@ -61,27 +61,7 @@ describe("recheck", { concurrency: 2 }, () => {
     assert.deepEqual(readFileSync(join(folder, "run.json")), readFileSync(join(latestRun(original), "run.json")));
   });
 
-  it("a run's documents match the published schemas", () => {
-    const folder = latestRun(original);
-    const ajv = new Ajv({ strict: true, allowUnionTypes: true });
-    const schemaOf = (name: string) =>
-      ajv.compile(
-        JSON.parse(readFileSync(new URL(`../../assets/schemas/${name}.schema.json`, import.meta.url), "utf8")),
-      );
-    const keeps = (name: string, document: unknown) => {
-      const schema = schemaOf(name);
-      assert.ok(schema(document), `${name}: ${ajv.errorsText(schema.errors)}`);
-    };
-    for (const name of ["run", "plan.lock", "binding"]) {
-      keeps(name, JSON.parse(readFileSync(join(folder, `${name}.json`), "utf8")));
-    }
-    const line = schemaOf("event");
-    for (const event of readEvents(folder)) {
-      assert.ok(line(event), `${JSON.stringify(event)}: ${ajv.errorsText(line.errors)}`);
-      const { type: _, ...untyped } = event;
-      assert.ok(!line(untyped), "an event without a type");
-    }
-  });
+  it("a run's documents match the published schemas", () => assertMatchesSchemas(latestRun(original)));
 
   it("needs only the run's folder: no network, and no particular working folder", (t) => {
     const folder = copy(t);
@@ -247,6 +227,16 @@ describe("recheck", { concurrency: 2 }, () => {
 
     const gone = await recheck(t, folder, "--scenario", "gone.scenario.ts");
     assert.match(gone.stderr, /own is defined in the scenario file, but there is no file gone\.scenario\.ts\n/);
+  });
+
+  it("judges with the saved copy of a scenario file that was edited after its run", async (t) => {
+    const cwd = scratch(t);
+    writeFileSync(join(cwd, "r.scenario.ts"), SCENARIO);
+    assert.equal((await nomosRun(t, ["r.scenario.ts", "--deployer", "sim", "--seed", "r"], { cwd })).code, 0);
+    writeFileSync(join(cwd, "r.scenario.ts"), SCENARIO.replace("events.length <= most", "false"));
+    const { code, stdout, stderr } = await nomosRun(t, ["recheck", "latest", "--json"], { cwd });
+    assert.match(stderr, /has changed, so its saved copy is used/);
+    assert.deepEqual([code, JSON.parse(stdout).changed], [0, []]);
   });
 
   const REFUSALS: readonly (readonly [set: string, says: string])[] = [

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { createSimulationDeployer, type SimulationOptions } from "../../lib/deployers/simulation/simulation.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
-import { systemClock } from "../../lib/host/machine/system-clock.ts";
+import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
 import type { Deployer } from "../../lib/model/deployer.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
 import type { Plan } from "../../lib/model/plan.ts";
@@ -71,7 +71,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
           events: { append: (line) => void lines.push(line), close: async () => undefined },
         },
         clock: systemClock,
-        wallAtStart: 0,
+        wallAtStart: wallNow(),
         startGuardian: () => Promise.reject(new Error("a simulated run started a guardian")),
         listeners: [(event) => void events.push(event), ...(listener ? [listener] : [])],
         interrupt: interrupt ?? new AbortController().signal,

@@ -40,7 +40,7 @@ export function listRuns(): RunOnMachine[] {
 
 /**
  * Terminates every process of a run on this machine, with SIGTERM and then SIGKILL. A guardian among them also removes
- * sockets and files outside the run folder.
+ * the run's containers or pods.
  * @param graceMs time from SIGTERM to SIGKILL; by default 7 s, which lets a guardian finish stopping its nodes
  */
 export async function cleanRun(options: { runId: string; clock: Clock; graceMs?: number }): Promise<Sweep> {

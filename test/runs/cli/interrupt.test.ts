@@ -6,6 +6,7 @@ import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, readEvents, readReport, scenario, scratch, start } from "../../support/program.ts";
+import { timeOf } from "../../support/stopwatch.ts";
 import { markedProcesses } from "../../support/world.ts";
 
 /** Signals within half a second count as one. */
@@ -77,7 +78,7 @@ test("a second Ctrl-C kills the guardian, and the run still counts as interrupte
   // A paused guardian doesn't answer the request to stop before the second signal arrives.
   await pause(guardianOf(runId));
   process.kill(run.pid, "SIGINT");
-  await waitFor({
+  const nodesGone = waitFor({
     clock: systemClock,
     what: "the nodes to be gone",
     timeoutMs: 60_000,
@@ -87,6 +88,9 @@ test("a second Ctrl-C kills the guardian, and the run still counts as interrupte
       return left.length === 1 ? { done: true, value: undefined } : { done: false, seen: left.join("; ") };
     },
   });
+  const [ms] = await Promise.all([timeOf(run.pid, nodesGone), nodesGone]);
+  // A runner that asked its guardian first would wait 15 s for the answer.
+  assert.ok(ms < 10_000, `the nodes were removed after ${Math.round(ms)} ms`);
   // The runner waits a second for the nodes' exit notices.
   await systemClock.sleep(2_000);
   process.kill(run.pid, "SIGINT");

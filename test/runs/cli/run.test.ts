@@ -7,6 +7,7 @@ import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { pause } from "../../support/pause.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
+import { assertMatchesSchemas } from "../../support/published-schemas.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
@@ -37,10 +38,14 @@ function quick(t: TestContext, name?: string, body?: string): string {
 /** Returns a call that adds a workload with this code. */
 const workload = (act: string) => `.withWorkload({ name: "own", async start(ctx) { ${act} } })`;
 
+/** Adds an expectation whose figure changes if a single event is missing. */
+const COUNTS_EVENTS = `.withExpectation({ name: "own", judge: ({ events }) =>
+  ({ outcome: "passed", summary: "counted", figures: { events: events.length }, limits: {}, findings: [] }) })`;
+
 describe("run", { concurrency: 2 }, () => {
-  it("passes with exit code 0, records its evidence and leaves nothing behind", (t) =>
+  it("passes with exit code 0, records evidence that can be checked again, and leaves nothing behind", (t) =>
     undisturbed(t, async (cwd) => {
-      writeQuick(cwd);
+      writeQuick(cwd, "quick", COUNTS_EVENTS);
       const { code, stdout, stderr } = await nomosRun(t, ["quick.scenario.ts", ...FAST], { cwd });
       assert.equal(code, 0, stdout + stderr);
       assert.equal(stderr, "");
@@ -64,6 +69,10 @@ describe("run", { concurrency: 2 }, () => {
       assert.equal(load !== undefined, process.platform === "linux");
       assert.match(report.build, /^0\.1\.0 \([0-9a-f]{12}\+?, [0-9a-f]{12}\)$/);
       assert.deepEqual(markedProcesses(report.runId), []);
+
+      assertMatchesSchemas(folder);
+      const again = await nomosRun(t, ["recheck", "latest", "--json"], { cwd });
+      assert.deepEqual(JSON.parse(again.stdout).expectations, report.expectations);
     }));
 
   it("--keep leaves the nodes running, and ps, logs and clean work on them", async (t) => {
@@ -197,6 +206,11 @@ describe("run", { concurrency: 2 }, () => {
         stdout,
         /\nfailed {2}bad {4}--seed cli {2}\S+\npassed {2}quick {2}--seed cli {2}\S+\n1 failed, 1 passed\n$/,
       );
+      const runs = join(cwd, ".nomos-run/runs");
+      const [first, second] = readdirSync(runs)
+        .toSorted()
+        .map((id) => readEvents(join(runs, id)));
+      assert.ok(Number(second?.[0]?.t) < Number(first?.at(-1)?.t), "each run's clock starts at 0");
     }));
 });
 

@@ -2,14 +2,14 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import test from "node:test";
 import { blake2b } from "@noble/hashes/blake2.js";
-import { blake2b256, fastBlake2b } from "../../../lib/chain/blake2b.ts";
+import { blake2b256, fastBlake2b, slowBlake2b256 } from "../../../lib/chain/blake2b.ts";
 import { bytesToHex } from "../../../lib/core/bytes.ts";
 
 const bytes = (length: number) => Uint8Array.from({ length }, (_, i) => (i * 31 + length) % 251);
 
 test("BLAKE2b gives the same digests before and after hash-wasm is compiled", async () => {
   const lengths = [...Array.from({ length: 300 }, (_, i) => i), 16_383, 16_384, 16_385, 100_000];
-  const before = lengths.map((length) => bytesToHex(blake2b256(bytes(length))));
+  const before = lengths.map((length) => bytesToHex(slowBlake2b256(bytes(length))));
   assert.equal(await fastBlake2b, true, "hash-wasm could not be compiled");
   const after = lengths.map((length) => bytesToHex(blake2b256(bytes(length))));
   assert.deepEqual(after, before);

@@ -598,6 +598,7 @@ const cases: readonly Case[] = [
       ".expectThreshold('p99(reads.readMs) < 5')",
       ".expectThreshold('p100(reads.failures) < 5')",
       ".expectThreshold('max(a b) < 1')",
+      ".expectThreshold('means(reads.failures) < 5')",
     ],
     problems: [
       `:4 NR-PLAN-VALUE expectThreshold("everything is fine") is not a threshold | ${THRESHOLD_HINT}`,
@@ -609,6 +610,7 @@ const cases: readonly Case[] = [
       ':10 NR-PLAN-VALUE expectThreshold("p99(reads.readMs) < 5") needs a unit, because readMs is a time | Write a duration, such as 10s.',
       ':11 NR-PLAN-VALUE expectThreshold("p100(reads.failures) < 5") uses the unknown function p100 | Available: count, sum, min, max, mean, last, p50, p90, p95, p99.',
       `:12 NR-PLAN-VALUE expectThreshold("max(a b) < 1") is not a threshold | ${THRESHOLD_HINT}`,
+      ':13 NR-PLAN-VALUE expectThreshold("means(reads.failures) < 5") uses the unknown function means | Did you mean mean? Available: count, sum, min, max, mean, last, p50, p90, p95, p99.',
     ],
   },
   {

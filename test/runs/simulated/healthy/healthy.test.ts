@@ -1,15 +1,11 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { binomialAtMost } from "../../../../lib/core/statistics/binomial.ts";
-import { repeats } from "../../../support/repeats.ts";
 import { caughtOf, HALF_SPEED, healthySeries, STALLED } from "./series.ts";
 
-/** Twelve runs try each combination of validators and wallets once. */
-const RUNS = repeats({ usual: 12, thorough: 40 });
-
 test("healthy networks of all sizes pass, and make as many blocks as forecast", async () => {
-  const { runs, alarms, blocks, expected, sigma } = await healthySeries(RUNS, "healthy");
-  assert.equal(runs, RUNS);
+  const { runs, alarms, blocks, expected, sigma } = await healthySeries(40, "healthy");
+  assert.equal(runs, 40);
   assert.deepEqual(alarms, []);
   assert.ok(Math.abs(blocks - expected) < 3 * sigma, `${blocks} blocks, ${expected} expected, sigma ${sigma}`);
 });

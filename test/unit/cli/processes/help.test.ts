@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
+import { ask } from "../../../support/ask.ts";
 import { nomosRun } from "../../../support/program.ts";
 
 describe("help and version", { concurrency: 4 }, () => {
@@ -17,6 +18,13 @@ describe("help and version", { concurrency: 4 }, () => {
     const { code, stdout } = await nomosRun(t, [], { cwd });
     assert.equal(code, 64);
     assert.match(stdout, /^Usage:\n {2}\$ nomos-run <scenario\.ts>/);
+  });
+
+  it("the executable contains the error pages and the demo", async (t) => {
+    const args = ["explain", "plan-tx-rate"];
+    const { code, stdout } = await nomosRun(t, args, { cwd });
+    assert.deepEqual([code, stdout], [0, (await ask(args, { cwd })).stdout]);
+    assert.equal((await nomosRun(t, ["demo", "-t", "0", "local"], { cwd })).code, 64);
   });
 
   for (const command of [

@@ -33,7 +33,7 @@ test(`a node killed ${KILLS} times with SIGKILL during writes keeps its store an
     final = finalAfter(victim, final);
     victim.start();
     // Most kills hit a node that is producing blocks; some hit it during startup.
-    if (kill % 10 !== 9) await victim.answers();
+    if (kill % 4 !== 3) await victim.answers();
   }
   await victim.end("SIGKILL");
   final = finalAfter(victim, final);

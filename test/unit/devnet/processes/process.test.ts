@@ -15,6 +15,8 @@ test("a busy or idle node shuts down cleanly within a second of SIGTERM", async 
     if (attempt > 0) {
       node.start();
       await node.answers();
+      await hasPeers(node, 1);
+      await reaches(node, (await node.client.info()).height + 2);
     }
     return timed(async () => assert.deepEqual(await node.end("SIGTERM"), { code: 0, signal: null }));
   });

@@ -8,6 +8,7 @@ import { writeRequest } from "../../../../lib/chain/http/route.ts";
 import { ROUTES } from "../../../../lib/chain/http/routes.ts";
 import type { CodedError } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
+import { VirtualClock } from "../../../../lib/deployers/simulation/virtual-clock.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { startSigningAhead } from "../../../../lib/host/sign-ahead/sign-ahead.ts";
 import type { RunContext } from "../../../../lib/model/run-context.ts";
@@ -163,4 +164,13 @@ test("presigns transfers at rates of 200 per second or more, if all are self-tra
   assert.ok(await begin({ rate: 400 }));
   assert.ok(await begin({ stages: [{ forMs: 1, rate: 5, to: 200, per: "second" }] }));
   assert.equal(started.length, 3);
+});
+
+test("a workload waits 2 s for its first presigned transfers, and then starts without them", async (t) => {
+  const idle = started(t, []);
+  const clock = new VirtualClock();
+  const options = v.parse(TransactionsOptionsSchema, { rate: 200, per: "second" });
+  const run = { signAhead: () => idle, clock, signal: new AbortController().signal };
+  assert.equal(await clock.drive(signingAhead(options, run, walletsOf(2), 2_000)), idle);
+  assert.equal(clock.now(), 2_000);
 });

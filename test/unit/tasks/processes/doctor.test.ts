@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chmodSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { createServer as createHttpServer } from "node:http";
-import { createServer } from "node:net";
+import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import type { Diagnosis } from "../../../../lib/tasks/doctor/doctor.ts";
@@ -108,6 +108,34 @@ test("shows the Docker Engine's version and what is wrong with the kubeconfig", 
     ["kubeconfig", true, join(cwd, "config")],
     ["cluster", false, "the kubeconfig has no current context"],
   ]);
+});
+
+test("shows a cluster's version, and whether the user has enough rights", async (t) => {
+  const { cwd, diagnose } = prepare(t);
+  const rule = { apiGroups: ["*"], resources: ["*"], verbs: ["*"] };
+  const api = createHttpServer(({ url }, response) => {
+    const rights = { status: { incomplete: false, resourceRules: [rule] } };
+    response.end(JSON.stringify(url === "/version" ? { gitVersion: "v1.31.0" } : rights));
+  });
+  await new Promise<void>((resolve) => api.listen(0, "127.0.0.1", resolve));
+  t.after(() => api.close());
+  const server = `http://127.0.0.1:${(api.address() as AddressInfo).port}`;
+  const config = {
+    clusters: [{ name: "lab", cluster: { server, "insecure-skip-tls-verify": true } }],
+    users: [{ name: "tester", user: {} }],
+    contexts: [{ name: "lab", context: { cluster: "lab", user: "tester" } }],
+    "current-context": "lab",
+  };
+  writeFileSync(join(cwd, "config"), JSON.stringify(config));
+  const env = { KUBECONFIG: join(cwd, "config"), DOCKER_HOST: `unix://${cwd}/none.sock` };
+  const admin = await diagnose("kubernetes", env);
+  assert.equal(admin.finding("cluster")?.detail, `v1.31.0, context lab, at ${server}`);
+  assert.deepEqual([admin.code, admin.canRun, admin.finding("rights")?.found], [0, true, true]);
+
+  rule.verbs = ["list"];
+  const reader = await diagnose("kubernetes", env);
+  assert.equal(reader.canRun, false);
+  assert.match(reader.finding("rights")?.detail ?? "", /lacks rights in the cluster: namespaces \(create, delete\)/);
 });
 
 test("doctor refuses an unknown backend", async (t) => {

@@ -68,9 +68,9 @@ test("completes a download despite dropped connections, server errors and a file
 });
 
 test("reconnects and resumes when a server stops sending", async (t) => {
-  const { body, server, path, get } = await prepare(t);
+  const { body, server, path } = await prepare(t);
   const retries: string[] = [];
-  const silenceMs = 4_000;
+  const silenceMs = 30_000;
   let received = 0;
   const isSilent = () => received === BYTES / 2 && retries.length === 0;
   const clock: Clock = {
@@ -84,9 +84,11 @@ test("reconnects and resumes when a server stops sending", async (t) => {
   const onProgress = (done: number) => {
     received = done;
   };
-  await get("silent", { clock, silenceMs, onProgress, onRetry: (why) => retries.push(why) });
+  const url = `${server.url}/silent/file.bin`;
+  const signal = AbortSignal.timeout(60_000);
+  await download({ url, path, clock, signal, onProgress, onRetry: (why) => retries.push(why) });
   assert.ok(readFileSync(path).equals(body));
-  assert.deepEqual(retries, ["no data received for 4s; attempt 2 of 6 in 500ms"]);
+  assert.deepEqual(retries, ["no data received for 30s; attempt 2 of 6 in 500ms"]);
   assert.deepEqual(await ranges(server), [null, "bytes=150000-"]);
 });
 

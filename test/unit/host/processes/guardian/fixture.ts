@@ -31,6 +31,7 @@ if (command === "guardian") {
         ? { command: process.execPath, args: [process.argv[1] ?? "", ...args] }
         : { command: "/bin/sh", args },
   });
+  if (mode === "die-before-nodes") process.kill(process.pid, "SIGKILL");
   // The clean-up command only creates a file, which shows that it ran.
   await guardian.atEnd(["-c", ': > "$0"', `${folder}/cleaned-up`], {});
   const start = (name: string) =>

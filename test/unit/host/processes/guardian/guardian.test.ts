@@ -6,6 +6,7 @@ import { waitFor } from "../../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../../lib/host/machine/system-clock.ts";
 import { processesOf, signalProcess, sweepProcesses } from "../../../../../lib/host/processes/processes.ts";
 import { cleanRun, listRuns } from "../../../../../lib/host/processes/runs.ts";
+import { eventually } from "../../../../support/eventually.ts";
 import { pause } from "../../../../support/pause.ts";
 import {
   ended,
@@ -190,6 +191,26 @@ test("removes a node that is being created when the runner dies", async () => {
   assert.match(guardianLog(runner), /runner gone/);
 });
 
+test("the guardian exits if its runner dies before the first node starts", async () => {
+  const runner = startRunner(lab, "die-before-nodes");
+  await ended(runner);
+  await nothingLeft(runner);
+  assert.match(guardianLog(runner), /runner gone: removing 0 nodes/);
+});
+
+test("removes the children of a node that had ended before its runner died", async () => {
+  const runner = startRunner(lab, "hold");
+  await printed(runner, "booted");
+  const processes = () => processesOf(runner.runId).filter(({ node }) => node === "node-0");
+  const sleeps = () => processes().filter(({ command }) => command.startsWith("sleep "));
+  await eventually("the children of node-0", () => assert.equal(sleeps().length, 3));
+  process.kill(Number(nodesOf(runner)[0]?.split(":")[1]), "SIGKILL");
+  await eventually("the end of node-0", () => assert.match(guardianLog(runner), /node-0 \(pid \d+\) ended/));
+  assert.notDeepEqual(sleeps(), []);
+  runner.process.kill("SIGKILL");
+  await nothingLeft(runner);
+});
+
 test("two simultaneous runs don't affect each other", async () => {
   const [one, two] = [startRunner(lab, "hold"), startRunner(lab, "hold")];
   await Promise.all([printed(one, "booted"), printed(two, "booted")]);
@@ -216,6 +237,7 @@ test("a kept run outlives its runner until its guardian is stopped", async () =>
   assert.deepEqual(sweep.left, []);
   await nothingLeft(runner);
   assert.match(guardianLog(runner), /terminated: removing \d nodes[^]*removed: nothing is left\n$/);
+  assert.ok(ranCleanUp(runner));
   assert.equal(readFileSync(`${runner.folder}/node-0.log`, "utf8"), "");
 });
 
@@ -232,4 +254,5 @@ test("a kept run stays up even without live processes, since its nodes may be co
   assert.ok(guardian && signalProcess(guardian, "SIGTERM"));
   await nothingLeft(runner);
   assert.match(guardianLog(runner), /terminated: removing 0 nodes[^]*removed: nothing is left\n$/);
+  assert.ok(ranCleanUp(runner));
 });

@@ -1,3 +1,4 @@
+import assert from "node:assert/strict";
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -130,9 +131,12 @@ export async function killSeries(options: { count: number; parallel: number; see
       }
       runner.process.kill("SIGKILL");
       const killed = systemClock.now();
-      if (runner.printed().includes("booted")) booted++;
+      const hadBooted = runner.printed().includes("booted");
       await nothingLeft(runner);
       cleanUps.push(systemClock.now() - killed);
+      if (!hadBooted) continue;
+      booted++;
+      assert.ok(ranCleanUp(runner), guardianLog(runner));
     }
   };
   try {
