@@ -97,9 +97,15 @@ test("a paused node accepts connections but doesn't answer, and applies new link
   assert.equal(state(), "T");
   assert.equal((await cluster.observe(A)).paused, true);
   await assert.rejects(running(cluster, A).client.info({ timeoutMs: 300 }), { code: "NR-NODE-TIMEOUT" });
-  await cluster.control.setLinks(CUT);
+  // Only the sender can apply a delay, whereas either end can enforce a cut.
+  await cluster.control.setLinks([B, C].map((other) => link(A, other, { delayMs: 1_000 })));
   await cluster.control.resume(A);
   assert.notEqual(state(), "T");
+  const ms = await travelMs(network, 0, A, B);
+  assert.ok(ms !== null && ms >= 990, `${ms} ms`);
+  await cluster.control.pause(A);
+  await cluster.control.setLinks(CUT);
+  await cluster.control.resume(A);
   await hasPeers(cluster, A, 0);
   await cluster.control.pause(A);
   await cluster.control.stop(A);
