@@ -1,15 +1,15 @@
-import type { IncomingMessage } from "node:http";
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { pause, withDeadline } from "../../core/wait.ts";
-import { API_BACK_MS, type ApiRequest, type KubeApi } from "../../host/kubernetes/api.ts";
+import { API_BACK_MS, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
+import type { ApiRequest, ApiResponse } from "../../host/kubernetes/request.ts";
 import { proxyPath } from "../../host/kubernetes/resources.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
 
-/** Limits concurrent requests: each needs its own TLS connection, and a run may poll a thousand nodes at a time. */
+/** Limits concurrent requests: each GET needs its own TLS connection, and a run may poll a thousand nodes. */
 const CONCURRENCY = 64;
 /** After this time a request no longer counts towards the limit, so that a paused node can't block the others. */
 const TURN_MS = 250;
@@ -36,14 +36,16 @@ export class NodeProxy {
     request: ApiRequest,
   ): Promise<{ status: number; type: string | undefined; body: Readable }> {
     const { path, body } = request;
-    const headers = {
-      ...request.headers,
-      ...(body !== undefined && { "content-length": String(Buffer.byteLength(body)) }),
-    };
-    const answer = await this.#inTurn({ ...request, headers, path: proxyPath(this.#namespace, pod, port) + path });
-    const head = { status: answer.statusCode ?? 502, type: answer.headers["content-type"] };
-    if (head.status < 400) return { ...head, body: answer };
-    const bytes = await buffer(answer);
+    const length = Buffer.byteLength(body ?? "");
+    const answer = await this.#inTurn({
+      ...request,
+      path: proxyPath(this.#namespace, pod, port) + path,
+      headers: { ...request.headers, ...(body !== undefined && { "content-length": String(length) }) },
+      duplex: length > 0,
+    });
+    const head = { status: answer.status, type: answer.headers["content-type"] };
+    if (head.status < 400) return { ...head, body: answer.body };
+    const bytes = await buffer(answer.body);
     const isShed = head.status === 429 && bytes.includes("Too many requests, please try again later");
     const refusal = isShed ? "the API server is overloaded" : statusMessage(bytes.toString());
     if (refusal !== null) throw new Error(refusal);
@@ -79,7 +81,7 @@ export class NodeProxy {
     return { request, close: async () => undefined };
   }
 
-  async #inTurn(request: ApiRequest): Promise<IncomingMessage> {
+  async #inTurn(request: ApiRequest): Promise<ApiResponse> {
     if (this.#freeTurns > 0) this.#freeTurns--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const answered = new AbortController();
@@ -93,7 +95,7 @@ export class NodeProxy {
   }
 
   /** Retries a request while the API server restarts, provided that it is safe to resend. */
-  async #sendWithRetries(request: ApiRequest): Promise<IncomingMessage> {
+  async #sendWithRetries(request: ApiRequest): Promise<ApiResponse> {
     const { clock } = this.#api;
     for (const deadline = clock.now() + API_BACK_MS; ; await clock.sleep(RETRY_MS, request.signal)) {
       try {

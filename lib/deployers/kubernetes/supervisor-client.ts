@@ -42,10 +42,10 @@ export class SupervisorClient {
   /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
     const url = `${this.#path}/file?path=${encodeURIComponent(path)}`;
-    const response = await this.#api.open({ path: url, headers: this.#headers, signal });
-    if (response.statusCode === 200) return response;
-    response.resume();
-    const message = `can't fetch ${path} from the pod ${this.pod}: status ${response.statusCode}`;
+    const { status, body } = await this.#api.open({ path: url, headers: this.#headers, signal });
+    if (status === 200) return body;
+    body.resume();
+    const message = `can't fetch ${path} from the pod ${this.pod}: status ${status}`;
     throw new CodedError("NR-K8S-REFUSED", message);
   }
 

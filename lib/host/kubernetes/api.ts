@@ -1,5 +1,5 @@
-import { type Agent, type IncomingMessage, request as plainRequest } from "node:http";
-import { type RequestOptions, request as secureRequest } from "node:https";
+import type { Agent } from "node:http";
+import type { RequestOptions } from "node:https";
 import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
 import { createSecureContext } from "node:tls";
@@ -9,9 +9,10 @@ import { withDeadline } from "../../core/wait.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { VERSION } from "../runtime/build-stamp.ts";
 import { type ApiAnswer, answerError, connectionError, loginError } from "./errors.ts";
+import { Http2Pool } from "./http2-pool.ts";
 import { type KubeContext, loadContext } from "./kubeconfig.ts";
 import type { Variables } from "./kubeconfig-files.ts";
-import { SharedStreams } from "./shared-streams.ts";
+import { type ApiRequest, type ApiResponse, sendHttp1 } from "./request.ts";
 
 /** The first request has a short timeout, so that an unreachable cluster is reported quickly. */
 const FIRST_ANSWER_MS = 3_000;
@@ -33,14 +34,6 @@ const LOGIN_MS = 30_000;
 /** Interval for checking whether the credentials have expired. */
 const RECHECK_MS = 10_000;
 
-export interface ApiRequest {
-  readonly method?: string;
-  readonly path: string;
-  readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: string | Uint8Array | undefined;
-  readonly signal?: AbortSignal | undefined;
-}
-
 export interface ApiListener {
   /** Called for each request that is sent. */
   request?(line: string): void;
@@ -60,7 +53,10 @@ export class KubeApi {
   aheadMs = 0;
   readonly #env: Variables;
   readonly #listener: ApiListener;
-  readonly #streams = new SharedStreams();
+  /** A run streams from every pod, and a connection for each would take 200 kB. */
+  readonly #streamPool = new Http2Pool();
+  /** These requests stay off the streams' connections: TCP sends no keep-alive probes while data is unacknowledged. */
+  readonly #duplexPool = new Http2Pool();
   #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
   #downSince: number | null = null;
   #checkedAt = Number.NEGATIVE_INFINITY;
@@ -112,11 +108,11 @@ export class KubeApi {
   }
 
   /** Sends a request and resolves when the response headers arrive. Logs in again if the credentials have expired. */
-  async open(request: ApiRequest): Promise<IncomingMessage> {
+  async open(request: ApiRequest): Promise<ApiResponse> {
     const used = this.context;
     const response = await this.#send(request);
-    if (response.statusCode !== 401) return response;
-    response.resume();
+    if (response.status !== 401) return response;
+    response.body.resume();
     if (this.context === used) {
       const now = loadContext(this.#env);
       if (now.server !== used.server) throw loginError(used.name, `it now points to another cluster, ${now.server}`);
@@ -160,17 +156,18 @@ export class KubeApi {
   }
 
   async #openStream(what: string, request: ApiRequest): Promise<Readable> {
-    const { server, config } = this.context;
-    const isDirectTls = server.startsWith("https:") && !config.getCurrentCluster()?.proxyUrl;
-    if (isDirectTls && process.versions["deno"] === undefined) {
+    if (this.#canUseHttp2) {
+      const options = await this.#options();
       this.#listener.request?.(`GET ${request.path}`);
-      const shared = await this.#streams.open(new URL(server + request.path), await this.#options(), request);
-      if (shared) return shared;
+      const sent = this.#streamPool.send(this.context.server, options, withHeaders(request, options));
+      // The second attempt below handles every kind of failure.
+      const response = await sent.catch(() => null);
+      if (response?.status === 200) return response.body;
+      response?.body.destroy();
     }
-    const response = await this.open(request);
-    const status = response.statusCode ?? 0;
-    if (status === 200) return response;
-    throw answerError(what, this.context, { status, text: await readAll(response) });
+    const { status, body } = await this.open(request);
+    if (status === 200) return body;
+    throw answerError(what, this.context, { status, text: await readAll(body) });
   }
 
   #isTransient(status: number, isPersistent = false): boolean {
@@ -185,10 +182,10 @@ export class KubeApi {
     const limit = { clock: this.clock, what: "the request", timeoutMs, ...(outer && { signal: outer }) };
     try {
       return await withDeadline(limit, async (signal) => {
-        const response = await this.open({ ...request, signal });
+        const { status, headers, body } = await this.open({ ...request, signal });
         // The Date header is truncated to seconds, so add half a second.
-        if (this.version === "") this.aheadMs = Date.parse(response.headers.date ?? "") + 500 - wallNow() || 0;
-        return { status: response.statusCode ?? 0, text: await readAll(response) };
+        if (this.version === "") this.aheadMs = Date.parse(headers.date ?? "") + 500 - wallNow() || 0;
+        return { status, text: await readAll(body) };
       });
     } catch (thrown) {
       outer?.throwIfAborted();
@@ -196,29 +193,18 @@ export class KubeApi {
     }
   }
 
-  async #send({ method = "GET", path, headers, body, signal }: ApiRequest): Promise<IncomingMessage> {
+  async #send(request: ApiRequest): Promise<ApiResponse> {
+    const { method = "GET", path, signal } = request;
     const options = await this.#options();
     signal?.throwIfAborted();
-    const { server } = this.context;
-    const all = {
-      "user-agent": `nomos-run/${VERSION}`,
-      "content-type": "application/json",
-      ...headers,
-      ...(options.headers as object),
-    };
     this.#listener.request?.(`${method} ${path}`);
     try {
-      const response = await new Promise<IncomingMessage>((resolve, reject) => {
-        const send = server.startsWith("http:") ? plainRequest : secureRequest;
-        const sent = send(server + path, { ...options, method, headers: all }, resolve).on("error", reject);
-        // Node's `signal` option would close the connection even after another request has reused it.
-        const abort = () => sent.destroy(new Error("the request was cancelled"));
-        signal?.addEventListener("abort", abort);
-        sent.once("close", () => signal?.removeEventListener("abort", abort));
-        sent.end(body);
-      });
+      const full = withHeaders(request, options);
+      const response = await (request.duplex
+        ? this.#sendDuplex(options, full)
+        : sendHttp1(this.context.server, options, full));
       if (this.#downSince !== null) this.#reportOutage(this.#downSince);
-      if (!this.#isTransient(response.statusCode ?? 0)) this.#downSince = null;
+      if (!this.#isTransient(response.status)) this.#downSince = null;
       return response;
     } catch (thrown) {
       signal?.throwIfAborted();
@@ -228,12 +214,37 @@ export class KubeApi {
     }
   }
 
+  /** Go's server leaves the request's body open only over HTTP/2, or on a connection that won't be reused. */
+  async #sendDuplex(options: RequestOptions, request: ApiRequest): Promise<ApiResponse> {
+    const { server } = this.context;
+    const response = this.#canUseHttp2 ? await this.#duplexPool.send(server, options, request) : null;
+    if (response) return response;
+    return await sendHttp1(server, options, { ...request, headers: { ...request.headers, connection: "close" } });
+  }
+
+  get #canUseHttp2(): boolean {
+    const { server, config } = this.context;
+    const isDirectTls = server.startsWith("https:") && !config.getCurrentCluster()?.proxyUrl;
+    return isDirectTls && process.versions["deno"] === undefined;
+  }
+
   #options(): Promise<RequestOptions> {
     const at = this.clock.now();
     if (!this.#login || at - this.#login.at > RECHECK_MS)
       this.#login = { at, options: logIn(this.context, this.clock) };
     return this.#login.options;
   }
+}
+
+function withHeaders(request: ApiRequest, { auth, headers: login }: RequestOptions): ApiRequest {
+  const headers = {
+    "user-agent": `nomos-run/${VERSION}`,
+    "content-type": "application/json",
+    ...request.headers,
+    ...(auth && { Authorization: `Basic ${Buffer.from(auth).toString("base64")}` }),
+    ...(login as object),
+  };
+  return { ...request, headers };
 }
 
 /** Returns request options with credentials. The library runs a login plugin only if its last token has expired. */

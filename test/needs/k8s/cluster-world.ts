@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { type AddressInfo, connect } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream/promises";
 import type { TestContext } from "node:test";
 import { promisify } from "node:util";
 import { CLUSTER_ENV, IS_TEST_CLUSTER } from "../../cluster/cluster.ts";
@@ -22,6 +26,8 @@ export const helm = (line: string) => tool("helm", line.split(" "));
 
 export const ON_K8S = ["--deployer", "k8s"];
 export const FAST = [...ON_K8S, "--profile", "fast"];
+/** For runs whose images exist only in the cluster. */
+export const NO_DOCKER = { DOCKER_HOST: "unix:///nowhere.sock" };
 /** Options for a test that needs access to the cluster's machine. */
 export const INSIDE = { skip: !IS_TEST_CLUSTER && "needs the test cluster" };
 
@@ -89,6 +95,22 @@ export default scenario("three").topologyWith((t) => t.networkFull().validators(
 /** Returns the cluster's entry in its kubeconfig. */
 export async function clusterEntry(): Promise<Record<string, string>> {
   return JSON.parse(await kubectl("config view --minify --flatten -o json")).clusters[0].cluster;
+}
+
+/** Starts an HTTP proxy that tunnels to the cluster's API server, and counts its tunnels. */
+export async function proxyToCluster(t: TestContext): Promise<{ readonly url: string; readonly tunnels: number }> {
+  const { hostname, port } = new URL((await clusterEntry())["server"] ?? "");
+  const server = createServer();
+  t.after(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const proxy = { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, tunnels: 0 };
+  server.on("connect", (_request, socket) => {
+    proxy.tunnels++;
+    socket.write("HTTP/1.1 200 OK\r\n\r\n");
+    t.after(() => socket.destroy());
+    pipeline(socket, connect(Number(port || 443), hostname), socket).catch(() => undefined); // The client has left.
+  });
+  return proxy;
 }
 
 /** Writes a kubeconfig whose context `tester` has this user. */

@@ -1,12 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { once } from "node:events";
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { connect } from "node:net";
 import { join } from "node:path";
-import { pipeline } from "node:stream/promises";
 import test from "node:test";
 import { KubeApi } from "../../../lib/host/kubernetes/api.ts";
 import { proxyPath } from "../../../lib/host/kubernetes/resources.ts";
@@ -23,6 +18,7 @@ import {
   kubectl,
   objectsIn,
   passes,
+  proxyToCluster,
   tokenWithRights,
   withKubeconfig,
 } from "./cluster-world.ts";
@@ -95,15 +91,7 @@ test("logs in with a credential plugin through a proxy, and renews an expired to
   const cwd = scratch(t);
   const token = await tokenWithRights(t, await givenNamespace(t));
   const entry = await clusterEntry();
-  const server = new URL(entry["server"] ?? "");
-  let tunnels = 0;
-  const proxy = createServer().on("connect", (_request, socket) => {
-    tunnels++;
-    socket.write("HTTP/1.1 200 OK\r\n\r\n");
-    pipeline(socket, connect(Number(server.port || 443), server.hostname), socket).catch(() => undefined); // The client has left.
-  });
-  t.after(() => proxy.close());
-  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  const proxy = await proxyToCluster(t);
   writeFileSync(join(cwd, "ca.crt"), atob(entry["certificate-authority-data"] ?? ""));
   const plugin = `#!/bin/sh
 case "$KUBERNETES_EXEC_INFO" in *k8s.io/v1*) ;; *) exit 1 ;; esac
@@ -113,7 +101,7 @@ echo "{\\"status\\": {\\"token\\": \\"$token\\"}}"`;
   const cluster = {
     "certificate-authority-data": undefined,
     "certificate-authority": "ca.crt",
-    "proxy-url": `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`,
+    "proxy-url": proxy.url,
   };
   const first = await kubeconfigOf(
     cwd,
@@ -126,5 +114,5 @@ echo "{\\"status\\": {\\"token\\": \\"$token\\"}}"`;
     });
     assert.match(stdout, /context tester/);
   });
-  assert.ok(tunnels > 0 && tunnels < 100, `${tunnels} connections`);
+  assert.ok(proxy.tunnels > 0 && proxy.tunnels < 100, `${proxy.tunnels} connections`);
 });

@@ -1,0 +1,38 @@
+import { type IncomingHttpHeaders, type IncomingMessage, request as plainRequest } from "node:http";
+import { type RequestOptions, request as secureRequest } from "node:https";
+import type { Readable } from "node:stream";
+
+export interface ApiRequest {
+  readonly method?: string;
+  readonly path: string;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: string | Uint8Array | undefined;
+  /**
+   * True if the API server may still be reading the body when its response begins, as its proxy to a pod does. On a
+   * reusable HTTP/1.1 connection it would close the body at that point, and its proxy would cut off the response.
+   */
+  readonly duplex?: boolean;
+  readonly signal?: AbortSignal | undefined;
+}
+
+export interface ApiResponse {
+  readonly status: number;
+  readonly headers: IncomingHttpHeaders;
+  readonly body: Readable;
+}
+
+/** Sends a request over HTTP/1.1, and resolves when the response headers arrive. */
+export async function sendHttp1(server: string, options: RequestOptions, request: ApiRequest): Promise<ApiResponse> {
+  const { method = "GET", path, headers, body, signal } = request;
+  signal?.throwIfAborted();
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    const send = server.startsWith("http:") ? plainRequest : secureRequest;
+    const sent = send(server + path, { ...options, method, headers }, resolve).on("error", reject);
+    // Node's `signal` option would close the connection even after another request has reused it.
+    const abort = () => sent.destroy(new Error("the request was cancelled"));
+    signal?.addEventListener("abort", abort);
+    sent.once("close", () => signal?.removeEventListener("abort", abort));
+    sent.end(body);
+  });
+  return { status: response.statusCode ?? 0, headers: response.headers, body: response };
+}
