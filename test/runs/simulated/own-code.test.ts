@@ -138,6 +138,20 @@ test("a run and its recheck are inconclusive if a workload's settle() throws or 
   assert.match(await settled((ctx) => ctx.clock.sleep(3_600_000, ctx.signal)), late);
 });
 
+test("a run warns and still judges an expectation whose observe() and collect() throw", async () => {
+  const fail = () => Promise.reject(new Error("no answer"));
+  const judgement = { outcome: "inconclusive" as const, summary: "no data", figures: {}, limits: {}, findings: [] };
+  const plan = own()
+    .withExpectation({ name: "blind", observe: fail, collect: fail, judge: () => judgement })
+    .build();
+  const { events, report } = await simulate(plan, { seed: "blind" });
+  assert.deepEqual(
+    events.filter((event) => event.type === "warning").map(({ text }) => text),
+    ["expectation blind stopped observing: no answer", "expectation blind failed to collect its evidence: no answer"],
+  );
+  assert.match(`${report.verdict}: ${report.why}`, /^inconclusive: .*no data/);
+});
+
 test("a run ends with an error that names the custom code if that code sleeps for 0 ms in a loop", async () => {
   const heeds = async (ctx: RunContext) => {
     while (!ctx.signal.aborted) await ctx.clock.sleep(0, ctx.signal);
