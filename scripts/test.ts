@@ -171,6 +171,9 @@ const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|c
 /** A paced test whose slots are long and mostly idle, so that another one can run beside it. */
 const LONG_SLOTS = /\/nomos-nodes\.test\.ts$/;
 
+/** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
+const BROWSER = /^test\/needs\/browser\//;
+
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
 const SHARES_CLUSTER = /\/(chaos|helm|load-scenarios|node-kinds|rights|scenarios)\.test\.ts$/;
 
@@ -193,7 +196,8 @@ function together(files: readonly string[]): Group[] {
 async function allTests(files: readonly string[], installed: readonly string[]): Promise<void> {
   const [computed, live] = split(files, COMPUTED);
   const [inCluster, onMachine] = split(installed, /^test\/needs\/k8s\//);
-  const [pacedComponents, components] = split(onMachine, PACED);
+  const [pacedComponents, unpacedComponents] = split(onMachine, PACED);
+  const [inBrowser, components] = split(unpacedComponents, BROWSER);
   const [paced, unpaced] = split(live, PACED);
   const [alone, processes] = split(unpaced, ALONE);
   const [long, short] = split(computed, LONG);
@@ -207,6 +211,7 @@ async function allTests(files: readonly string[], installed: readonly string[]):
   await computing;
   // Most tests of processes spend much of their time waiting.
   await tests(each(processes), 2 * processors + 1);
+  await tests(each(inBrowser), processors);
   await tests(each(components), processors + 1);
   await tests(each(pacedComponents), 1);
   if (inCluster.length === 0) return;
