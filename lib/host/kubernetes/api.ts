@@ -224,8 +224,9 @@ export class KubeApi {
 
   get #canUseHttp2(): boolean {
     const { server, config } = this.context;
-    const isDirectTls = server.startsWith("https:") && !config.getCurrentCluster()?.proxyUrl;
-    return isDirectTls && process.versions["deno"] === undefined;
+    // The agent for SOCKS proxies opens connections only for HTTP/1.1 requests.
+    const isBehindSocks = config.getCurrentCluster()?.proxyUrl?.startsWith("socks");
+    return server.startsWith("https:") && !isBehindSocks && process.versions["deno"] === undefined;
   }
 
   #options(): Promise<RequestOptions> {

@@ -1,9 +1,9 @@
 import { once } from "node:events";
 import { type ClientHttp2Session, type ClientHttp2Stream, connect as connectHttp2, constants } from "node:http2";
-import type { RequestOptions } from "node:https";
+import type { Agent, RequestOptions } from "node:https";
 import { isIP } from "node:net";
 import { PassThrough, pipeline, type Readable } from "node:stream";
-import { type ConnectionOptions, connect } from "node:tls";
+import type { TLSSocket } from "node:tls";
 import type { ApiRequest, ApiResponse } from "./request.ts";
 
 /** RFC 9113 recommends that servers allow at least this many concurrent streams. */
@@ -76,29 +76,43 @@ export class Http2Pool {
   }
 
   #connect(url: URL, options: RequestOptions): Connection {
-    const host = url.hostname.replace(/^\[|\]$/g, "");
-    const servername = options.servername ?? (isIP(host) ? undefined : host);
-    const socket = connect({
-      ...(options as ConnectionOptions),
-      host,
-      port: Number(url.port || 443),
-      servername,
-      ALPNProtocols: ["h2", "http/1.1"],
-    });
-    socket.setKeepAlive(true, KEEP_ALIVE_MS);
     const retire = () => this.#retire(connection);
-    const session = once(socket, "secureConnect", { signal: AbortSignal.timeout(CONNECT_MS) }).then(() => {
+    const session = openSocket(url, options).then((socket) => {
       this.#isSupported = socket.alpnProtocol === "h2";
-      if (!this.#isSupported) throw new Error("the server doesn't speak HTTP/2");
+      if (!this.#isSupported) {
+        socket.destroy();
+        throw new Error("the server doesn't speak HTTP/2");
+      }
       const limits = { maxSessionMemory: SESSION_MEMORY, settings: { initialWindowSize: WINDOW_BYTES } };
       const opened = connectHttp2(url.origin, { ...limits, createConnection: () => socket });
       opened.setLocalWindowSize(WINDOW_BYTES);
       return opened.on("error", retire).once("goaway", retire).once("close", retire);
     });
-    session.catch(() => socket.destroy());
     const connection: Connection = { session, streams: 0 };
     this.#connections.add(connection);
     return connection;
+  }
+}
+
+/** Opens a TLS connection that offers HTTP/2. The agent makes it, so that it goes through the user's HTTP proxy. */
+async function openSocket(url: URL, options: RequestOptions): Promise<TLSSocket> {
+  const host = url.hostname.replace(/^\[|\]$/g, "");
+  const servername = options.servername ?? (isIP(host) ? undefined : host);
+  const target = { host, port: Number(url.port || 443), servername, ALPNProtocols: ["h2", "http/1.1"] };
+  const socket = await new Promise<TLSSocket>((resolve, reject) => {
+    // An agent either returns the socket or passes it to the callback.
+    const made = (options.agent as Agent).createConnection(
+      { ...options, ...target, timeout: CONNECT_MS },
+      (error, later) => (error ? reject(error) : resolve(later as TLSSocket)),
+    );
+    if (made) resolve(made as TLSSocket);
+  });
+  try {
+    await once(socket, "secureConnect", { signal: AbortSignal.timeout(CONNECT_MS) });
+    return socket.setTimeout(0).setKeepAlive(true, KEEP_ALIVE_MS);
+  } catch (thrown) {
+    socket.destroy();
+    throw thrown;
   }
 }
 

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { basename } from "node:path";
-import test from "node:test";
+import { pipeline } from "node:stream/promises";
+import test, { type TestContext } from "node:test";
 import { errorText } from "../../../lib/core/errors.ts";
 import { NodeProxy } from "../../../lib/deployers/kubernetes/node-proxy.ts";
 import { KubeApi } from "../../../lib/host/kubernetes/api.ts";
@@ -8,6 +11,7 @@ import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
 import { latestRun, scenario, scratch } from "../../support/program.ts";
 import {
+  clusterEntry,
   givenNamespace,
   kubeconfigOf,
   NO_DOCKER,
@@ -22,6 +26,26 @@ const READS = 1_000;
 const KEY = btoa("key");
 const VALUE = btoa("v".repeat(15_000));
 
+/** Starts a SOCKS5 proxy that connects every client to the cluster's API server, and returns its URL. */
+async function socksToCluster(t: TestContext): Promise<string> {
+  const { hostname, port } = new URL((await clusterEntry())["server"] ?? "");
+  const tunnel = async (socket: Socket) => {
+    // These replies accept the greeting and the request to connect.
+    for (const reply of ["0500", "05000001000000000000"]) {
+      await once(socket, "data");
+      socket.write(reply, "hex");
+    }
+    await pipeline(socket, connect({ host: hostname, port: Number(port || 443), noDelay: true }), socket);
+  };
+  const server = createServer({ noDelay: true }, (socket) => {
+    t.after(() => socket.destroy());
+    tunnel(socket).catch(() => undefined); // The client has left.
+  });
+  t.after(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `socks5://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
 test("large responses to POST requests arrive whole through the API server", async (t) => {
   await loadImage("program=/usr/bin/etcd");
   const cwd = scratch(t);
@@ -30,7 +54,11 @@ test("large responses to POST requests arrive whole through the API server", asy
   try {
     assert.equal(up.code, 0, up.stderr);
     const name = `nomos-run-${basename(latestRun(cwd))}`;
-    const routes = { directly: {}, "behind an HTTP proxy": { "proxy-url": (await proxyToCluster(t)).url } };
+    const routes = {
+      directly: {},
+      "behind an HTTP proxy": { "proxy-url": (await proxyToCluster(t)).url },
+      "behind a SOCKS proxy, over HTTP/1.1": { "proxy-url": await socksToCluster(t) },
+    };
     for (const [route, cluster] of Object.entries(routes)) {
       const api = await KubeApi.connect({ KUBECONFIG: await kubeconfigOf(cwd, { token }, cluster) }, systemClock);
       const node = new NodeProxy(api, name).transport("validator-0", `${name}-validator-0-0`);
