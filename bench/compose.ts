@@ -4,6 +4,7 @@
  *
  * usage: node bench/compose.ts [--nodes 5] [--rounds 5]
  */
+
 import { execFile } from "node:child_process";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -20,6 +21,7 @@ import { createUndiciTransport } from "../lib/nodes/client/undici-transport.ts";
 import { referenceKind } from "../lib/nodes/reference/kind.ts";
 import { resolve } from "../lib/plan/resolve.ts";
 import { scenario } from "../lib/scenario/scenario.ts";
+import { bindAlone } from "../test/support/node-kinds.ts";
 
 const { values } = parseArgs({
   options: { nodes: { type: "string", default: "5" }, rounds: { type: "string", default: "5" } },
@@ -101,11 +103,12 @@ async function ours(round: number): Promise<Timed & { readonly template: Templat
     logFile: join(folder, "guardian.log"),
     cwd: folder,
   });
+  const genesis = referenceKind.chain.genesis(plan);
   const deployment = deployer.open({
     runId,
     plan,
     nodeKind: referenceKind,
-    genesis: referenceKind.genesis(plan),
+    genesis,
     folder,
     clock: systemClock,
     spawner: guardian,
@@ -116,8 +119,9 @@ async function ours(round: number): Promise<Timed & { readonly template: Templat
   const { signal } = new AbortController();
   let binding: Binding | undefined;
   const bootMs = await timed(async () => {
-    binding = await deployment.reserve(signal);
-    await deployment.deploy(binding, signal);
+    const prepared = await referenceKind.program.prepare({ plan, runId });
+    binding = await deployment.reserve(prepared, signal);
+    await deployment.deploy(await bindAlone(prepared, binding, genesis), signal);
     await allReady(binding);
   });
   if (!binding) throw new Error("the run has not reserved any addresses");

@@ -7,6 +7,7 @@ import { chartFiles, manifestFiles } from "../deployers/kubernetes/export.ts";
 import { writeNodeFiles } from "../deployers/managed/node-files.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
+import { genesisOf } from "../model/node-kind.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import { kubernetesSettings } from "../plan/kubernetes.ts";
@@ -46,14 +47,21 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
-  if (deployer === "k8s" && nodeKind.programOf) {
+  if (deployer === "k8s" && nodeKind.program.genesisHasAddresses) {
     throw optionError(
       `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
       "Use nomos-run up with --deployer k8s.",
     );
   }
-  await nodeKind.prepare?.(plan, `export-${process.pid}`);
-  const contents = await files({ plan, nodeKind, genesis: nodeKind.genesis(plan), clock: systemClock, env });
+  const prepared = await nodeKind.program.prepare({ plan, runId: `export-${process.pid}` });
+  const contents = await files({
+    plan,
+    nodeKind,
+    prepared,
+    genesis: genesisOf(nodeKind, plan),
+    clock: systemClock,
+    env,
+  });
   // Containers run as another user, who must be able to read the files.
   await writeNodeFiles(folder, contents, 0o644);
   const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;

@@ -4,7 +4,7 @@ import { bytesToHex } from "../core/bytes.ts";
 import { CodedError, errorText, must } from "../core/errors.ts";
 import type { EventData } from "../model/events.ts";
 import type { BlockFeed, SeenBlock } from "../model/feed.ts";
-import type { BlobCode } from "../model/node-kind.ts";
+import type { BlobCode } from "../model/node-chain.ts";
 import type { RunContext } from "../model/run-context.ts";
 
 type Holder = EventData<"blob.read">["holders"][number];

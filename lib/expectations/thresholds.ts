@@ -92,7 +92,7 @@ export function createThresholds(
       }
       return limits.flatMap((limit, i) => {
         const why =
-          whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.metrics) ??
+          whyUnknown(readSubject(limit.subject), plan, factories, nodeKind?.program.metrics) ??
           whyNotOnNode(limit.subject, plan);
         if (!why) return [];
         const message = `${limitText(limit)} ${why.message}`;

@@ -38,7 +38,7 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   check(options, plan, nodeKind) {
     const found = checkChaos(options, plan.topology.nodes);
-    const leaders = nodeKind.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
+    const leaders = nodeKind.chain?.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
     if (found.length + leaders.length > 0) return [...found, ...leaders];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
     return figures.length > 0 ? figures : checkFirstRestart(options, plan);
@@ -76,7 +76,7 @@ function leaderTargets({ faults }: ChaosOptions): readonly string[] {
   );
 }
 
-function checkLeaders(options: ChaosOptions, { name }: Pick<NodeKind, "name">): readonly Objection[] {
+function checkLeaders(options: ChaosOptions, { name }: NodeKind): readonly Objection[] {
   const message = `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`;
   const hint = "Use one(), or name the nodes.";
   return leaderTargets(options).map((path) => ({ code: "NR-PLAN-NODE-KIND", path, message, hint }));

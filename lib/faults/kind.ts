@@ -94,7 +94,7 @@ export interface FaultKind<Options = unknown> {
   /** Finds problems that depend on the resolved plan. */
   check?(options: Options, plan: Plan): readonly Objection[];
   /** Returns warnings about settings that are valid but may give misleading results. */
-  warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy">): readonly Objection[];
+  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
   /** Describes the fault's magnitude for `nomos-run plan`, such as `300ms` or `20 %`. */
   size?(options: Options): string;
   /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */

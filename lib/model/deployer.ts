@@ -7,7 +7,8 @@ import type { Cluster } from "./cluster.ts";
 import type { EventSink } from "./events.ts";
 import type { SeenBlock } from "./feed.ts";
 import type { Inventory } from "./inventory.ts";
-import type { BindContext, NodeKind } from "./node-kind.ts";
+import type { NodeKind } from "./node-kind.ts";
+import type { BindContext, BoundNodes, PreparedNodes } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Wallet } from "./sign-ahead.ts";
 import type { Spawner } from "./spawner.ts";
@@ -46,14 +47,16 @@ export interface FoundChain {
 
 /** A run's resources on a backend. */
 export interface Deployment {
+  /** Prepares the nodes in the backend's own way. Absent if they are prepared on this machine, before the reservation. */
+  prepare?(signal: AbortSignal): Promise<PreparedNodes>;
   /** Reserves addresses and everything else that must be known before files are rendered. */
-  reserve(signal: AbortSignal): Promise<Binding>;
+  reserve(nodes: PreparedNodes, signal: AbortSignal): Promise<Binding>;
   /** Returns the address at which nodes reach their host. Valid after `reserve`; absent if it is loopback. */
   gateway?(): string;
   /** Overrides the services that the runner provides, for nodes that can't reach the runner's machine. */
   readonly services?: Pick<BindContext, "timeServer" | "receiveMetrics">;
   /** Writes all nodes' files and starts the nodes concurrently. Doesn't wait for them to respond. */
-  deploy(binding: Binding, signal: AbortSignal): Promise<Cluster>;
+  deploy(nodes: BoundNodes, signal: AbortSignal): Promise<Cluster>;
   /** Resolves if something external removes the nodes, such as a Docker shutdown. Such a run can't be judged. */
   readonly lost?: Promise<CodedError>;
   /** Describes the existing chain, once addresses are reserved. Only for networks that existed before the run. */
@@ -90,7 +93,7 @@ export interface Deployer {
   readonly mostNodes?: number;
   /** Set when it enforces the plan's limits on memory and processor time. */
   readonly holdsLimits?: true;
-  /** Set if nodes run in pods. Plans then have Kubernetes settings, and the backend calls `NodeKind.prepare` itself. */
+  /** Set if nodes run in pods. Plans then have Kubernetes settings, and the deployment prepares the nodes itself. */
   readonly hasPods?: true;
   /** Set when nodes exist before the run and stay after it. Such a run starts nothing, so it needs no guardian. */
   readonly attaches?: true;

@@ -72,13 +72,13 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
    * Finds problems with its options in this plan.
    * @param nodeKind the metrics that the plan's nodes are known to have
    */
-  object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: Pick<NodeKind, "metrics">): readonly Objection[];
+  object?(options: Options, plan: Plan, forecast: Forecast, nodeKind?: NodeKind): readonly Objection[];
   /** Warns about valid settings that may give misleading results. Paths are relative to the plan's root. */
   warn?(
     options: Options,
     plan: Plan,
     forecast: Forecast,
-    nodeKind: Pick<NodeKind, "occupancy">,
+    nodeKind: NodeKind,
     asWritten: AsWritten,
   ): readonly Objection[];
   /** Returns why it can't judge an attached network, or null if it can. The text follows the expectation's name. */

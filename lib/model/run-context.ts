@@ -4,16 +4,27 @@ import type { Cluster } from "./cluster.ts";
 import type { EventSink } from "./events.ts";
 import type { BlockFeed } from "./feed.ts";
 import type { Health } from "./health.ts";
+import type { BlobCode, NodeChain } from "./node-chain.ts";
 import type { NodeKind } from "./node-kind.ts";
+import type { NodeAccess, NodeProgram } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Prometheus } from "./prometheus.ts";
 import type { Shell } from "./shell.ts";
 import type { SignAhead, SigningRow, Wallet } from "./sign-ahead.ts";
 
+/** The kind of a run's nodes. Custom code may read the members of its program and its chain directly from it. */
+export type RunningKind = NodeKind &
+  NodeChain &
+  Omit<NodeProgram, "prepare" | "attach"> &
+  Pick<NodeAccess, "connect"> & {
+    /** Returns the erasure code for blobs. Absent if the nodes store none. */
+    blobCode?(): BlobCode;
+  };
+
 /** The interface through which workloads and expectations access the run. */
 export interface RunContext {
   readonly plan: Plan;
-  readonly nodeKind: NodeKind;
+  readonly nodeKind: RunningKind;
   /** The run's clock: 0 at the start of the run. */
   readonly clock: Clock;
   /** The time at which slot 0 starts, on the run's clock. */

@@ -97,16 +97,11 @@ export interface WorkloadKind<Options = unknown> {
   /** Finds all problems in a plan whose network and wallets are valid. */
   check(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
   /** Returns warnings about settings that are valid but may give misleading results. */
-  warn?(options: Options, plan: Plan, nodeKind: Pick<NodeKind, "occupancy" | "unheardMs">): readonly Objection[];
+  warn?(options: Options, plan: Plan, nodeKind: NodeKind): readonly Objection[];
   /** Finds reasons why the workload can't run on an attached network. Absent if it never writes to the chain. */
   attach?(options: Options, plan: Plan, means: AttachMeans): readonly Objection[];
   /** Returns lines for `nomos-run plan`. */
-  describe(
-    options: Options,
-    plan: Plan,
-    forecast: Forecast,
-    nodeKind: Pick<NodeKind, "predictableMessageIds" | "keptWallets">,
-  ): readonly string[];
+  describe(options: Options, plan: Plan, forecast: Forecast, nodeKind: Pick<NodeKind, "chain">): readonly string[];
   /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];
   /** Returns the expectations that a plan gets with this workload, unless it switches them off by name. */

@@ -1,5 +1,6 @@
 import { must } from "../core/errors.ts";
-import type { Consensus, NodeKind } from "../model/node-kind.ts";
+import type { Consensus } from "../model/node-chain.ts";
+import type { NodeKind } from "../model/node-kind.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend, Registry } from "../model/registry.ts";
 import type { Objection } from "../model/workload.ts";
@@ -126,8 +127,8 @@ function kindOfProgram({ settings, environment: { from }, registry, sources }: I
 /** The real node's parameters, except for the tie-break: only "smaller-id" guarantees that healthy nodes agree. */
 const DEFAULT_CONSENSUS: Consensus = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" };
 
-export function defaultConsensus({ consensus }: Pick<NodeKind, "consensus">): Consensus {
-  return consensus ?? DEFAULT_CONSENSUS;
+export function defaultConsensus({ chain }: NodeKind): Consensus {
+  return chain?.consensus ?? DEFAULT_CONSENSUS;
 }
 
 /** The profile `fast` raises k as well: with such short slots and k 10, one machine stall could outlast finality. */

@@ -1,9 +1,9 @@
-import { NO_GENESIS } from "../chain/genesis.ts";
 import { CodedError, errorText } from "../core/errors.ts";
 import { type Binding, type BoundNode, boundNode } from "../model/binding.ts";
 import type { Node } from "../model/cluster.ts";
 import type { CallOptions, NodeClient, Transport } from "../model/node-client.ts";
-import type { NodeKind, RenderedFile } from "../model/node-kind.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { NodeAccess, RenderedFile, RenderedNode } from "../model/node-program.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Customs } from "./written.ts";
@@ -115,33 +115,39 @@ export function withCustomNodeKind(registry: Registry, { nodeKind: custom }: Pic
 
 /** Adapts a custom kind to the interface of built-in ones: a service without a chain. */
 function asNodeKind(custom: CustomNodeKind): NodeKind {
+  const access: NodeAccess = { connect: (node, transport) => clientOf(custom, node, transport) };
   return {
     name: custom.name,
-    capabilities: custom.capabilities,
-    predictableMessageIds: false,
-    slotStepMs: 1,
-    occupancy: () => 0,
-    da: () => null,
-    genesis: () => NO_GENESIS,
-    render({ plan, binding, node }) {
-      const bound = boundNode(binding, node.name);
-      const { program: path, image, ...rendered } = custom.render({ plan, binding, node, bound });
-      return { ...rendered, program: { path, ...(image !== undefined && { image }) }, state: [] };
-    },
-    connect: (node, transport) => clientOf(custom, node, transport),
-    async prepare() {
-      try {
-        await custom.check?.();
-      } catch (cause) {
-        const message = `${custom.name} nodes can't run here: ${errorText(cause)}`;
-        throw new CodedError("NR-NODE-MISSING", message, { hint: "Install what is missing, then try again.", cause });
-      }
+    program: {
+      capabilities: custom.capabilities,
+      attach: () => access,
+      async prepare({ plan }) {
+        await checkMachine(custom);
+        const render = (node: PlannedNode, binding: Binding): RenderedNode => {
+          const bound = boundNode(binding, node.name);
+          const { program: path, image, ...rendered } = custom.render({ plan, binding, node, bound });
+          return { ...rendered, program: { path, ...(image !== undefined && { image }) }, state: [] };
+        };
+        return {
+          executableOf: (node, draft) => render(node, draft).program,
+          bind: async (binding) => ({ ...access, binding, render: (node) => render(node, binding) }),
+        };
+      },
     },
     service: {
       lacks: ({ client, planned }, signal) =>
         custom.lacks(client.own?.client, planned, { timeoutMs: HEALTH_TIMEOUT_MS, signal }),
     },
   };
+}
+
+async function checkMachine(custom: CustomNodeKind): Promise<void> {
+  try {
+    await custom.check?.();
+  } catch (cause) {
+    const message = `${custom.name} nodes can't run here: ${errorText(cause)}`;
+    throw new CodedError("NR-NODE-MISSING", message, { hint: "Install what is missing, then try again.", cause });
+  }
 }
 
 function clientOf(custom: CustomNodeKind, node: BoundNode, transport: Transport): NodeClient {

@@ -1,6 +1,6 @@
 import { LIVENESS_PROMISE, livenessLimits, shortestWindow } from "../evidence/judgement/liveness-limits.ts";
 import { type HealthyNetwork, naturalConflict } from "../evidence/judgement/natural-conflict.ts";
-import type { NodeKind } from "../model/node-kind.ts";
+import { lotteryOf, type NodeKind } from "../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast } from "../model/workload.ts";
@@ -14,16 +14,10 @@ const SETTLE_DEVIATIONS = 3;
 /** The judged window opens in the middle of a slot, so that partial slot doesn't count. */
 const SPLIT_SLOTS = 1;
 
-/** The part of a node kind that determines how often blocks are made. */
-export type Occupancy = Pick<NodeKind, "occupancy">;
 type Expectations = Pick<Registry, "expectations">;
 
 /** Predicts how a run behaves with all nodes up. The liveness limits use the plan's error probabilities. */
-export function forecast(
-  plan: Plan,
-  nodeKind: Pick<NodeKind, "occupancy" | "service">,
-  registry: Expectations,
-): Forecast {
+export function forecast(plan: Plan, nodeKind: NodeKind, registry: Expectations): Forecast {
   const { slotMs, k } = plan.consensus;
   const driveSlots = Math.floor(plan.durationMs / slotMs);
   if (nodeKind.service) return withoutChain(driveSlots);
@@ -93,18 +87,18 @@ export function runMs(slots: number, plan: Plan, { driveSlots, windowSlots }: Fo
 }
 
 /** Returns the mean time between blocks with all nodes up, in ms. */
-export function blockIntervalMs(plan: Plan, nodeKind: Occupancy): number {
+export function blockIntervalMs(plan: Plan, nodeKind: NodeKind): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
 /** Returns the network parameters that determine how often a healthy chain forks. */
-export function healthyNetwork(plan: Plan, nodeKind: Occupancy): Omit<HealthyNetwork, "slots"> {
+export function healthyNetwork(plan: Plan, nodeKind: NodeKind): Omit<HealthyNetwork, "slots"> {
   const { nodes } = plan.topology;
   return { nodes: nodes.length, occupancy: occupancyOf(nodes, plan, nodeKind), tieBreak: plan.consensus.tieBreak };
 }
 
 /** Returns the probability of a new block per slot if only these nodes build on the chain. */
-export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: Occupancy): number {
+export function occupancyOf(nodes: readonly PlannedNode[], plan: Plan, nodeKind: NodeKind): number {
   const stakes = nodes.map(({ stake }) => stake);
-  return nodeKind.occupancy(plan.consensus, stakes, stakeOf(plan.topology.nodes));
+  return lotteryOf(nodeKind, plan)(stakes, stakeOf(plan.topology.nodes));
 }

@@ -139,11 +139,8 @@ function known<Kind extends { readonly options: v.GenericSchema }>(
 }
 
 /** Returns the properties of the plan's node kind that descriptions need. Custom kinds aren't in the registry. */
-export function nodeKindOf(
-  { nodeKind }: Plan,
-  { nodeKinds }: Pick<Registry, "nodeKinds">,
-): Pick<NodeKind, "keptWallets" | "predictableMessageIds"> {
-  return nodeKinds.get(nodeKind) ?? { predictableMessageIds: false };
+export function nodeKindOf({ nodeKind }: Plan, { nodeKinds }: Pick<Registry, "nodeKinds">): Pick<NodeKind, "chain"> {
+  return nodeKinds.get(nodeKind) ?? {};
 }
 
 /**

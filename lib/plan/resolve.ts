@@ -172,7 +172,7 @@ function draftPlan(
     consensus: { ...consensus },
     topology: { layout, nodes, ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }) },
     wallets: { ...wallets },
-    da: nodeKind.da(nodes),
+    da: nodeKind.chain?.da(nodes) ?? null,
     workloads,
     expectations,
     ...(Object.keys(observability).length > 0 && { observability }),
@@ -188,5 +188,5 @@ function withDerived(plan: Plan, nodeKind: NodeKind, registry: Registry): Plan {
   const late = new Set(knownWorkloads(plan, registry).flatMap(({ kind, options }) => kind.joinsLate?.(options) ?? []));
   const marked = nodes.map((node) => (late.has(node.name) ? { ...node, joinsLate: true as const } : node));
   const placed = canBeLaidOut(layout, marked.length) ? withNeighbours(layout, marked) : marked;
-  return { ...plan, topology: { ...plan.topology, nodes: placed }, da: nodeKind.da(placed) };
+  return { ...plan, topology: { ...plan.topology, nodes: placed }, da: nodeKind.chain?.da(placed) ?? null };
 }

@@ -1,7 +1,7 @@
 import type { Capability } from "../model/capability.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
-import type { Consensus } from "../model/node-kind.ts";
+import type { Consensus } from "../model/node-chain.ts";
 import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";

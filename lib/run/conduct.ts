@@ -1,6 +1,7 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
 import type { Cluster } from "../model/cluster.ts";
+import type { PreparedNodes } from "../model/node-program.ts";
 import { hasCode } from "./coded.ts";
 import { quoteLog } from "./log-quote.ts";
 import { endGuardian } from "./part-from-guardian.ts";
@@ -13,9 +14,8 @@ import { openWindow } from "./window.ts";
 
 /** Boots a network, and waits until all nodes share a first block. */
 export async function boot(run: Run): Promise<Network> {
-  await preflight(run);
-  await tasks(run);
-  const network = await deploy(run, await reserve(run));
+  const prepared = (await preflight(run)) ?? (await tasks(run));
+  const network = await deploy(run, await reserve(run, prepared));
   await ready(run, network);
   await baseline(run, network);
   return network;
@@ -54,32 +54,38 @@ async function heal({ stages }: Run, { cluster, dead, health }: Network): Promis
  * Starts the guardian if the run has processes. Also checks that the nodes can run here, unless a setup task may still
  * install what they need.
  */
-async function preflight(run: Run): Promise<void> {
-  const { broken, deployer, nodeKind, plan, runId, setup, stages, teardown } = run;
-  run.guardian = await stages.run("preflight", async () => {
-    if (deployer.attaches) return null;
-    if (!setup && !deployer.hasPods) await nodeKind.prepare?.(plan, runId);
-    if (deployer.simulate) return null;
+async function preflight(run: Run): Promise<PreparedNodes | null> {
+  const { broken, deployer, setup, stages, teardown } = run;
+  return await stages.run("preflight", async () => {
+    const prepared = setup ? null : await prepareHere(run);
+    if (deployer.attaches || deployer.simulate) return prepared;
     const starting = run.startGuardian();
     // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed
     // start.
     teardown.push("the guardian", () => starting.then(endGuardian, () => undefined));
     const guardian = await starting;
     void guardian.died.then((error) => broken.abort(error));
-    return guardian;
+    run.guardian = guardian;
+    return prepared;
   });
 }
 
 /** Runs the plan's tasks before the network is created, then checks that the nodes can run here. */
-async function tasks({ deployer, nodeKind, plan, recorder, runId, setup, stages, teardown }: Run): Promise<void> {
-  if (!setup) return;
-  await stages.run("tasks", async (signal) => {
+async function tasks(run: Run): Promise<PreparedNodes | null> {
+  const { recorder, setup, stages, teardown } = run;
+  if (!setup) return null;
+  return await stages.run("tasks", async (signal) => {
     const work = setup(recorder, signal);
     // Nothing waits for an interrupted stage, but its commands must end before the guardian does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
-    if (!deployer.attaches && !deployer.hasPods) await nodeKind.prepare?.(plan, runId);
+    return await prepareHere(run);
   });
+}
+
+/** Finds the nodes' program on this machine. Returns null if the deployment prepares the nodes itself. */
+async function prepareHere({ deployer, nodeKind, plan, runId }: Run): Promise<PreparedNodes | null> {
+  return deployer.attaches || deployer.hasPods ? null : await nodeKind.program.prepare({ plan, runId });
 }
 
 /**

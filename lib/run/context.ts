@@ -9,6 +9,7 @@ import { nearestOrAll } from "../plan/nearest.ts";
 import { isPlainObject } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import type { Network, Run } from "./run.ts";
+import { runningKind } from "./running-kind.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
 
 /** Creates the context of one workload or expectation, with its own random streams and metrics. */
@@ -30,7 +31,7 @@ export function contextFor(
     // Custom code gets a copy, so that it can't change the plan that expectations are judged against.
     plan: custom ? copyOf(plan) : plan,
     events: custom ? customEvents(piece, recorder) : recorder,
-    nodeKind,
+    nodeKind: runningKind(nodeKind, network.access),
     chainStart,
     driveEnds,
     cluster,

@@ -1,6 +1,7 @@
 import { CodedError, must } from "../core/errors.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { lotteryOf } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { worstVerdict } from "../model/verdict.ts";
@@ -54,5 +55,5 @@ export function evidenceOf(plan: Plan, events: readonly RunEvent[], registry: Re
       hint: "Use the version that recorded it.",
     });
   }
-  return { plan, events, occupancy: (alive, total) => nodeKind.occupancy(plan.consensus, alive, total) };
+  return { plan, events, occupancy: lotteryOf(nodeKind, plan) };
 }

@@ -10,6 +10,7 @@ import type { EventSink, RunEvent } from "../model/events.ts";
 import type { BlockFeed } from "../model/feed.ts";
 import type { Health } from "../model/health.ts";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { NodeAccess } from "../model/node-program.ts";
 import type { Registry } from "../model/registry.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
@@ -126,6 +127,7 @@ export function beginRun(options: RunOptions): Run {
 
 /** A deployed network, with what a run needs to follow it. */
 export interface Network {
+  readonly access: NodeAccess;
   readonly cluster: Cluster;
   /** Nodes that exited unexpectedly. */
   readonly dead: ReadonlySet<string>;

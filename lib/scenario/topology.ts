@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
-import type { Consensus } from "../model/node-kind.ts";
+import type { Consensus } from "../model/node-chain.ts";
 import { fraction, type Json, TIE_BREAKS } from "../model/plan.ts";
 import { MAX_NODES } from "../plan/bounds.ts";
 import { callSite } from "../plan/call-site.ts";

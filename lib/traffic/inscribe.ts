@@ -13,7 +13,7 @@ export async function inscribe(
   { nodeKind, plan }: RunContext,
   signal: AbortSignal,
 ): Promise<Made> {
-  const kept = nodeKind.keptWallets?.(plan);
+  const kept = nodeKind.chain?.keptWallets?.(plan);
   if (kept) {
     const wallet = must(client.wallet, `the wallet of ${planned.name}`);
     return await wallet.inscribe({ ...message, from: kept.payerOf(planned.name) }, { signal });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { getOrMake } from "../../lib/core/get-or-make.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
+import { lotteryOf } from "../../lib/model/node-kind.ts";
 import type { Judgement, Outcome } from "../../lib/model/verdict.ts";
 import { withOtherLimits } from "../../lib/plan/later-options.ts";
 import { makeExpectations } from "../../lib/run/pieces.ts";
@@ -230,7 +231,7 @@ async function judgement(kind: string, { run, options }: Shown): Promise<{ recor
   const plan = { ...recorded.plan, expectations: [...others, piece] };
   const expectations = makeExpectations(plan, registry, { workloads: new Map(), expectations: new Map() });
   const nodeKind = registry.nodeKinds.get(plan.nodeKind)!;
-  const occupancy = (alive: readonly number[], total: number) => nodeKind.occupancy(plan.consensus, alive, total);
+  const occupancy = lotteryOf(nodeKind, plan);
   const all = judgeAll(expectations, { plan, events: recorded.events, occupancy }, { emit: () => undefined });
   return { recorded, judged: all.find((one) => one.kind === kind)! };
 }

@@ -1,9 +1,11 @@
 /** Starts guardians and nodes from the executable, which takes a third of the time that the sources need. */
+
 import { join } from "node:path";
 import { type Guardian, startGuardian } from "../../lib/host/guardian/client.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import type { NodeKind } from "../../lib/model/node-kind.ts";
 import { referenceKind } from "../../lib/nodes/reference/kind.ts";
+import { withRendered } from "./node-kinds.ts";
 import { EXECUTABLE } from "./program.ts";
 
 export function startBuiltGuardian(runId: string, folder: string): Promise<Guardian> {
@@ -17,7 +19,4 @@ export function startBuiltGuardian(runId: string, folder: string): Promise<Guard
 }
 
 /** The embedded node, for the local backend. */
-export const builtKind: NodeKind = {
-  ...referenceKind,
-  render: (input) => ({ ...referenceKind.render(input), program: { path: EXECUTABLE } }),
-};
+export const builtKind: NodeKind = withRendered(referenceKind, { program: { path: EXECUTABLE } });

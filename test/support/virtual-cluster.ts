@@ -33,16 +33,17 @@ export function virtualDeployer(clock: Clock, memo = createSharedMemo(), tamperi
   return {
     ...deployer,
     open(context) {
-      const { nodeKind, plan } = context;
-      return deployer.open({
-        ...context,
-        plan: { ...plan, consensus: tampering.consensus?.(plan.consensus) ?? plan.consensus },
-        nodeKind: {
-          ...nodeKind,
-          connect: (bound, transport) =>
-            tamperedClient(nodeKind.connect(bound, transport), bound.name, clock, tampering),
+      const { plan } = context;
+      const consensus = tampering.consensus?.(plan.consensus) ?? plan.consensus;
+      const deployment = deployer.open({ ...context, plan: { ...plan, consensus } });
+      return {
+        ...deployment,
+        deploy(nodes, signal) {
+          const connect: typeof nodes.connect = (bound, transport) =>
+            tamperedClient(nodes.connect(bound, transport), bound.name, clock, tampering);
+          return deployment.deploy({ ...nodes, connect }, signal);
         },
-      });
+      };
     },
   };
 }

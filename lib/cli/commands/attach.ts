@@ -3,6 +3,7 @@ import { must } from "../../core/errors.ts";
 import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attached.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
+import { genesisOf } from "../../model/node-kind.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachObjections } from "../../plan/checks/expectations.ts";
 import type { Settings } from "../../plan/choose.ts";
@@ -80,14 +81,14 @@ export const attachCommand: CommandDetail = {
     checkTargets(targets.nodes, plan);
     if (up) checkSameNetwork(plan, up);
     const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
-    const kept = nodeKind.keptWallets?.(plan);
+    const kept = nodeKind.chain?.keptWallets?.(plan);
     if (kept && keysFile !== undefined) {
       throw optionError(
         `${plan.nodeKind} nodes can't use the wallets of --keys`,
         "They pay from their built-in wallets. Leave out --keys.",
       );
     }
-    const wallets = up && !kept ? walletsOf(plan, nodeKind.genesis(plan)) : keys;
+    const wallets = up && !kept ? walletsOf(plan, genesisOf(nodeKind, plan)) : keys;
     const { withoutTesting } = targets;
     const usable = kept?.keys.length ?? wallets.length;
     const means = { allowWrites, wallets: usable, isOwnRun: up !== null, hasProcesses, withoutTesting };

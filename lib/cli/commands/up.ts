@@ -79,7 +79,7 @@ export const upCommand: CommandDetail = {
         seed: plan.seed,
         folder: run.folder,
         slotMs: plan.consensus.slotMs,
-        nodes: nodes.map((node) => addresses(node, parts.registry.nodeKinds.get(plan.nodeKind)?.hasTestingApi)),
+        nodes: nodes.map((node) => addresses(node, parts.registry.nodeKinds.get(plan.nodeKind)?.program.hasTestingApi)),
         down: `nomos-run down ${run.runId}`,
       };
       world.output.write(args.has("json") ? `${JSON.stringify(document, null, 2)}\n` : text(document, world.folder));

@@ -41,13 +41,14 @@ export function createAttachedDeployer(options: AttachOptions): Deployer {
 
 function open(context: DeployContext, options: AttachOptions): Deployment {
   const { runId, plan, nodeKind, genesis, clock } = context;
+  const access = nodeKind.program.attach(options.own === null);
   const nodes = plan.topology.nodes.map((planned) => {
     const bound = must(
       options.nodes.find(({ name }) => name === planned.name),
       `the address of ${planned.name}`,
     );
     const transport = options.openTransport(bound);
-    const client = nodeKind.connect(bound, transport, options.own === null);
+    const client = access.connect(bound, transport);
     return { planned, bound, transport, client: attachedClient(client, planned.name, options.allowWrites) };
   });
   const found: FoundNode[] = nodes.map(({ planned, client }) => ({ name: planned.name, client }));
@@ -56,14 +57,19 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
   let watching: Promise<void> | undefined;
 
   return {
-    async reserve(signal) {
+    prepare: async () => ({
+      executableOf: neverStarted,
+      bind: async (binding) => ({ ...access, binding, render: neverStarted }),
+    }),
+
+    async reserve(_nodes, signal) {
       await checkNodes(nodes, nodeKind.name, signal);
       const root = await findRoot(found, signal);
       const first = must(found[0], "a node");
       const chainStartMs =
         options.own?.chainStartMs ?? (await findChainStart(first, plan.consensus.slotMs, clock, wallNow, signal));
       const wallets =
-        options.own && options.allowWrites && !nodeKind.keptWallets
+        options.own && options.allowWrites && !nodeKind.chain?.keptWallets
           ? await unspentOf(options.wallets, genesis, first.client, signal)
           : options.wallets;
       chain = { root, wallets };
@@ -85,6 +91,10 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
       return [];
     },
   };
+}
+
+function neverStarted(): never {
+  throw new CodedError("NR-CORE-INTERNAL", "an attached run tried to start a node");
 }
 
 type ConnectedNode = AttachedNode & { readonly transport: Transport };

@@ -9,7 +9,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { Inventory } from "../../model/inventory.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
 import { observationOf } from "../cluster.ts";
 import { firstTaken } from "../local/listeners.ts";
 import { describeTaken } from "../local/reserve.ts";

@@ -1,7 +1,7 @@
 import type { ContainerSpec } from "../../host/docker/containers/container.ts";
-import type { Binding } from "../../model/binding.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
+import type { BoundNodes } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type DeliveredNode, deliverFiles } from "../managed/deliver.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
@@ -18,12 +18,12 @@ const READABLE = 0o644;
  */
 export async function deliver(
   context: DeployContext,
-  place: { readonly imageOf: ImageOf; readonly binding: Binding; readonly networks: ContainerSpec["networks"] },
+  place: { readonly imageOf: ImageOf; readonly nodes: BoundNodes; readonly networks: ContainerSpec["networks"] },
   signal: AbortSignal,
 ): Promise<(DeliveredNode & { readonly spec: ContainerSpec })[]> {
   const { runId, plan, folder, events } = context;
-  const { imageOf, binding, networks } = place;
-  const delivered = await deliverFiles(context, binding, signal, READABLE);
+  const { imageOf, nodes, networks } = place;
+  const delivered = await deliverFiles(context, nodes, signal, READABLE);
   return await Promise.all(
     delivered.map(async (node) => {
       const { bound, rendered } = node;

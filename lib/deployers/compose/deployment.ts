@@ -11,6 +11,7 @@ import { selfCommand } from "../../host/runtime/self.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { Capability } from "../../model/capability.ts";
 import type { DeployContext, Deployment, Leftover } from "../../model/deployer.ts";
+import type { PreparedNodes } from "../../model/node-program.ts";
 import type { NodeLimits } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
@@ -53,7 +54,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   /** Teardown waits for this, because an interrupted reservation may still have requests in flight. */
   let reserving: Promise<unknown> = Promise.resolve();
 
-  const reserve = async (signal: AbortSignal): Promise<Binding> => {
+  const reserve = async (prepared: PreparedNodes, signal: AbortSignal): Promise<Binding> => {
     engine = await connectEngine(engineAddress(env), clock);
     signal.throwIfAborted();
     // Registered before the run creates anything, so that the guardian can clean up even if this process dies.
@@ -67,7 +68,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     const [networks, images] = await Promise.allSettled([
       reserveNetworks(engine, run, signal),
       // Building an image takes time, so it must finish before the time of slot 0 is chosen.
-      buildImages(context, imageOf, signal),
+      buildImages(context, prepared, imageOf, signal),
     ]);
     if (networks.status === "rejected") throw networks.reason;
     if (images.status === "rejected") throw images.reason;
@@ -80,17 +81,18 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   return {
     lost: lost.promise,
 
-    reserve(signal) {
-      const binding = reserve(signal);
+    reserve(prepared, signal) {
+      const binding = reserve(prepared, signal);
       reserving = binding;
       return binding;
     },
 
     gateway: () => gatewayOf(must(reserved, "the reserved networks").subnets.peers),
 
-    async deploy(binding, signal) {
+    async deploy(access, signal) {
+      const { binding } = access;
       const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
-      const delivered = await deliver(context, { imageOf, binding, networks }, signal);
+      const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
       const content = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
       await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });
@@ -111,7 +113,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
           lost.resolve(new CodedError("NR-DOCKER-REMOVED", message, { hint }));
         },
       });
-      cluster = new ManagedCluster(context, { nodes, openTransport, ownLinks: (all) => links.ownLinks(all) });
+      cluster = new ManagedCluster(context, { nodes, access, openTransport, ownLinks: (all) => links.ownLinks(all) });
       await cluster.startAll(signal);
       return cluster;
     },

@@ -1,7 +1,7 @@
 import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { boundNode } from "../../model/binding.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
 import type { Exported } from "../kubernetes/export.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { draftAddresses, gatewayOf } from "./addresses.ts";
@@ -11,12 +11,13 @@ import { nodeImages } from "./node-images.ts";
 
 /** Returns a compose file and the nodes' files, which boot a network without a runner. Builds the images in the engine. */
 export async function composeFiles(network: Exported): Promise<readonly RenderedFile[]> {
-  const { plan, nodeKind, genesis, clock, env } = network;
+  const { plan, nodeKind, prepared, genesis, clock, env } = network;
   const runId = `export-${plan.name}`;
   const imageOf = nodeImages(await connectEngine(engineAddress(env), clock), clock, runId);
   const { nodes: bound, ...subnets } = draftAddresses(runId, plan);
   const binding = { runId, chainStartMs: chainStartAfter(0, nodeKind), nodes: [...bound] };
-  await nodeKind.bind?.(plan, binding, {
+  const { render } = await prepared.bind(binding, {
+    genesis,
     gateway: gatewayOf(subnets.peers),
     needs: [],
     timeServer: null,
@@ -24,7 +25,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
   });
   const nodes = await Promise.all(
     plan.topology.nodes.map(async (node) => {
-      const rendered = nodeKind.render({ plan, binding, genesis, node });
+      const rendered = render(node);
       const image = await imageOf(rendered.program);
       return { ...rendered, ...image, ...containerLimits(plan), bound: boundNode(binding, node.name) };
     }),

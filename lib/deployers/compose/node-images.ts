@@ -8,7 +8,7 @@ import { imageUser, OWN_USER } from "../../host/docker/images/image-user.ts";
 import { buildNodeImage, imageOfThisBuild, programRecipe } from "../../host/docker/images/node-image.ts";
 import { insideExecutable } from "../../host/runtime/self.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { NodeProgram, RenderedNode } from "../../model/node-kind.ts";
+import type { Executable, PreparedNodes, RenderedNode } from "../../model/node-program.ts";
 import { draftAddresses } from "./addresses.ts";
 
 type Image = Pick<ContainerSpec, "image" | "user" | "entrypoint" | "takesCarried">;
@@ -29,7 +29,7 @@ export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf
     const { name } = existing ?? (await buildNodeImage(engine, { clock }));
     return { image: name, user: OWN_USER };
   };
-  const built = async (program: NodeProgram) => {
+  const built = async (program: Executable) => {
     const { name } = await buildImage(engine, await programRecipe(program, clock));
     return { image: name, user: OWN_USER };
   };
@@ -53,11 +53,15 @@ export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf
  * addresses are being reserved.
  * @throws CodedError NR-DOCKER-*
  */
-export async function buildImages(context: DeployContext, imageOf: ImageOf, signal: AbortSignal): Promise<void> {
-  const { runId, plan, nodeKind, genesis } = context;
+export async function buildImages(
+  { runId, plan }: DeployContext,
+  nodes: PreparedNodes,
+  imageOf: ImageOf,
+  signal: AbortSignal,
+): Promise<void> {
   const binding = { runId, chainStartMs: 0, nodes: [...draftAddresses(runId, plan).nodes] };
   for (const node of plan.topology.nodes) {
     signal.throwIfAborted();
-    await imageOf(nodeKind.programOf?.(node) ?? nodeKind.render({ plan, binding, genesis, node }).program);
+    await imageOf(nodes.executableOf(node, binding));
   }
 }

@@ -1,5 +1,7 @@
 import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
-import type { RenderedNode, RenderRequest } from "../../model/node-kind.ts";
+import type { Binding } from "../../model/binding.ts";
+import type { RenderedNode } from "../../model/node-program.ts";
+import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { PodProgram } from "./node-images.ts";
 import { POD_PORTS } from "./objects.ts";
 
@@ -8,7 +10,14 @@ export function launchOf({ files, later, args, env }: RenderedNode, { path }: Po
   return { program: path, args, env, files: launchFiles([...files, ...((isLater && later?.files) || [])]) };
 }
 
-export function bootOf({ plan, binding, node }: RenderRequest, rendered: RenderedNode, program: PodProgram): Boot {
+/** A node, and the network around it. */
+interface Member {
+  readonly plan: Plan;
+  readonly binding: Binding;
+  readonly node: PlannedNode;
+}
+
+export function bootOf({ plan, binding, node }: Member, rendered: RenderedNode, program: PodProgram): Boot {
   const [first, ...others] = binding.nodes.filter((_, i) => !plan.topology.nodes[i]?.joinsLate);
   const after: Boot["after"] =
     !first || first.name === node.name

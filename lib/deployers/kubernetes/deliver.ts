@@ -1,7 +1,8 @@
 import type { KubeObject } from "../../host/kubernetes/resources.ts";
-import { type Binding, boundNode } from "../../model/binding.ts";
+import { boundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";
+import type { BoundNodes } from "../../model/node-program.ts";
 import type { DrivenNode } from "../managed/cluster.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
 import { bootOf, launchOf } from "./boot.ts";
@@ -42,7 +43,7 @@ export interface PodNode extends DrivenNode {
 
 interface Delivery {
   readonly tenancy: Tenancy;
-  readonly binding: Binding;
+  readonly nodes: BoundNodes;
   openLog(node: string): PodLog;
   cutPeers(node: string, links: readonly LinkCondition[]): readonly string[];
 }
@@ -53,22 +54,22 @@ interface Delivery {
  */
 export async function deliverPods(
   context: DeployContext,
-  { tenancy, binding, openLog, cutPeers }: Delivery,
+  { tenancy, nodes, openLog, cutPeers }: Delivery,
 ): Promise<PodNode[]> {
-  const { plan, nodeKind, genesis, folder, clock } = context;
+  const { plan, nodeKind, folder, clock } = context;
+  const { binding } = nodes;
   const { release, token } = tenancy;
   const programOf = podPrograms(release.settings, clock);
   await makeFolder(logFolder(folder));
   return await mapConcurrently(plan.topology.nodes, async (node) => {
     const { name, role, joinsLate } = node;
-    const request = { plan, binding, genesis, node };
-    const rendered = nodeKind.render(request);
+    const rendered = nodes.render(node);
     const program = await programOf(rendered.program);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
     const shape: PodShape = { name, role, image: program.image, autostart: joinsLate ? "never" : "once" };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const objects = [
-      secretOf(release, shape, { token, boot: bootOf(request, rendered, program) }),
+      secretOf(release, shape, { token, boot: bootOf({ plan, binding, node }, rendered, program) }),
       statefulSetOf(release, shape, hasPod ? 1 : 0),
     ];
     const pod = new SupervisedPod(tenancy, shape, openLog(name).write);
@@ -78,8 +79,7 @@ export async function deliverPods(
       pod,
       binding,
       state: rendered.state,
-      launch: (conditions) =>
-        launchOf(nodeKind.render({ ...request, ...(conditions && { conditions }) }), program, true),
+      launch: (conditions) => launchOf(nodes.render(node, conditions), program, true),
       cutPeers: (links) => cutPeers(name, links),
     });
     return {

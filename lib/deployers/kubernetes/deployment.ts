@@ -40,7 +40,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   const { runId, plan, clock, folder, nodeKind, events, needs } = context;
   if (plan.topology.nodes.length > MANY_NODES) keepHeapLean();
   const lost = Promise.withResolvers<CodedError>();
-  const cutsItself = nodeKind.applies?.includes("link.partition") ?? false;
+  const cutsItself = nodeKind.program.applies?.includes("link.partition") ?? false;
   const isInside = usesPodAccount(env);
   const logs: PodLog[] = [];
   let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
@@ -89,9 +89,12 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     lost: lost.promise,
     services: IN_PODS,
 
-    async reserve(signal) {
+    prepare(signal) {
       const prepared = prepareNodes(context, () => claim(signal));
-      await withProgress(() => "checking the nodes' program", prepared);
+      return withProgress(() => "checking the nodes' program", prepared);
+    },
+
+    async reserve(_nodes, signal) {
       await claim(signal);
       const { tenancy, forwards } = must(reserved, "the run's namespace");
       if (needs.includes("link.partition")) {
@@ -108,7 +111,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind), nodes: bound };
     },
 
-    async deploy(binding, signal) {
+    async deploy(access, signal) {
       const { tenancy, forwards } = must(reserved, "the run's namespace");
       const { release, place } = tenancy;
       const openLog = (node: string) => {
@@ -122,12 +125,13 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const all = plan.topology.nodes.length;
       nodes = await withProgress(
         () => `created ${logs.length} of ${all} StatefulSets`,
-        deliverPods(context, { tenancy, binding, openLog, cutPeers }),
+        deliverPods(context, { tenancy, nodes: access, openLog, cutPeers }),
       );
       const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
       await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
       cluster = new ManagedCluster(context, {
         nodes,
+        access,
         openTransport: transportTo,
         ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
       });

@@ -1,7 +1,7 @@
 import yaml from "yaml";
 import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { PreparedNodes, RenderedFile } from "../../model/node-program.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { bootOf, IN_PODS } from "./boot.ts";
 import { chartOf } from "./helm-release.ts";
@@ -12,7 +12,10 @@ import { podSettings, releaseNames } from "./settings.ts";
 /** Placeholders that are replaced with Helm template expressions after the objects are serialised. */
 const MARKS = { release: "chart-release-name", image: "chart-image", pullPolicy: "chart-pull-policy" } as const;
 
-export type Exported = Pick<DeployContext, "plan" | "nodeKind" | "genesis" | "clock"> & { readonly env: Variables };
+export type Exported = Pick<DeployContext, "plan" | "nodeKind" | "genesis" | "clock"> & {
+  readonly prepared: PreparedNodes;
+  readonly env: Variables;
+};
 
 /** Returns a file for `kubectl apply` that boots a network without a runner. */
 export async function manifestFiles(network: Exported): Promise<readonly RenderedFile[]> {
@@ -46,21 +49,20 @@ export async function chartFiles(network: Exported): Promise<readonly RenderedFi
  * Services have no addresses until they are created, so the files contain placeholders from a reserved range, which the
  * supervisors replace.
  */
-async function manifestOf({ plan, nodeKind, genesis, clock }: Exported, release: Release): Promise<string> {
+async function manifestOf({ plan, nodeKind, prepared, genesis, clock }: Exported, release: Release): Promise<string> {
   const { nodes } = plan.topology;
   const bound = nodes.map(({ name, index }) => boundToService(name, `240.0.${index >> 8}.${index & 255}`));
   const binding = { runId: "export", chainStartMs: chainStartAfter(0, nodeKind), nodes: bound };
   const placeholders = Object.fromEntries(bound.map(({ host, name }) => [host, name]));
-  await nodeKind.bind?.(plan, binding, { gateway: "127.0.0.1", needs: [], ...IN_PODS });
+  const { render } = await prepared.bind(binding, { genesis, gateway: "127.0.0.1", needs: [], ...IN_PODS });
   const programOf = podPrograms(release.settings, clock);
   const objects = nodes.map((node) => serviceOf(release, node, nodeKind.name));
   for (const node of nodes) {
-    const request = { plan, binding, genesis, node };
-    const rendered = nodeKind.render(request);
+    const rendered = render(node);
     const program = await programOf(rendered.program);
     const shape: PodShape = { name: node.name, role: node.role, image: program.image, autostart: "always" };
     objects.push(
-      secretOf(release, shape, { boot: { ...bootOf(request, rendered, program), placeholders } }),
+      secretOf(release, shape, { boot: { ...bootOf({ plan, binding, node }, rendered, program), placeholders } }),
       statefulSetOf(release, shape, 1),
     );
   }

@@ -6,7 +6,7 @@ import { inputsOf, type NamedRecipe, taggedName } from "../../host/docker/images
 import { ownRecipe, programRecipe } from "../../host/docker/images/node-image.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import type { KubernetesSettings } from "../../model/kubernetes.ts";
-import type { RenderedNode } from "../../model/node-kind.ts";
+import type { RenderedNode } from "../../model/node-program.ts";
 import type { PodSettings } from "./settings.ts";
 
 export interface PodImage {

@@ -2,6 +2,7 @@ import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { launchFiles } from "../../host/supervisor/protocol.ts";
 import type { DeployContext } from "../../model/deployer.ts";
+import type { PreparedNodes, RunInImage } from "../../model/node-program.ts";
 import { ANSWER_MS } from "../../nodes/real/ask-program.ts";
 import { namedImage } from "./node-images.ts";
 import { policyOf } from "./objects.ts";
@@ -73,11 +74,11 @@ function isolationError({ place }: Tenancy): CodedError {
 export async function prepareNodes(
   { nodeKind, plan, runId, clock }: DeployContext,
   claimed: () => Promise<Tenancy>,
-): Promise<void> {
+): Promise<PreparedNodes> {
   let helper: Awaited<ReturnType<typeof startHelper>> | undefined;
   let output: Buffer[] = [];
   let starts = 0;
-  await nodeKind.prepare?.(plan, runId, async (image, program, args, files) => {
+  const runInImage: RunInImage = async (image, program, args, files) => {
     const tenancy = await claimed();
     const collect = async (bytes: Buffer) => void output.push(bytes);
     helper ??= await startHelper(tenancy, HELPER_PODS.check, namedImage(image, tenancy.release.settings), collect);
@@ -89,6 +90,8 @@ export async function prepareNodes(
     const limit = { clock, what, timeoutMs: ANSWER_MS, code: "NR-NODE-PROGRAM" } as const;
     const { code } = await withDeadline(limit, () => pod.exitOf(start));
     return { code, said: Buffer.concat(output).toString() };
-  });
+  };
+  const prepared = await nodeKind.program.prepare({ plan, runId, runInImage });
   await helper?.remove();
+  return prepared;
 }

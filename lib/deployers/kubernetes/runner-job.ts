@@ -10,7 +10,7 @@ import { lineSplitter } from "../../host/guardian/protocol.ts";
 import { API_BACK_MS } from "../../host/kubernetes/api.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import { launchFiles, type ProgramExit } from "../../host/supervisor/protocol.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
 import { insideFolder, makeFolder } from "../managed/node-files.ts";
 import { mapConcurrently } from "./deliver.ts";
 import { type PodShape, type Release, runnerObjects, secretOf } from "./objects.ts";

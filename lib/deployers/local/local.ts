@@ -45,7 +45,7 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
   let cluster: ManagedCluster | undefined;
 
   return {
-    async reserve(signal) {
+    async reserve(_nodes, signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
       for (const { host, port } of reservation.locks) {
         const isGone = async () => !isListening({ host, port });
@@ -55,10 +55,10 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
       return { runId, chainStartMs, nodes: [...reservation.nodes] };
     },
 
-    async deploy(binding, signal) {
-      const delivered = await deliverFiles(context, binding, signal);
+    async deploy(bound, signal) {
+      const delivered = await deliverFiles(context, bound, signal);
       const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
-      cluster = new ManagedCluster(context, { nodes, openTransport: options.openTransport });
+      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport: options.openTransport });
       await cluster.startAll(signal);
       return cluster;
     },

@@ -4,7 +4,7 @@ import type { Cluster, LinkCondition, ProcessObservation, ProcessUsage } from ".
 import { refuseNarrowLinks } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { type Transport } from "../../model/node-client.ts";
-import type { RenderedNode } from "../../model/node-kind.ts";
+import type { NodeAccess, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { NodeDriver } from "./driver.ts";
@@ -21,6 +21,7 @@ export interface DrivenNode {
 export interface ManagedClusterOptions {
   /** Nodes in the plan's order. */
   readonly nodes: readonly DrivenNode[];
+  readonly access: NodeAccess;
   openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
@@ -33,8 +34,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   #links: readonly LinkCondition[] = [];
 
   constructor(
-    { folder, events, clock, nodeKind }: DeployContext,
-    { nodes, openTransport, ownLinks }: ManagedClusterOptions,
+    { folder, events, clock }: DeployContext,
+    { nodes, access, openTransport, ownLinks }: ManagedClusterOptions,
   ) {
     super(events);
     this.#folder = folder;
@@ -48,7 +49,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         events,
         clock,
         links: () => ownLinks?.(this.#links) ?? this.#links,
-        connect: () => nodeKind.connect(bound, openTransport(bound)),
+        connect: () => access.connect(bound, openTransport(bound)),
         onEnd: (end) => this.ended(end),
       });
       this.add(planned.name, node);

@@ -1,7 +1,7 @@
-import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
+import { type BoundNode, boundNode } from "../../model/binding.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { RenderedFile, RenderedNode } from "../../model/node-kind.ts";
+import type { BoundNodes, RenderedFile, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "./node-files.ts";
 
@@ -23,8 +23,8 @@ export interface DeliveredNode {
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
  */
 export async function deliverFiles(
-  { plan, nodeKind, genesis, folder }: DeployContext,
-  binding: Binding,
+  { plan, folder }: DeployContext,
+  nodes: BoundNodes,
   signal: AbortSignal,
   mode?: number,
 ): Promise<DeliveredNode[]> {
@@ -32,16 +32,15 @@ export async function deliverFiles(
   const delivered: DeliveredNode[] = [];
   for (const node of plan.topology.nodes) {
     signal.throwIfAborted();
-    const request = { plan, binding, genesis, node };
-    const rendered = nodeKind.render(request);
+    const rendered = nodes.render(node);
     const home = nodeFolder(folder, node.name);
     await writeNodeFiles(home, rendered.files, mode);
     delivered.push({
       planned: node,
-      bound: boundNode(binding, node.name),
+      bound: boundNode(nodes.binding, node.name),
       home,
       rendered,
-      files: (conditions) => nodeKind.render({ ...request, conditions }).files,
+      files: (conditions) => nodes.render(node, conditions).files,
     });
   }
   return delivered;

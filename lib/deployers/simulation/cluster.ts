@@ -2,6 +2,7 @@ import { createSharedMemo, type SharedMemo } from "../../devnet/machine/shared-m
 import type { LinkCondition, ProcessObservation } from "../../model/cluster.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
 import type { DeployContext } from "../../model/deployer.ts";
+import type { NodeAccess } from "../../model/node-program.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { SimulatedConfig } from "./deploy.ts";
 import type { NodeLogs } from "./node-logs.ts";
@@ -19,12 +20,12 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
   readonly #logs: NodeLogs;
 
   constructor(
-    context: DeployContext & { readonly clock: VirtualClock },
+    context: DeployContext & NodeAccess & { readonly clock: VirtualClock },
     deployed: readonly SimulatedConfig[],
     logs: NodeLogs,
     memo: SharedMemo = createSharedMemo(),
   ) {
-    const { clock, events, genesis, nodeKind, plan } = context;
+    const { clock, events, genesis, plan, connect } = context;
     super(events);
     this.#logs = logs;
     const network = new VirtualNetwork({
@@ -46,7 +47,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
         network,
         clock,
         events,
-        connect: (transport) => nodeKind.connect(one.bound, transport),
+        connect: (transport) => connect(one.bound, transport),
         print: (line) => logs.append(name, line),
         onEnd: (end) => this.ended(end),
       });

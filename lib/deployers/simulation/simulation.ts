@@ -42,12 +42,12 @@ function openSimulation(context: DeployContext, { memo, begin }: SimulationOptio
   return {
     reserve: async () => bindSimulated(runId, plan, clock.now()),
 
-    async deploy(binding) {
+    async deploy({ binding, connect }) {
       const names = plan.topology.nodes.map(({ name }) => name);
       logs = new NodeLogs(folder, names, ({ message }) =>
         events.emit("warning", { text: `the nodes' logs are incomplete: ${message}` }),
       );
-      cluster = new SimulatedCluster({ ...context, clock }, configure(context, binding), logs, memo);
+      cluster = new SimulatedCluster({ ...context, clock, connect }, configure(context, binding), logs, memo);
       await cluster.startAll();
       begin?.(cluster, clock);
       return cluster;

@@ -3,7 +3,7 @@ import { longestSafePartition, partitionConflict } from "../../evidence/judgemen
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { type Occupancy, occupancyOf } from "../../plan/forecast.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
@@ -59,7 +59,7 @@ function apartBy(fault: PlannedFault, plan: Plan): Apart {
 export function checkSilence(
   [fault]: readonly PlannedFault[],
   plan: Plan,
-  { longestSilenceMs }: Pick<NodeKind, "longestSilenceMs">,
+  { program: { longestSilenceMs } }: NodeKind,
 ): Objection[] {
   if (!fault || longestSilenceMs === undefined) return [];
   const { takesDown, links } = kindOf(fault);
@@ -73,7 +73,7 @@ export function checkSilence(
 }
 
 /** Reports the first occurrence of a fault that outlasts finality or doesn't split the network at all. */
-export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, nodeKind: Occupancy): Objection[] {
+export function checkCuts(occurrences: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): Objection[] {
   const { nodes } = plan.topology;
   const seen = new Set<string>();
   for (const fault of occurrences.flatMap((one) => possibleFaults(one, nodes))) {
@@ -108,7 +108,7 @@ function possibleFaults(fault: PlannedFault, nodes: readonly PlannedNode[]): rea
 }
 
 /** Refuses a split that lasts so long that its sides may finalise different blocks. */
-function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: Occupancy): Objection[] {
+function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { slotMs, k } = plan.consensus;
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);
   const slots = Math.ceil(ms / slotMs);

@@ -37,7 +37,7 @@ const LISTED_PEERS = 5;
 export function checkFaultFigures(
   { options, schedule, joins }: PlannedChaos,
   plan: Plan,
-  nodeKind: Pick<NodeKind, "occupancy" | "longestSilenceMs">,
+  nodeKind: NodeKind,
 ): Objection[] {
   const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
   const cuts = (faults: readonly PlannedFault[]) =>

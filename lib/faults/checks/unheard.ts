@@ -12,14 +12,10 @@ import type { PlannedFault } from "../schedule.ts";
 const LEAST_CHANCE = 0.005;
 
 /** Warns if a restarted node may finalise its own fork before its blocks reach its peers again. */
-export function unheardRestarts(
-  schedule: readonly PlannedFault[],
-  plan: Plan,
-  nodeKind: Pick<NodeKind, "occupancy" | "unheardMs">,
-): Objection[] {
+export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, nodeKind: NodeKind): Objection[] {
   const { consensus } = plan;
   const { nodes } = plan.topology;
-  const { unheardMs } = nodeKind;
+  const unheardMs = nodeKind.chain?.unheardMs;
   if (unheardMs === undefined || nodes.length === 1) return [];
   const stops = schedule.filter((fault) => kindOf(fault).takesDown === "stopped" && !kindOf(fault).joins);
   const restarted = new Set(stops.flatMap(({ targets }) => targets));

@@ -1,9 +1,10 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { partitionConflict } from "../../evidence/judgement/partition.ts";
+import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, type PlannedNode } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import { type Occupancy, occupancyOf } from "../../plan/forecast.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
 import { isNot, type Read } from "../../plan/read.ts";
 import { chance, figure } from "../../plan/shown.ts";
 import { LINK_FIELDS, type LinkFault } from "../fields.ts";
@@ -50,7 +51,7 @@ const WARNED_FROM = 1e-3;
 const TO_CATCH_UP = { received: 2, sent: 1 };
 
 /** Warns if packet loss could isolate a node until both sides have made k blocks, as a long partition does. */
-function heavyLoss(fault: Options, plan: Plan, nodeKind: Occupancy): Objection[] {
+function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { slotMs, k } = plan.consensus;
   const worst = chanceApart(fault, plan, nodeKind);
   if (worst.chance <= WARNED_FROM) return [];
@@ -62,7 +63,7 @@ function heavyLoss(fault: Options, plan: Plan, nodeKind: Occupancy): Objection[]
 }
 
 /** Returns the node that is most at risk of a fatal isolation, and the total risk over all nodes. */
-function chanceApart(fault: Options, plan: Plan, nodeKind: Occupancy) {
+function chanceApart(fault: Options, plan: Plan, nodeKind: NodeKind) {
   const { nodes } = plan.topology;
   // If the seed or the run chooses the targets, check as if all nodes were targets.
   const targets = Array.isArray(fault.targets) ? fault.targets : nodes.map(({ name }) => name);
@@ -92,7 +93,7 @@ function catchesUp({ name, neighbours }: PlannedNode, losses: Pairs): number {
 }
 
 /** Estimates the probability that a node stays isolated for so many consecutive slots that both sides make k blocks. */
-function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, nodeKind: Occupancy): number {
+function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, nodeKind: NodeKind): number {
   const { consensus, topology } = plan;
   if (perSlot >= 1) return 0;
   const rest = topology.nodes.filter((other) => other !== node);
@@ -108,7 +109,7 @@ function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, no
 }
 
 /** Returns the largest loss that causes no warning, in steps of 0.01. */
-function mostLoss(fault: Options, plan: Plan, nodeKind: Occupancy): number {
+function mostLoss(fault: Options, plan: Plan, nodeKind: NodeKind): number {
   for (let percent = Math.floor(100 * fault.loss); percent > 1; percent--) {
     const loss = percent / 100;
     if (loss < fault.loss && chanceApart({ ...fault, loss }, plan, nodeKind).chance <= WARNED_FROM) return loss;

@@ -53,7 +53,7 @@ async function lookForFreshChain(
   const { identity } = await cluster.observe(target);
   if (identity === before) return { done: false, seen: `the old process is still running: ${identity}` };
   // Without chain metrics, the empty disk is the only evidence.
-  if (!nodeKind.metrics?.length && cluster.hasState)
+  if (!nodeKind.program.metrics?.length && cluster.hasState)
     return { done: true, value: `${target} started with an empty disk` };
   return orNotYet(signal, async () => {
     const metrics = await node.client.metrics({ timeoutMs: CALL_TIMEOUT_MS, signal });

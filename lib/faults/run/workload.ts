@@ -106,7 +106,7 @@ async function newestLeader({ cluster, events, feed, nodeKind, plan, signal }: R
   for (const { client } of cluster.running()) {
     try {
       const block = await client.block(id, { signal });
-      if (block) return nodeKind.leaderOf?.(plan, block) ?? null;
+      if (block) return nodeKind.chain?.leaderOf?.(plan, block) ?? null;
     } catch (thrown) {
       signal.throwIfAborted();
       events.emit("warning", { text: `can't determine the current leader: ${errorText(thrown)}` });

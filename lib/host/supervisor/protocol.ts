@@ -1,5 +1,5 @@
 import type { ProcessUsage } from "../../model/cluster.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 
 /** The port of the supervisor in every pod: HTTP over TCP, and a time server over UDP. */

@@ -1,4 +1,4 @@
-import type { Consensus } from "../../model/node-kind.ts";
+import type { Consensus } from "../../model/node-chain.ts";
 import { EPOCH_CONFIG } from "../real/network.ts";
 import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";

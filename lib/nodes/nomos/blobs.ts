@@ -4,7 +4,7 @@ import { fromLittleEndian } from "../../chain/scalars.ts";
 import type { BlobId, Share } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { BlobCode } from "../../model/node-kind.ts";
+import type { BlobCode } from "../../model/node-chain.ts";
 import { CHUNK, ELEMENT } from "./shares.ts";
 
 /*

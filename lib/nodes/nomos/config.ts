@@ -1,5 +1,5 @@
 import type { BoundNode } from "../../model/binding.ts";
-import type { Consensus } from "../../model/node-kind.ts";
+import type { Consensus } from "../../model/node-chain.ts";
 import type { Json, Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
 import { EPOCH_CONFIG, quic } from "../real/network.ts";

@@ -3,7 +3,7 @@ import { dirname, join, resolve } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { NodeProgram } from "../../model/node-kind.ts";
+import type { Executable } from "../../model/node-program.ts";
 import type { Role } from "../../model/plan.ts";
 import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
@@ -32,7 +32,7 @@ export interface NomosSettings {
 /** Absolute paths of the node programs, and of the local files needed to sign transactions and verify blobs. */
 export interface Installation {
   /** The program of each role in the plan. */
-  readonly programs: ReadonlyMap<Role, NodeProgram>;
+  readonly programs: ReadonlyMap<Role, Executable>;
   readonly circuits: string;
   readonly kzgFile: string;
 }

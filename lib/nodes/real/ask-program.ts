@@ -10,7 +10,7 @@ import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
-import type { RenderedFile, RunInImage } from "../../model/node-kind.ts";
+import type { RenderedFile, RunInImage } from "../../model/node-program.ts";
 
 /** The timeout for one call. It is long because the program loads its proving keys first. */
 export const ANSWER_MS = 20_000;

@@ -3,7 +3,7 @@ import process from "node:process";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import type { ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { linuxProgram } from "../../host/programs/elf.ts";
-import type { RenderedFile } from "../../model/node-kind.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
 import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
 
 export interface WantedProgram {

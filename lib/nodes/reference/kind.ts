@@ -8,12 +8,14 @@ import { leaderSecret } from "../../chain/wallet.ts";
 import { must } from "../../core/errors.ts";
 import { MACHINE_METRICS } from "../../devnet/machine/metrics.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
+import type { NodeChain } from "../../model/node-chain.ts";
+import type { ChainKind } from "../../model/node-kind.ts";
+import type { NodeAccess, NodeProgram, RenderedNode } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
-import { CONFIG_FILE, checkPatch, renderConfig, STATE_FOLDER } from "./render.ts";
+import { CONFIG_FILE, checkPatch, type RenderRequest, renderConfig, STATE_FOLDER } from "./render.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
@@ -36,14 +38,27 @@ const SMALL_PROCESS = {
   DENO_V8_FLAGS: SMALL_HEAP.join(","),
 };
 
-/** The embedded node: a nomos-run process that serves the real node's HTTP API. */
-export const referenceKind: NodeKind = {
-  name: "reference",
+const program: NodeProgram = {
   capabilities: CAPABILITIES,
   applies: NODE_CONDITIONS,
+  metrics: METRIC_NAMES,
+  // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
+  checkPatch: (patch) => checkPatch(patch),
+  attach: access,
+
+  prepare: async ({ plan }) => ({
+    executableOf: () => "self",
+    bind: async (binding, { genesis }) => ({
+      ...access(false),
+      binding,
+      render: (node, conditions) => renderNode({ plan, binding, genesis, node, ...(conditions && { conditions }) }),
+    }),
+  }),
+};
+
+const chain: NodeChain = {
   predictableMessageIds: true,
   slotStepMs: 1,
-  metrics: METRIC_NAMES,
 
   occupancy: ({ f }, alive, total) =>
     winProbability(f, BigInt(alive.reduce((sum, stake) => sum + stake, 0)), BigInt(total)),
@@ -52,8 +67,6 @@ export const referenceKind: NodeKind = {
     topology.nodes.find(({ name }) => leaderKey(seed, name) === header.leadership.leaderKey)?.name ?? null,
 
   da: (nodes) => daLayout(nodes.map(({ name }) => name)),
-
-  blobCode: () => ({ isSound: (share) => verifyShare(share).ok, recover: recoverBlob }),
 
   genesis(plan: Plan): Genesis {
     const nodes = plan.topology.nodes.map(({ name, stake }) => ({
@@ -65,20 +78,28 @@ export const referenceKind: NodeKind = {
   },
 
   leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
+};
 
-  // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
-  checkPatch: (patch) => checkPatch(patch),
+/** The embedded node: a nomos-run process that serves the real node's HTTP API. */
+export const referenceKind: ChainKind = { name: "reference", program, chain };
 
-  render: (request) => ({
+function access(isForeign: boolean): NodeAccess {
+  return {
+    connect: (node, transport) => createNodeClient(node.name, transport, isForeign),
+    blobCode: { isSound: (share) => verifyShare(share).ok, recover: (shares) => recoverBlob(shares) },
+  };
+}
+
+/** Renders the files and the command of one embedded node. */
+export function renderNode(request: RenderRequest): RenderedNode {
+  return {
     files: [{ path: CONFIG_FILE, content: `${JSON.stringify(renderConfig(request), null, 1)}\n` }],
     program: "self",
     args: ["node", "--config", CONFIG_FILE],
     env: SMALL_PROCESS,
     state: [STATE_FOLDER],
-  }),
-
-  connect: (node, transport, isForeign) => createNodeClient(node.name, transport, isForeign),
-};
+  };
+}
 
 function leaderKey(seed: string, node: string): string {
   return publicKeyOf(leaderSecret(seed, node));

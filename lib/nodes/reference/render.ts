@@ -1,11 +1,12 @@
 import { genesisToJson } from "../../chain/genesis-json.ts";
+import type { Genesis } from "../../chain/types.ts";
 import { leaderSecret } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { checkConfig, type NodeConfigFile, NodeConfigSchema } from "../../devnet/io/config.ts";
 import { MISBEHAVIOURS, misbehaviourDefect } from "../../devnet/misbehaviour/misbehaviour.ts";
-import { type BoundNode, boundNode } from "../../model/binding.ts";
-import type { RenderRequest } from "../../model/node-kind.ts";
-import type { Json } from "../../model/plan.ts";
+import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
+import type { NodeConditions } from "../../model/conditions.ts";
+import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
 import { daLayout } from "./da-layout.ts";
@@ -13,6 +14,16 @@ import { daLayout } from "./da-layout.ts";
 /** The configuration file and the state folder are relative to the node's folder. */
 export const CONFIG_FILE = "node.json";
 export const STATE_FOLDER = "state";
+
+/** Everything that a node's configuration is rendered from. */
+export interface RenderRequest {
+  readonly plan: Plan;
+  readonly binding: Binding;
+  readonly genesis: Genesis;
+  readonly node: PlannedNode;
+  /** Conditions of faults that apply from its start; none by default. */
+  readonly conditions?: NodeConditions;
+}
 
 /**
  * Renders one node's configuration, applies the plan's patch, and validates the result.

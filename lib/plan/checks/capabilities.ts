@@ -36,8 +36,8 @@ export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }
     capability,
     backend: able.includes(capability),
     nodeKind:
-      nodeKind.capabilities.includes(capability) &&
-      (!deployer.needsNodes.includes(capability) || (nodeKind.applies?.includes(capability) ?? false)),
+      nodeKind.program.capabilities.includes(capability) &&
+      (!deployer.needsNodes.includes(capability) || (nodeKind.program.applies?.includes(capability) ?? false)),
     neededBy: needs.filter((need) => need.capabilities.includes(capability)).map((need) => need.name),
   }));
 }
@@ -64,7 +64,7 @@ export function checkCapabilities(
 /** Explains why a capability is missing, and suggests the backends or node kinds that have it. */
 function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeKind, registry }: CheckContext) {
   const backends = [...registry.deployers.values()].filter((other) => other.capabilities().includes(capability));
-  if (has.backend && nodeKind.capabilities.includes(capability)) {
+  if (has.backend && nodeKind.program.capabilities.includes(capability)) {
     const why = `which the backend ${deployer.name} leaves to the nodes, but ${nodeKind.name} nodes can't do that`;
     const others = backends.filter((other) => !other.needsNodes.includes(capability) && !other.nodeKinds);
     return { why, hint: useInstead("backend", others, "does it for them") };
@@ -75,7 +75,7 @@ function whyUnsupported({ capability, ...has }: CapabilityRow, { deployer, nodeK
   }
   if (!has.backend)
     return { why: `but the backend ${deployer.name} can't do that`, hint: useInstead("backend", backends) };
-  const kinds = [...registry.nodeKinds.values()].filter((kind) => kind.capabilities.includes(capability));
+  const kinds = [...registry.nodeKinds.values()].filter((kind) => kind.program.capabilities.includes(capability));
   return { why: `but the node kind ${nodeKind.name} can't do that`, hint: useInstead("node kind", kinds) };
 }
 
@@ -103,7 +103,7 @@ export function limitsWithoutEffect({ plan, deployer, registry }: CheckContext):
 
 /** Warns if an OTLP ingest URL is set although the nodes don't push metrics. */
 export function ingestWithoutEffect({ plan, nodeKind }: CheckContext): Objection[] {
-  if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.pushesMetrics) return [];
+  if (plan.observability?.metricsOtlpIngestUrl === undefined || nodeKind.program.pushesMetrics) return [];
   const message = `${nodeKind.name} nodes push no metrics, so the OTLP ingest URL has no effect`;
   const hint = "Let Prometheus scrape them, or use real nodes.";
   return [{ code: "NR-PLAN-NODE-KIND", path: "observability.metricsOtlpIngestUrl", message, hint }];

@@ -90,7 +90,7 @@ export function attachObjections(plan: Plan, forecast: Forecast, means: AttachMe
       const hint = "If writing to that network is allowed, add --allow-writes; otherwise remove the workload.";
       return [{ code: "NR-ATTACH-WRITES", path, message, hint }];
     }
-    const kept = nodeKind.keptWallets?.(plan);
+    const kept = nodeKind.chain?.keptWallets?.(plan);
     if (!kept || (means.isOwnRun && kept.serveLaterRuns)) return within(path, kind.attach(options, plan, means));
     const message = `the workload ${piece.name} needs wallets that are known only to the run that started the nodes`;
     const hint = kept.serveLaterRuns

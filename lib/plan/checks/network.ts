@@ -62,7 +62,8 @@ function countingHint({ validators }: Topology): string {
 }
 
 /** Finds configuration patches that the node kind refuses, except for errors that depend on node addresses. */
-export function checkPatches({ plan, nodeKind: { checkPatch } }: CheckContext): Objection[] {
+export function checkPatches({ plan, nodeKind }: CheckContext): Objection[] {
+  const { checkPatch } = nodeKind.program;
   return plan.topology.nodes.flatMap(({ name, index, configPatch }) => {
     const defect = configPatch === undefined ? null : (checkPatch?.(configPatch) ?? null);
     if (!defect) return [];

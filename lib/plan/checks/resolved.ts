@@ -62,7 +62,7 @@ function roles({ topology }: Plan): { validators: number; executors: number } {
 function checkConsensus({ consensus, profile }: Plan, nodeKind: NodeKind): Objection[] {
   const { slotMs, k, f } = consensus;
   const objections: Objection[] = [];
-  const step = nodeKind.slotStepMs;
+  const step = nodeKind.chain?.slotStepMs ?? 1;
   const usual = defaultConsensus(nodeKind);
   if (!v.is(wholeFromOne, slotMs) || slotMs % step !== 0) {
     const slots = `slots of ${shown(slotMs)} ms, but ${nodeKind.name} nodes need a multiple of ${step} ms`;

@@ -1,11 +1,11 @@
 import type { Genesis } from "../../chain/types.ts";
-import { CodedError } from "../../core/errors.ts";
-import type { Binding } from "../../model/binding.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import type { Capability } from "../../model/capability.ts";
 import type { Cluster } from "../../model/cluster.ts";
 import type { Deployment } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
-import type { MetricsUrlOf } from "../../model/node-kind.ts";
+import { genesisOf } from "../../model/node-kind.ts";
+import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node-program.ts";
 import type { Spawner } from "../../model/spawner.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
@@ -17,17 +17,17 @@ import { makeWallets, walletsOf } from "../wallets.ts";
 /** Starts all nodes, and follows them until the network is taken down. */
 export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const { plan, stages, teardown } = run;
-  const { deployment, binding, genesis, chainStart } = reserved;
-  const cluster = await stages.run("deploy", (signal) => deployment.deploy(binding, signal));
+  const { deployment, nodes, genesis, chainStart } = reserved;
+  const cluster = await stages.run("deploy", (signal) => deployment.deploy(nodes, signal));
   const dead = new Set<string>();
   cluster.onEnd((end) => {
     if (!end.expected) dead.add(end.node);
   });
   const found = deployment.found?.();
-  const followed = follow(run, cluster, found?.root ?? firstBlock(run, reserved), found !== undefined);
+  const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found !== undefined);
   teardown.background("the block feed", (over) => followed.health.follow(over));
-  const ownWallets = () => (run.nodeKind.keptWallets ? [] : walletsOf(plan, genesis));
-  return { cluster, dead, chainStart, ...followed, wallets: found?.wallets ?? ownWallets() };
+  const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
+  return { access: nodes, cluster, dead, chainStart, ...followed, wallets: found?.wallets ?? ownWallets() };
 }
 
 /**
@@ -49,7 +49,7 @@ function follow(
     root,
     clock,
     events: recorder,
-    leaders: nodeKind.leaders?.(plan) ?? new Map<string, string>(),
+    leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes)),
   });
   const { service } = nodeKind;
@@ -58,38 +58,42 @@ function follow(
   return { feed, health: new ChainHealth({ plan, cluster, feed, clock, events: recorder.events, isFound, lookMs }) };
 }
 
-function firstBlock({ nodeKind, plan }: Run, { binding, genesis }: Reserved): SeenBlock {
-  const id = nodeKind.genesisId?.(plan, binding) ?? genesis.id;
+function firstBlock({ nodes, genesis }: Reserved): SeenBlock {
+  const id = nodes.genesisId ?? genesis.id;
   return { id, parent: "0".repeat(64), height: 0, slot: 0, txs: [], messages: [] };
 }
 
 /** A network whose addresses and genesis are known. */
 interface Reserved {
   readonly deployment: Deployment;
-  readonly binding: Binding;
+  readonly nodes: BoundNodes;
   readonly genesis: Genesis;
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
 }
 
-/** Creates the genesis, and reserves the nodes' addresses. */
-export async function reserve(run: Run): Promise<Reserved> {
+/**
+ * Creates the genesis, and reserves the nodes' addresses.
+ * @param preparedHere null if the deployment prepares the nodes itself
+ */
+export async function reserve(run: Run, preparedHere: PreparedNodes | null): Promise<Reserved> {
   const { clock, folder, nodeKind, plan, recorder, signal, stages } = run;
-  if (!nodeKind.keptWallets) await makeWallets(plan, { clock, events: recorder, signal });
-  const genesis = nodeKind.genesis(plan);
+  if (!nodeKind.chain?.keptWallets) await makeWallets(plan, { clock, events: recorder, signal });
+  const genesis = genesisOf(nodeKind, plan);
   const needs = needsOf(plan, run.registry, run.customs).flatMap(({ capabilities }) => capabilities);
   const deployment = openDeployment(run, genesis, needs);
-  const binding = await stages.run("reserve", async (inner) => {
-    const reserved = await deployment.reserve(inner);
+  const nodes = await stages.run("reserve", async (inner) => {
+    const prepared = preparedHere ?? must(await deployment.prepare?.(inner), "the nodes' program");
+    const reserved = await deployment.reserve(prepared, inner);
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
-    const context = { gateway, needs, receiveMetrics: () => receiverOf(run, gateway), ...deployment.services };
-    if (!run.deployer.attaches) await nodeKind.bind?.(plan, reserved, context);
-    return reserved;
+    const receiveMetrics = () => receiverOf(run, gateway);
+    return await prepared.bind(reserved, { genesis, gateway, needs, receiveMetrics, ...deployment.services });
   });
+  const { binding } = nodes;
   await folder.writeJson("binding.json", binding);
   const chainStart = binding.chainStartMs - run.wallAtStart;
   recorder.emit("chain.scheduled", { chainStart, slotMs: plan.consensus.slotMs });
-  return { deployment, binding, genesis, chainStart };
+  return { deployment, nodes, genesis, chainStart };
 }
 
 async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {

@@ -9,6 +9,7 @@ import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
+import { lotteryOf } from "../../model/node-kind.ts";
 import { type Judgement, type Margin, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
@@ -34,7 +35,7 @@ export interface Conducted {
  */
 export async function judge(run: Run, { expectations }: Window): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
-  const occupancy = (alive: readonly number[], total: number) => nodeKind.occupancy(plan.consensus, alive, total);
+  const occupancy = lotteryOf(nodeKind, plan);
   const judged = await stages.run("judge", async () =>
     judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy }, recorder),
   );

@@ -4,7 +4,7 @@ import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
 import { errorText, systemCode } from "../../core/errors.ts";
 import type { EventSink } from "../../model/events.ts";
-import type { MetricsUrlOf } from "../../model/node-kind.ts";
+import type { MetricsUrlOf } from "../../model/node-program.ts";
 import { readOtlpMetrics } from "../../telemetry/otlp-metrics.ts";
 import type { TeardownStack } from "../teardown.ts";
 

@@ -42,7 +42,8 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
     return [{ code: "NR-ATTACH-WRITES", path: "", message, hint }];
   },
 
-  describe(options, plan, { blockIntervalMs, p, driveSlots: slots }, { predictableMessageIds: predictableIds }) {
+  describe(options, plan, { blockIntervalMs, p, driveSlots: slots }, { chain }) {
+    const predictableIds = chain?.predictableMessageIds ?? false;
     const count = Math.ceil((plan.durationMs * options.blobRate) / blockIntervalMs);
     const headroom = channelsOpened(options) - options.channels;
     const most = sustainableBlobRate(options, { p, slots, predictableIds });
@@ -69,7 +70,7 @@ function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): Objection[
 function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { occupancy: p } = healthyNetwork(plan, nodeKind);
   const slots = Math.floor(plan.durationMs / plan.consensus.slotMs);
-  const chain = { p, slots, predictableIds: nodeKind.predictableMessageIds };
+  const chain = { p, slots, predictableIds: nodeKind.chain?.predictableMessageIds ?? false };
   const sustainable = sustainableBlobRate(options, chain);
   if (options.blobRate <= sustainable) return [];
   const message =
@@ -91,7 +92,7 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
     const hint = `Use at most ${MAX_BLOB_BYTES} bytes.`;
     found.push({ code: "NR-PLAN-IMPOSSIBLE", path: "options.blobSize", message, hint });
   }
-  const step = nodeKind.blobStep ?? 1;
+  const step = nodeKind.chain?.blobStep ?? 1;
   if (blobSize % step !== 0) {
     const message = `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`;
     const hint = `Use blobSize(${step * Math.ceil(blobSize / step)}).`;

@@ -113,7 +113,7 @@ export class Delivery extends WorkloadStage {
   async #deliverOnce(channel: Channel, message: Message): Promise<boolean> {
     const { content, deliveredAt } = message;
     if (content.type === "buried") return true;
-    if (content.type === "inscription" && this.ctx.nodeKind.keptWallets) {
+    if (content.type === "inscription" && this.ctx.nodeKind.chain?.keptWallets) {
       return this.#inscribeByNode(channel, message, content.inscription);
     }
     const signed = channel.transactionOf(message);

@@ -26,7 +26,7 @@ export class DataAvailabilityWorkload implements Workload {
   }
 
   async start(ctx: RunContext): Promise<void> {
-    const layout: BlobLayout = ctx.nodeKind.predictableMessageIds ? ctx.plan.da : null;
+    const layout: BlobLayout = ctx.nodeKind.chain?.predictableMessageIds ? ctx.plan.da : null;
     const { pipeline, blobRate, blobSize } = this.#options;
     const count = channelsOpened(this.#options);
     const ids = Array.from({ length: count }, (_, index) => channelIdOf(this.name, index));

@@ -27,7 +27,7 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
       const hint = `Use channels(${needed}), or remove channels(...) to get as many as the rate needs.`;
       found.push({ code: "NR-PLAN-TX-RATE", path: "options.channels", message, hint });
     }
-    const payable = nodeKind.keptWallets?.(plan).messages ?? Number.POSITIVE_INFINITY;
+    const payable = nodeKind.chain?.keptWallets?.(plan).messages ?? Number.POSITIVE_INFINITY;
     if (needed > payable) {
       const message = `${wanted} ${need} ${needed} notes to pay their fees, but the nodes have only ${payable}`;
       const hint = `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or use fewer wallets to leave room for more notes.`;

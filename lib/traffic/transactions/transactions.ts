@@ -32,7 +32,7 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   check(options, plan, nodeKind) {
     const interval = blockIntervalMs(plan, nodeKind);
     const wallets = plan.wallets.count;
-    const kept = nodeKind.keptWallets ? checkKeptWallets(options, wallets, interval, nodeKind.name) : [];
+    const kept = nodeKind.chain?.keptWallets ? checkKeptWallets(options, wallets, interval, nodeKind.name) : [];
     if (kept.length > 0) return kept;
     const found = checkWallets(options, wallets, interval);
     return found.length > 0 ? found : checkLoad(options, plan, interval);
@@ -48,7 +48,7 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
 
   describe(options, plan, { blockIntervalMs }, nodeKind) {
     const wallets = options.users ?? plan.wallets.count;
-    const most = nodeKind.keptWallets ? keptTxRate(wallets) : sustainableTxRate(wallets);
+    const most = nodeKind.chain?.keptWallets ? keptTxRate(wallets) : sustainableTxRate(wallets);
     const carried = `from ${wallets} wallets, which can sustain up to ${figure(most)} per block`;
     const stages = loadStages(options);
     if (options.limit !== null)

@@ -29,7 +29,7 @@ export class TransactionsWorkload implements Workload {
   async start(ctx: RunContext): Promise<void> {
     const { users, rate, per, stages, limit } = this.#options;
     const interval = blockIntervalMs(ctx.plan, ctx.nodeKind);
-    const kept = ctx.nodeKind.keptWallets?.(ctx.plan);
+    const kept = ctx.nodeKind.chain?.keptWallets?.(ctx.plan);
     if (kept) {
       const senders = walletSenders(kept.keys.slice(0, users ?? kept.keys.length), this.#options, ctx);
       this.#senders = new Senders(this.name, senders);

@@ -17,6 +17,7 @@ import { tarOf } from "../../../lib/host/docker/images/tar-stream.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { Node } from "../../../lib/model/cluster.ts";
 import type { NodeKind } from "../../../lib/model/node-kind.ts";
+import { withRendered } from "../../support/node-kinds.ts";
 import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
@@ -60,7 +61,7 @@ function withUser(t: TestContext, image: string, user: string, prepare = (_conta
 
 /** Returns the stand-in node kind for a user's image. */
 function kindIn(image: string): NodeKind {
-  return { ...standInKind, render: (request) => ({ ...standInKind.render(request), program: { path: NODE, image } }) };
+  return withRendered(standInKind, { program: { path: NODE, image } });
 }
 
 async function starts({ bound }: Pick<Node, "bound">): Promise<number> {

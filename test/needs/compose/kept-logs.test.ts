@@ -19,6 +19,7 @@ import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cutWarning, MOST_LOG_BYTES } from "../../../lib/model/log-limit.ts";
 import type { NodeKind } from "../../../lib/model/node-kind.ts";
+import { withRendered } from "../../support/node-kinds.ts";
 import { scratch } from "../../support/program.ts";
 import { standInKind, standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
@@ -137,10 +138,7 @@ test("removes only the oldest lines of a full log and adds a note about it", asy
 test("warns once when a node's log reaches its limit", async () => {
   const line = "`${'x'.repeat(2 ** 20)}\\n`";
   const program = `for (let i = 0; i < 400; i++) require("fs").writeSync(1, ${line}); console.log("done"); setInterval(() => {}, 1e9)`;
-  const chatty: NodeKind = {
-    ...standInKind,
-    render: (request) => ({ ...standInKind.render(request), files: [], args: ["-e", program] }),
-  };
+  const chatty: NodeKind = withRendered(standInKind, { files: [], args: ["-e", program] });
   const deployer = createComposeDeployer({ env: {}, openTransport });
   await using run = await startOn(deployer, standInPlan(1), undefined, chatty);
   const log = join(run.folder, "logs/validator-0.log");

@@ -37,7 +37,7 @@ const RECORDED = [
 
 test("the wallets of a seed, their notes and the genesis match the recorded ones", () => {
   for (const { plan, ...recorded } of RECORDED) {
-    const genesis = referenceKind.genesis(plan);
+    const genesis = referenceKind.chain.genesis(plan);
     const wallets = walletsOf(plan, genesis).map(({ index, label, secret, key, isSecret, pk, note, value }) => {
       return [index, label, bytesToHex(secret), key, isSecret, pk, note, String(value)];
     });

@@ -116,8 +116,8 @@ test("the chance of winning a slot doesn't depend on how stake is split between 
   assert.equal(winProbability(0.9, 0n, 1_000n), 0);
   assert.equal(wins(2 ** 53 - 1, 1, 1n, 1n), true);
   assert.equal(wins(0, 0.9, 0n, 1n), false);
-  assert.equal(referenceKind.occupancy(CONSENSUS, [500, 500], 1_000), whole);
-  assert.ok(Math.abs(referenceKind.occupancy(CONSENSUS, [500], 1_000) - (1 - Math.sqrt(0.1))) < 1e-15);
+  assert.equal(referenceKind.chain.occupancy(CONSENSUS, [500, 500], 1_000), whole);
+  assert.ok(Math.abs(referenceKind.chain.occupancy(CONSENSUS, [500], 1_000) - (1 - Math.sqrt(0.1))) < 1e-15);
 });
 
 test("a leader wins slots as often as the formula predicts, within 4 sigma", () => {
@@ -134,7 +134,7 @@ test("a leader wins slots as often as the formula predicts, within 4 sigma", () 
   expectWithin(
     occupied.filter(Boolean).length,
     slots,
-    referenceKind.occupancy(CONSENSUS, [1_000, 1_000, 1_000], 3_000),
+    referenceKind.chain.occupancy(CONSENSUS, [1_000, 1_000, 1_000], 3_000),
   );
 });
 

@@ -18,7 +18,7 @@ function starOf(validators: number, configPatch?: Json) {
   assert.ok(hub && first);
   const patched = { ...first, ...(configPatch !== undefined && { configPatch }) };
   const plan = { ...rest, topology: { ...topology, nodes: [hub, patched, ...others] } };
-  const genesis = referenceKind.genesis(plan);
+  const genesis = referenceKind.chain.genesis(plan);
   const binding = bindSimulated("sim", plan, 0);
   const simulated = configure({ plan, nodeKind: referenceKind, genesis } as DeployContext, binding);
   const elsewhere = (index: number) => {

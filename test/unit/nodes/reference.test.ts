@@ -3,7 +3,7 @@ import test from "node:test";
 import { genesisNotes } from "../../../lib/chain/genesis.ts";
 import { CodedError, must } from "../../../lib/core/errors.ts";
 import type { Json, Plan } from "../../../lib/model/plan.ts";
-import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
+import { referenceKind, renderNode } from "../../../lib/nodes/reference/kind.ts";
 
 function planOf(
   names: readonly string[],
@@ -48,24 +48,24 @@ function render(plan: Plan) {
   const binding = { runId: "run", chainStartMs: 1_700_000_000_000, nodes };
   const [node] = plan.topology.nodes;
   assert.ok(node);
-  return referenceKind.render({ plan, binding, genesis: referenceKind.genesis(plan), node });
+  return renderNode({ plan, binding, genesis: referenceKind.chain.genesis(plan), node });
 }
 
 test("the genesis block is deterministic for a plan, and changes with the seed", () => {
   const names = ["validator-0", "executor-0"];
-  const { id } = referenceKind.genesis(planOf(names));
-  assert.equal(referenceKind.genesis(planOf(names)).id, id);
-  assert.notEqual(referenceKind.genesis(planOf(names, { seed: "other" })).id, id);
+  const { id } = referenceKind.chain.genesis(planOf(names));
+  assert.equal(referenceKind.chain.genesis(planOf(names)).id, id);
+  assert.notEqual(referenceKind.chain.genesis(planOf(names, { seed: "other" })).id, id);
 });
 
 test("the funds are split evenly, and the first wallets get the remainder", () => {
-  const genesis = referenceKind.genesis(planOf(["validator-0"]));
+  const genesis = referenceKind.chain.genesis(planOf(["validator-0"]));
   const values = genesisNotes(genesis).map(({ note }) => note.value);
   assert.deepEqual(values, [1_000n, 34n, 33n, 33n]);
 });
 
 test("a network has as many subnetworks as nodes, each with at least two members", () => {
-  const layout = (names: string[]) => must(referenceKind.da(names.map((name) => ({ name }))), "a layout");
+  const layout = (names: string[]) => must(referenceKind.chain.da(names.map((name) => ({ name }))), "a layout");
   assert.deepEqual(layout(["validator-0"]), {
     shares: 2,
     needed: 1,
@@ -90,7 +90,7 @@ test("a network has as many subnetworks as nodes, each with at least two members
 
 test("the fraction of occupied slots depends on the stake that is online", () => {
   const consensus = { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" } as const;
-  const p = (alive: number[]) => referenceKind.occupancy(consensus, alive, 4_000);
+  const p = (alive: number[]) => referenceKind.chain.occupancy(consensus, alive, 4_000);
   assert.ok(Math.abs(p([1_000, 1_000, 1_000, 1_000]) - 0.9) < 1e-12);
   assert.ok(Math.abs(p([1_000, 1_000]) - (1 - Math.sqrt(0.1))) < 1e-12);
   assert.equal(p([]), 0);

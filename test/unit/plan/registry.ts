@@ -10,9 +10,11 @@ import { BUILT_IN_TASKS } from "../../../lib/tasks/built-in.ts";
 const strictKind: NodeKind = {
   ...referenceKind,
   name: "strict",
-  slotStepMs: 1_000,
-  predictableMessageIds: false,
-  capabilities: CAPABILITIES.filter((capability) => capability !== "node.restart"),
+  chain: { ...referenceKind.chain, slotStepMs: 1_000, predictableMessageIds: false },
+  program: {
+    ...referenceKind.program,
+    capabilities: CAPABILITIES.filter((capability) => capability !== "node.restart"),
+  },
 };
 
 /** A registry of the built-in parts, plus a backend without capabilities and a restrictive node kind. */

@@ -1,6 +1,6 @@
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { RenderedFile } from "../../../model/node-kind.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
 
 /**
  * The environment variable that carries a node's files into its container. Copying files would cost the Docker Engine

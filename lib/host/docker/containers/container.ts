@@ -6,7 +6,7 @@ import { finished } from "node:stream/promises";
 import type Docker from "dockerode";
 import type { BoundNode } from "../../../model/binding.ts";
 import type { ProcessUsage } from "../../../model/cluster.ts";
-import type { RenderedFile } from "../../../model/node-kind.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
 import type { ProcessSignal } from "../../../model/spawner.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";

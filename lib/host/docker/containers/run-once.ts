@@ -2,7 +2,7 @@ import type Docker from "dockerode";
 import type { Clock } from "../../../core/clock.ts";
 import type { ErrorCode } from "../../../core/error-codes.ts";
 import { withDeadline } from "../../../core/wait.ts";
-import type { RenderedFile } from "../../../model/node-kind.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
 import { homeArchive } from "../images/home-archive.ts";

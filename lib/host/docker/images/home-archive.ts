@@ -1,6 +1,6 @@
 import { posix } from "node:path";
 import { Readable } from "node:stream";
-import type { RenderedFile } from "../../../model/node-kind.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
 import { IMAGE_HOME } from "./root-files.ts";
 import { fileEntries, folderEntry, tarOf } from "./tar-stream.ts";
 

@@ -3,7 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { Clock } from "../../../core/clock.ts";
 import { CodedError } from "../../../core/errors.ts";
-import type { NodeProgram } from "../../../model/node-kind.ts";
+import type { Executable } from "../../../model/node-program.ts";
 import { BUILD, isSameBuild } from "../../runtime/build-stamp.ts";
 import { insideExecutable } from "../../runtime/self.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -62,7 +62,7 @@ export async function ownRecipe(clock: Clock): Promise<NamedRecipe | null> {
 }
 
 /** Returns the recipe for an image that contains a local executable and its C libraries. */
-export async function programRecipe({ path: file, extras = {} }: NodeProgram, clock: Clock): Promise<NamedRecipe> {
+export async function programRecipe({ path: file, extras = {} }: Executable, clock: Clock): Promise<NamedRecipe> {
   const path = `/usr/bin/${basename(file)}`;
   const others = await Promise.all(Object.entries(extras).map(([place, source]) => filesAt(source, place)));
   const name = basename(file)

@@ -1,7 +1,7 @@
 import { posix } from "node:path";
 import { Header } from "tar";
 import { CodedError } from "../../../core/errors.ts";
-import type { RenderedFile } from "../../../model/node-kind.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
 
 const BLOCK_BYTES = 512;
 

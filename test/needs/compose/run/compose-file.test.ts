@@ -24,6 +24,7 @@ import { referenceKind } from "../../../../lib/nodes/reference/kind.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { BUILT_IN_WORKLOADS } from "../../../../lib/scenario/workloads.ts";
+import { bindAlone } from "../../../support/node-kinds.ts";
 import { scratch } from "../../../support/program.ts";
 
 const run = (program: string, ...args: string[]) =>
@@ -89,7 +90,7 @@ test("boots a finished run's network from its compose file", async (t) => {
     runId,
     plan,
     nodeKind: referenceKind,
-    genesis: referenceKind.genesis(plan),
+    genesis: referenceKind.chain.genesis(plan),
     folder,
     clock: systemClock,
     spawner: { spawn: never, signal: never, atEnd: never },
@@ -97,7 +98,8 @@ test("boots a finished run's network from its compose file", async (t) => {
     events: { emit: never },
     needs: [],
   };
-  const place = { imageOf: nodeImages(engine, systemClock, runId), binding, networks: reservation };
+  const bound = await bindAlone(await referenceKind.program.prepare({ plan, runId }), binding, context.genesis);
+  const place = { imageOf: nodeImages(engine, systemClock, runId), nodes: bound, networks: reservation };
   const delivered = await deliver(context, place, new AbortController().signal);
   // Simulate a node that was last started during a fault.
   delivered[0]?.files({ links: {}, clockOffsetMs: -HOUR_MS });

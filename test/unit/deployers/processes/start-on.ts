@@ -11,9 +11,10 @@ import type { Deployer } from "../../../../lib/model/deployer.ts";
 import type { RunEvent } from "../../../../lib/model/events.ts";
 import type { InventoryItem } from "../../../../lib/model/inventory.ts";
 import type { Transport } from "../../../../lib/model/node-client.ts";
-import type { NodeKind } from "../../../../lib/model/node-kind.ts";
+import { genesisOf, type NodeKind } from "../../../../lib/model/node-kind.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { startBuiltGuardian } from "../../../support/built-program.ts";
+import { bindAlone } from "../../../support/node-kinds.ts";
 import type { BackendRun } from "./conformance.ts";
 import { standInKind } from "./stand-in/kind.ts";
 
@@ -58,11 +59,12 @@ export async function startOn(
   const events: RunEvent[] = [];
   const items: { item: InventoryItem; gone: () => Promise<boolean> }[] = [];
   const signal = new AbortController().signal;
+  const genesis = genesisOf(nodeKind, plan);
   const deployment = deployer.open({
     runId,
     plan,
     nodeKind,
-    genesis: nodeKind.genesis(plan),
+    genesis,
     folder,
     clock: systemClock,
     spawner: guardian,
@@ -78,9 +80,10 @@ export async function startOn(
     await rm(folder, { recursive: true });
   };
   const deploy = async () => {
-    const binding = await deployment.reserve(signal);
+    const prepared = (await deployment.prepare?.(signal)) ?? (await nodeKind.program.prepare({ plan, runId }));
+    const binding = await deployment.reserve(prepared, signal);
     await reserved?.(binding);
-    return await deployment.deploy(binding, signal);
+    return await deployment.deploy(await bindAlone(prepared, binding, genesis), signal);
   };
   const cluster = await deploy().catch(async (thrown: unknown) => {
     // A half-started run would keep the test's process alive.

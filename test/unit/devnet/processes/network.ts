@@ -12,6 +12,7 @@ import type { NodeClient, Transport } from "../../../../lib/model/node-client.ts
 import type { Json, Plan, PlannedNode } from "../../../../lib/model/plan.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
 import { referenceKind } from "../../../../lib/nodes/reference/kind.ts";
+import { bindAlone } from "../../../support/node-kinds.ts";
 import { pause } from "../../../support/pause.ts";
 import { EXECUTABLE } from "../../../support/program.ts";
 
@@ -54,7 +55,9 @@ export class TestNode {
     this.bound = bound;
     this.folder = folder;
     this.#args = args;
-    this.client = referenceKind.connect(bound, patient(createUndiciTransport(bound, systemClock)));
+    this.client = referenceKind.program
+      .attach(false)
+      .connect(bound, patient(createUndiciTransport(bound, systemClock)));
   }
 
   get name(): string {
@@ -160,9 +163,11 @@ export async function layOut(t: TestContext, options: NetworkOptions = {}): Prom
     chainStartMs: wallNow() + (options.chainStartsIn ?? 500),
     nodes: plan.topology.nodes.map(({ name }, i) => ({ name, host: loopback(network, i), ...PORTS })),
   };
-  const genesis = referenceKind.genesis(plan);
+  const genesis = referenceKind.chain.genesis(plan);
+  const prepared = await referenceKind.program.prepare({ plan, runId: binding.runId });
+  const { render } = await bindAlone(prepared, binding, genesis);
   for (const [i, planned] of plan.topology.nodes.entries()) {
-    const { files, args } = referenceKind.render({ plan, binding, genesis, node: planned });
+    const { files, args } = render(planned);
     const folder = join(root, planned.name);
     await mkdir(folder, { recursive: true });
     for (const file of files) await writeFile(join(folder, file.path), file.content);

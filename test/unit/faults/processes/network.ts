@@ -11,12 +11,14 @@ import { createLocalDeployer } from "../../../../lib/deployers/local/local.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../../../lib/expectations/built-in.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Cluster, RunningNode } from "../../../../lib/model/cluster.ts";
+import { genesisOf } from "../../../../lib/model/node-kind.ts";
 import type { Plan } from "../../../../lib/model/plan.ts";
 import { createUndiciTransport } from "../../../../lib/nodes/client/undici-transport.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { BUILT_IN_WORKLOADS } from "../../../../lib/scenario/workloads.ts";
 import { builtKind, startBuiltGuardian } from "../../../support/built-program.ts";
+import { bindAlone } from "../../../support/node-kinds.ts";
 
 /** Embedded nodes that run as local processes, outside of any run. */
 export interface FaultNetwork extends AsyncDisposable {
@@ -48,7 +50,7 @@ export async function startNetwork(validators: number, late?: string): Promise<F
     tasks: new Map(),
   };
   const { plan } = resolve(written.build(), { drawnSeed: "faults", profile: "fast" }, registry);
-  const genesis = builtKind.genesis(plan);
+  const genesis = genesisOf(builtKind, plan);
   const { signal } = new AbortController();
   const deployment = deployer.open({
     runId,
@@ -68,7 +70,9 @@ export async function startNetwork(validators: number, late?: string): Promise<F
     await rm(folder, { recursive: true, force: true });
   };
   try {
-    const cluster = await deployment.deploy(await deployment.reserve(signal), signal);
+    const prepared = await builtKind.program.prepare({ plan, runId });
+    const nodes = await bindAlone(prepared, await deployment.reserve(prepared, signal), genesis);
+    const cluster = await deployment.deploy(nodes, signal);
     const there = plan.topology.nodes.filter(({ joinsLate }) => !joinsLate);
     await Promise.all(there.map(({ name }) => hasPeers(cluster, name, there.length - 1)));
     return { cluster, plan, genesis, folder, [Symbol.asyncDispose]: remove };

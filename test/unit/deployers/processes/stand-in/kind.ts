@@ -2,9 +2,11 @@ import { readFileSync } from "node:fs";
 import { transformSync } from "esbuild";
 import type { Genesis } from "../../../../../lib/chain/types.ts";
 import { CodedError } from "../../../../../lib/core/errors.ts";
-import type { NodeClient } from "../../../../../lib/model/node-client.ts";
+import type { Binding } from "../../../../../lib/model/binding.ts";
+import type { NodeClient, Transport } from "../../../../../lib/model/node-client.ts";
 import type { NodeKind } from "../../../../../lib/model/node-kind.ts";
-import type { Plan } from "../../../../../lib/model/plan.ts";
+import type { RenderedNode } from "../../../../../lib/model/node-program.ts";
+import type { Plan, PlannedNode } from "../../../../../lib/model/plan.ts";
 
 /** The node's program, delivered as a file because not every backend can read this machine's disk. */
 const PROGRAM = "node.mjs";
@@ -17,50 +19,62 @@ const SOURCE = transformSync(readFileSync(new URL("node.ts", import.meta.url)), 
  */
 export const standInKind: NodeKind = {
   name: "stand-in",
-  capabilities: ["node.restart", "node.stop", "node.kill"],
-  predictableMessageIds: false,
-  slotStepMs: 1,
-  occupancy: () => 1,
-  da: () => ({ shares: 1, needed: 1, members: [], samples: 1 }),
-  genesis: () => ({}) as Genesis,
-  render: ({ binding, node }) => {
-    const bound = binding.nodes.find(({ name }) => name === node.name);
-    if (!bound) throw new CodedError("NR-CORE-INTERNAL", `${node.name} is not bound`);
-    const { apiPort, testingPort, peerPort } = bound;
-    const host = bound.reach ? "0.0.0.0" : bound.host;
-    const patch = (node.configPatch ?? {}) as { stubborn?: boolean };
-    return {
-      files: [
-        { path: PROGRAM, content: SOURCE },
-        {
-          path: "config/node.json",
-          content: JSON.stringify({
-            host,
-            ports: [apiPort, testingPort, peerPort],
-            stubborn: patch.stubborn ?? false,
-          }),
-        },
-      ],
-      program: { path: process.execPath },
-      args: [PROGRAM, "config/node.json"],
-      env: {},
-      state: ["starts"],
-    };
+  chain: {
+    predictableMessageIds: false,
+    slotStepMs: 1,
+    occupancy: () => 1,
+    da: () => ({ shares: 1, needed: 1, members: [], samples: 1 }),
+    genesis: () => ({}) as Genesis,
   },
-  connect: (_, transport) =>
-    ({
-      async mempool(options = {}) {
-        const response = await transport.request({
-          server: "api",
-          method: "GET",
-          path: "/",
-          timeoutMs: options.timeoutMs ?? 5_000,
-        });
-        return { pendingItems: Number(response.text), lastItemTimestamp: 0 };
-      },
-      close: () => transport.close(),
-    }) as Partial<NodeClient> as NodeClient,
+  program: {
+    capabilities: ["node.restart", "node.stop", "node.kill"],
+    attach: () => ({ connect }),
+    prepare: async () => ({
+      executableOf: () => ({ path: process.execPath }),
+      bind: async (binding) => ({ binding, connect, render: (node) => render(binding, node) }),
+    }),
+  },
 };
+
+function render(binding: Binding, node: PlannedNode): RenderedNode {
+  const bound = binding.nodes.find(({ name }) => name === node.name);
+  if (!bound) throw new CodedError("NR-CORE-INTERNAL", `${node.name} is not bound`);
+  const { apiPort, testingPort, peerPort } = bound;
+  const host = bound.reach ? "0.0.0.0" : bound.host;
+  const patch = (node.configPatch ?? {}) as { stubborn?: boolean };
+  return {
+    files: [
+      { path: PROGRAM, content: SOURCE },
+      {
+        path: "config/node.json",
+        content: JSON.stringify({
+          host,
+          ports: [apiPort, testingPort, peerPort],
+          stubborn: patch.stubborn ?? false,
+        }),
+      },
+    ],
+    program: { path: process.execPath },
+    args: [PROGRAM, "config/node.json"],
+    env: {},
+    state: ["starts"],
+  };
+}
+
+function connect(_: unknown, transport: Transport): NodeClient {
+  return {
+    async mempool(options = {}) {
+      const response = await transport.request({
+        server: "api",
+        method: "GET",
+        path: "/",
+        timeoutMs: options.timeoutMs ?? 5_000,
+      });
+      return { pendingItems: Number(response.text), lastItemTimestamp: 0 };
+    },
+    close: () => transport.close(),
+  } as Partial<NodeClient> as NodeClient;
+}
 
 /** Returns a plan with only validators; `stubborn` names one that ignores SIGTERM. */
 export function standInPlan(validators: number, stubborn?: string): Plan {

@@ -1,0 +1,55 @@
+import type { Block, Genesis, NotePublicKey, Share } from "../chain/types.ts";
+import type { Plan } from "./plan.ts";
+
+export type Consensus = Readonly<Plan["consensus"]>;
+
+/** Verifies the shares of a blob and reassembles it. */
+export interface BlobCode {
+  /** Returns true if a share belongs to its blob. */
+  isSound(share: Share): boolean;
+  /** Recovers a blob from sound shares. @throws CodedError if they are too few */
+  recover(shares: readonly Share[]): Uint8Array;
+}
+
+/** Wallets whose private keys the nodes hold. Each node can pay from all of them. */
+export interface KeptWallets {
+  /** The plan's wallets in order. */
+  readonly keys: readonly NotePublicKey[];
+  /** How many messages can be in flight. Each one locks a note until it is included in a block. */
+  readonly messages: number;
+  /** True if the nodes follow the wallets' notes themselves, so that later runs can pay from them too. */
+  readonly serveLaterRuns: boolean;
+  /** Returns the key from which a node pays for messages. */
+  payerOf(node: string): NotePublicKey;
+}
+
+/** The blockchain that the nodes of a kind make. Everything here follows from the plan, without any program. */
+export interface NodeChain {
+  /** True if a client can predict a blob's message id. Then a channel can carry more than one blob per block. */
+  readonly predictableMessageIds: boolean;
+  /** Slot lengths must be a multiple of this, in ms: 1 for the embedded node, 1000 for real ones. */
+  readonly slotStepMs: number;
+  /** Sizes of blobs must be a multiple of this, in bytes. Absent if all sizes fit. */
+  readonly blobStep?: number;
+  /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
+  readonly unheardMs?: number;
+  /** The default consensus parameters. Absent if they are the same as the embedded node's. */
+  readonly consensus?: Consensus;
+  /**
+   * Returns the probability that a slot extends the canonical chain when nodes with these stakes are alive and
+   * connected.
+   * @param alive leader notes that can propose
+   * @param total all leader notes in the genesis
+   */
+  occupancy(consensus: Consensus, alive: readonly number[], total: number): number;
+  /** Returns the node that made a block, or null when no node of the plan did. Absent when blocks don't show it. */
+  leaderOf?(plan: Plan, block: Block): string | null;
+  /** Returns how blobs are coded and distributed over these nodes, or null when the nodes don't hold blobs. */
+  da(nodes: readonly { name: string }[]): Plan["da"];
+  /** Derives the chain's initial state from the plan and its seed. Equal plans give equal states. */
+  genesis(plan: Plan): Genesis;
+  /** Returns the wallets that the nodes keep. Absent when clients have the wallets and sign themselves. */
+  keptWallets?(plan: Plan): KeptWallets;
+  /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
+  leaders?(plan: Plan): ReadonlyMap<string, string>;
+}

@@ -1,0 +1,148 @@
+/**
+ * The program of a node kind. A run passes through three steps, and each returns what the next one needs:
+ * `prepare` finds the program, `bind` gives it addresses, and the result renders and reaches each node.
+ */
+import type { Genesis, HeaderId } from "../chain/types.ts";
+import type { Binding, BoundNode } from "./binding.ts";
+import type { Capability } from "./capability.ts";
+import type { NodeConditions } from "./conditions.ts";
+import type { BlobCode } from "./node-chain.ts";
+import type { NodeClient, Transport } from "./node-client.ts";
+import type { Json, Plan, PlannedNode } from "./plan.ts";
+
+/** A file that is delivered into a node's folder before the node starts. */
+export interface RenderedFile {
+  /** The file's path, relative to the node's folder. */
+  readonly path: string;
+  readonly content: string | Uint8Array;
+}
+
+/** The file of an external program that runs as a node. */
+export interface Executable {
+  /** Absolute path on this machine, or inside `image`. */
+  readonly path: string;
+  /** By default, a backend with containers builds an image from the program and its C libraries. */
+  readonly image?: string;
+  /** Extra local files and folders to copy into that image, keyed by their path in the image. */
+  readonly extras?: Readonly<Record<string, string>>;
+}
+
+/** Runs a program from an image to completion. Backends provide this as an alternative to the local Docker Engine. */
+export type RunInImage = (
+  image: string,
+  path: string,
+  args: readonly string[],
+  files: readonly RenderedFile[],
+) => Promise<{ readonly code: number | null; readonly said: string }>;
+
+/** Returns the URL to which a node pushes its metrics. */
+export type MetricsUrlOf = (node: string) => string;
+
+/** Additional information and services that a program needs in `bind`. */
+export interface BindContext {
+  readonly genesis: Genesis;
+  /** The address at which nodes reach the machine that they run on. */
+  readonly gateway: string;
+  /** Address of the nodes' time server, or null for none. By default this process serves them at the gateway. */
+  readonly timeServer?: string | null;
+  /** Capabilities that the plan's workloads need. */
+  readonly needs: readonly Capability[];
+  /** Starts to record metrics that nodes push. Resolves with null if they can't reach this process. */
+  receiveMetrics(): Promise<MetricsUrlOf | null>;
+}
+
+/** Files and command of a node's process. */
+export interface RenderedNode {
+  readonly files: readonly RenderedFile[];
+  /** The program to run. `self` means nomos-run itself. */
+  readonly program: "self" | Executable;
+  /** Arguments. Paths are relative to the node's folder, which is the working directory. */
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** Paths of the node's state, relative to its folder: a disk wipe deletes them. */
+  readonly state: readonly string[];
+  /**
+   * Signal that ends the program in a container; SIGTERM by default. The first process of a container ignores SIGTERM
+   * unless it handles it.
+   */
+  readonly stopSignal?: "SIGINT" | "SIGKILL";
+  /** How the node starts when the network is already running. Absent if that is the same as its first start. */
+  readonly later?: LaterStart;
+}
+
+/** Settings for a node that joins late or restarts. */
+export interface LaterStart {
+  /** Files that replace those of the first start. */
+  readonly files: readonly RenderedFile[];
+  /** Shortest time between the node's end and its next start, in ms. */
+  readonly restMs: number;
+}
+
+export interface PrepareRequest {
+  readonly plan: Plan;
+  readonly runId: string;
+  readonly runInImage?: RunInImage;
+}
+
+/** How to configure and start the nodes of a kind, and which faults they survive. */
+export interface NodeProgram {
+  /** The faults that nodes of this kind are expected to survive. */
+  readonly capabilities: readonly Capability[];
+  /** The faults that the nodes can apply to themselves if the backend can't inject them. */
+  readonly applies?: readonly Capability[];
+  /** False if its nodes have no API for tests, and use that port for something else. */
+  readonly hasTestingApi?: false;
+  /** The names of the metrics that its nodes export. Absent if they are only known at run time. */
+  readonly metrics?: readonly string[];
+  /** Set if its nodes can push metrics by OTLP. */
+  readonly pushesMetrics?: true;
+  /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
+  readonly longestSilenceMs?: number;
+  /** Set if the genesis contains the nodes' addresses, so that nothing can be rendered with placeholders. */
+  readonly genesisHasAddresses?: true;
+  /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */
+  checkPatch?(patch: Json): { readonly field: string; readonly message: string; readonly hint: string } | null;
+  /**
+   * Finds the program, and checks that this machine can run it.
+   * @throws CodedError with what is missing
+   */
+  prepare(request: PrepareRequest): Promise<PreparedNodes>;
+  /**
+   * Returns the access to nodes that were running before this run.
+   * @param isForeign true if nomos-run didn't start them, so they may have another version
+   */
+  attach(isForeign: boolean): NodeAccess;
+}
+
+/** The nodes of a plan whose program was found. */
+export interface PreparedNodes {
+  /**
+   * Returns a node's program, so that its image can be built before the addresses are reserved.
+   * @param draft addresses of the same form as the final ones
+   */
+  executableOf(node: PlannedNode, draft: Binding): RenderedNode["program"];
+  /**
+   * Does the preparation that depends on the nodes' addresses, which can be slow.
+   * @throws CodedError if that fails
+   */
+  bind(binding: Binding, context: BindContext): Promise<BoundNodes>;
+}
+
+/** The means to talk to running nodes. */
+export interface NodeAccess {
+  connect(node: BoundNode, transport: Transport): NodeClient;
+  /** The erasure code for blobs. Absent if the nodes store none. */
+  readonly blobCode?: BlobCode;
+}
+
+/** The nodes of a plan at their addresses. */
+export interface BoundNodes extends NodeAccess {
+  readonly binding: Binding;
+  /** The id of the first block, if it isn't that of the plan's genesis. */
+  readonly genesisId?: HeaderId;
+  /**
+   * Renders everything that one node needs to start.
+   * @param conditions the faults that apply from its start; none by default
+   */
+  render(node: PlannedNode, conditions?: NodeConditions): RenderedNode;
+}

@@ -1,0 +1,24 @@
+import { NO_GENESIS } from "../../chain/genesis.ts";
+import type { NodeChain } from "../../model/node-chain.ts";
+import { referenceKind } from "../reference/kind.ts";
+import { nodeKeys } from "./keys.ts";
+import { feeNotes, walletKeys } from "./wallets.ts";
+
+/** The chain of `logos-blockchain-node`. */
+export const logosChain: NodeChain = {
+  predictableMessageIds: false,
+  slotStepMs: 1_000,
+  unheardMs: 60_000,
+  // With a higher f or a lower k, healthy nodes soon end up on different chains.
+  consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
+  // The embedded node uses the same lottery.
+  occupancy: referenceKind.chain.occupancy,
+  da: () => null,
+  genesis: () => NO_GENESIS,
+  keptWallets: (plan) => ({
+    serveLaterRuns: true,
+    keys: walletKeys(plan).map((key) => key.public),
+    messages: feeNotes(plan) * plan.topology.nodes.length,
+    payerOf: (name) => nodeKeys(plan.seed, name).fees.public,
+  }),
+};

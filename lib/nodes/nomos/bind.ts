@@ -1,0 +1,77 @@
+import { readFile } from "node:fs/promises";
+import { type Binding, boundNode } from "../../model/binding.ts";
+import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
+import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { merge } from "../merge.ts";
+import { peerId } from "../real/keys.ts";
+import { timeServerFor } from "../real/time.ts";
+import type { Tracing } from "../real/tracing.ts";
+import { type Common, createNomosClient } from "./client.ts";
+import { machineConfig } from "./config.ts";
+import { CONFIG_FILE, filesOf } from "./files.ts";
+import { walletKeys } from "./keys.ts";
+import { networkOf } from "./network.ts";
+import { NoteBook } from "./notes.ts";
+import { IN_IMAGES } from "./places.ts";
+import type { Installation } from "./program.ts";
+import { type ZkSignature, zkSign } from "./proof.ts";
+
+/**
+ * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
+ * don't resend their subscriptions, so its blocks reach nobody.
+ */
+const REST_MS = 17_000;
+
+/** A plan, and the programs that were found for it. */
+interface Prepared {
+  readonly plan: Plan;
+  readonly installation: Installation;
+  readonly tracing: Tracing;
+  executableOf(node: PlannedNode): Executable;
+}
+
+/** Signs the genesis, which contains the nodes' addresses, and returns the nodes at these addresses. */
+export async function bindNomos(prepared: Prepared, binding: Binding, context: BindContext): Promise<BoundNodes> {
+  const { plan, installation, executableOf, tracing } = prepared;
+  const timeServer = await timeServerFor(context);
+  const receiver = tracing.metricsUrl === undefined ? await context.receiveMetrics() : null;
+  const { genesis, nodes } = networkOf(plan, binding);
+  const proofs: ZkSignature[] = [];
+  // The proofs run sequentially, because the prover already uses all CPU cores.
+  for (const { owners } of genesis.declarants) proofs.push(await zkSign(installation.circuits, genesis.hash, owners));
+  // Imported lazily: the curve arithmetic is slow to load, and `plan` doesn't need it.
+  const { blobCodeOf } = await import("./blobs.ts");
+  const names = new Map([...nodes].map(([name, { keys }]) => [peerId(keys.identity.public), name]));
+  const common: Common = {
+    notes: new NoteBook(genesis.id, genesis.tx.ledger_tx),
+    wallets: new Map(walletKeys(plan.wallets.count).map((key) => [key.public, key])),
+    nameOf: (peer) => names.get(peer) ?? peer,
+    prove: (tx, owners) => zkSign(installation.circuits, tx, owners),
+  };
+  const { circuits, kzgFile } = plan.deployer === "local" ? installation : IN_IMAGES;
+  return {
+    binding,
+    genesisId: genesis.id,
+    blobCode: blobCodeOf(await readFile(installation.kzgFile)),
+
+    render(node) {
+      const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(node.name) }) };
+      const patch = merge(machineConfig(boundNode(binding, node.name), timeServer, pushed), node.configPatch);
+      const options = { name: node.name, kzgFile, patch, proofs };
+      return {
+        files: filesOf(plan, binding, options),
+        later: { files: filesOf(plan, binding, { ...options, isLate: true }), restMs: REST_MS },
+        program: executableOf(node),
+        args: [CONFIG_FILE],
+        // Dev mode skips leadership proofs, which take longer than a slot. Other variables would override the
+        // configuration, so none are passed on.
+        env: { POL_PROOF_DEV_MODE: "true", NOMOS_CIRCUITS: circuits, ...tracing.env },
+        state: ["db"],
+        // The node hangs on SIGINT, and SIGTERM would be no gentler than SIGKILL.
+        stopSignal: "SIGKILL",
+      };
+    },
+
+    connect: ({ name }, transport) => createNomosClient(name, transport, () => common),
+  };
+}

@@ -1,0 +1,20 @@
+import { NO_GENESIS } from "../chain/genesis.ts";
+import type { NodeChain } from "../model/node-chain.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { NodeAccess } from "../model/node-program.ts";
+import type { RunningKind } from "../model/run-context.ts";
+
+/** What custom code reads about the chain of nodes that make none. */
+const NO_CHAIN: NodeChain = {
+  predictableMessageIds: false,
+  slotStepMs: 1,
+  occupancy: () => 0,
+  da: () => null,
+  genesis: () => NO_GENESIS,
+};
+
+/** Returns `ctx.nodeKind`. Scenario files written before kinds had two parts use its flat members. */
+export function runningKind(kind: NodeKind, { connect, blobCode }: NodeAccess): RunningKind {
+  const { prepare: _prepare, attach: _attach, ...program } = kind.program;
+  return { ...program, ...(kind.chain ?? NO_CHAIN), ...kind, connect, ...(blobCode && { blobCode: () => blobCode }) };
+}
