@@ -107,10 +107,17 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const samples = judgeSamples(evidence, blobs, excused);
   const unsampled = samples.findings.length;
   const missingSamples = `; ${counted(unsampled, "blob")} not returned by the surviving holders during the run`;
+  const inclusion =
+    sent.length === 0
+      ? "no blob sent"
+      : `${included.length} of ${counted(sent.length, "blob")} included (${percentText(includedPercent)}, at least ${limits.minIncludedPercent} % needed)`;
+  const reading =
+    asked.length === 0
+      ? "no blob read back"
+      : `${read.length} of ${asked.length} read back (${percentText(readPercent)}, at least ${limits.minReadPercent} % needed)`;
   const facts =
     `${inscribed.length} of ${counted(channels.length, "inscription")} included (at least ${limits.minInscribedPercent} % needed), ` +
-    `${included.length} of ${counted(sent.length, "blob")} included (${percentText(includedPercent)}, at least ${limits.minIncludedPercent} % needed), ` +
-    `${read.length} of ${asked.length} read back (${percentText(readPercent)}, at least ${limits.minReadPercent} % needed)${spoiled ? blame : ""}${unsampled > 0 ? missingSamples : ""}`;
+    `${inclusion}, ${reading}${spoiled ? blame : ""}${unsampled > 0 ? missingSamples : ""}`;
   const failed =
     inscribedPercent < limits.minInscribedPercent ||
     includedPercent < limits.minIncludedPercent ||

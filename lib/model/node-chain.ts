@@ -1,4 +1,4 @@
-import type { Block, Genesis, NotePublicKey, Share } from "../chain/types.ts";
+import type { BlobId, Block, Genesis, NotePublicKey, Share } from "../chain/types.ts";
 import type { Plan } from "./plan.ts";
 
 export type Consensus = Readonly<Plan["consensus"]>;
@@ -9,6 +9,8 @@ export interface BlobCode {
   isSound(share: Share): boolean;
   /** Recovers a blob from sound shares. @throws CodedError if they are too few */
   recover(shares: readonly Share[]): Uint8Array;
+  /** Returns the id of the blob with this data. Absent if the id also depends on the plan. */
+  idOf?(data: Uint8Array): BlobId;
 }
 
 /** Wallets whose private keys the nodes hold. Each node can pay from all of them. */

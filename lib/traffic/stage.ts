@@ -1,8 +1,10 @@
 import type { Random } from "../core/random.ts";
 import { TaskSet } from "../core/task-set.ts";
 import { waitFor } from "../core/wait.ts";
+import { counted } from "../evidence/text.ts";
 import type { HeadChange } from "../model/feed.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { healthyNetwork, settleSlots } from "../plan/forecast.ts";
 
 /** A workload's state during one stage of the run: the drive or the settle stage. */
 export class WorkloadStage {
@@ -30,26 +32,40 @@ export class WorkloadStage {
   }
 }
 
+/** The part of the settle stage's spare minute that a workload may use. Expectations collect evidence in the rest. */
+const SPARE_MS = 20_000;
+
 /**
- * Waits until the chain has everything that a workload sent.
+ * Waits until the chain has everything that a workload sent. Real nodes drop what was in an abandoned block, so for
+ * them it waits until all of it is final, while the workload sends such things again.
  * @param pending describes what is still missing; null if nothing is
- * @param timeoutMs the default is only a safety net, because the settle stage times out first
+ * @param timeoutMs the default for embedded nodes is only a safety net, because the settle stage times out first
  */
 export function allIncluded(
-  { clock, plan, signal }: RunContext,
+  ctx: RunContext,
   what: "transaction" | "channel message",
   pending: () => string | null,
-  timeoutMs = 120_000 + 20 * plan.consensus.k * plan.consensus.slotMs,
+  timeoutMs?: number,
 ): Promise<void> {
+  const { clock, feed, nodeKind, plan, signal } = ctx;
+  const { k, slotMs } = plan.consensus;
+  const awaitsFinality = nodeKind.chain?.keptWallets !== undefined;
+  const settleMs = () => 2 * settleSlots(k, healthyNetwork(plan, nodeKind).occupancy) * slotMs + SPARE_MS;
+  /** The chain's height when it last came to have everything. */
+  let completeAt: number | null = null;
   return waitFor({
     clock,
-    what: `every ${what} to be in the chain`,
-    timeoutMs,
-    intervalMs: plan.consensus.slotMs / 4,
+    what: `every ${what} to be ${awaitsFinality ? "final" : "in the chain"}`,
+    timeoutMs: timeoutMs ?? (awaitsFinality ? settleMs() : 120_000 + 20 * k * slotMs),
+    intervalMs: slotMs / 4,
     signal,
     look() {
       const seen = pending();
-      return seen === null ? { done: true, value: undefined } : { done: false, seen };
+      const { height } = feed.head();
+      completeAt = seen === null ? (completeAt ?? height) : null;
+      const blocksLeft = awaitsFinality && completeAt !== null ? completeAt + k - height : 0;
+      if (seen === null && blocksLeft <= 0) return { done: true, value: undefined };
+      return { done: false, seen: seen ?? `all are in the chain, which needs ${counted(blocksLeft, "more block")}` };
     },
   });
 }

@@ -37,12 +37,18 @@ export function foldBlobs(
   const channels = new Map<ChannelId, Draft<ChannelLife>>();
   const blobs = new Map<string, Draft<BlobLife>>();
   const reads = new Map<BlobId, EventOf<"blob.read">>();
+  // Each attempt on real nodes has other bytes, and any of them may be the one that reaches the chain.
+  const inscriptions = new Map<ChannelId, MessageId[]>();
+  const dispersals = new Map<BlobLife, EventOf<"blob.dispersed">[]>();
   const channelOf = ({ channel }: { channel: ChannelId }) =>
     getOrMake(channels, channel, () => ({ channel, message: null, accepted: false, failed: null, block: null }));
   for (const event of events) {
     if (event.type === "blob.read") reads.set(event.blob, event);
     if (event.seq > untilSeq) continue;
-    if (event.type === "inscription.submitted") channelOf(event).message = event.message;
+    if (event.type === "inscription.submitted") {
+      channelOf(event).message = event.message;
+      getOrMake(inscriptions, event.channel, () => []).push(event.message);
+    }
     if (event.type === "inscription.accepted") channelOf(event).accepted = true;
     if (event.type === "inscription.failed") channelOf(event).failed = event.why;
     if (!event.type.startsWith("blob.") || !("n" in event)) continue;
@@ -55,7 +61,7 @@ export function foldBlobs(
       blob.channel = event.channel;
       blob.askedOf = [...blob.askedOf, event.node];
     }
-    if (event.type === "blob.dispersed") blob.dispersed = event;
+    if (event.type === "blob.dispersed") getOrMake(dispersals, blob, () => []).push(event);
     if (event.type === "blob.failed") blob.failed = event.why;
     if (event.type === "blob.missed") blob.missed = event.why;
   }
@@ -68,8 +74,13 @@ export function foldBlobs(
       if (blob !== null && !byBlob.has(blob)) byBlob.set(blob, block);
     }
   }
-  for (const channel of channels.values()) channel.block = byMessage.get(channel.message) ?? null;
+  for (const channel of channels.values()) {
+    channel.message = inscriptions.get(channel.channel)?.findLast((id) => byMessage.has(id)) ?? channel.message;
+    channel.block = byMessage.get(channel.message) ?? null;
+  }
   for (const blob of blobs.values()) {
+    const attempts = dispersals.get(blob) ?? [];
+    blob.dispersed = attempts.findLast((attempt) => byBlob.has(attempt.blob)) ?? attempts.at(-1) ?? null;
     if (!blob.dispersed) continue;
     blob.block = byBlob.get(blob.dispersed.blob) ?? null;
     blob.read = reads.get(blob.dispersed.blob) ?? null;

@@ -31,6 +31,7 @@ export function blobCodeOf(kzgFile: Uint8Array): BlobCode {
     isSound: ({ blob, index, column }) =>
       index === 0 ? blobIdOf(column, unit) === blob : column.every((byte) => byte === 0),
     recover,
+    idOf: (data) => blobIdOf(columnOf(data), unit),
   };
 }
 
@@ -45,6 +46,14 @@ function recover(shares: readonly Share[]): Uint8Array {
 /** Removes the last byte of each element. It is padding, because not every 32-byte number fits into the field. */
 function dataOf(column: Uint8Array): Uint8Array {
   return column.filter((_, index) => index % ELEMENT < CHUNK);
+}
+
+/** Pads each chunk of the data to an element. */
+function columnOf(data: Uint8Array): Uint8Array {
+  const column = new Uint8Array(Math.ceil(data.length / CHUNK) * ELEMENT);
+  for (let row = 0; row * CHUNK < data.length; row++)
+    column.set(data.subarray(row * CHUNK, (row + 1) * CHUNK), row * ELEMENT);
+  return column;
 }
 
 /** Returns the id of the blob whose first share has this column. */

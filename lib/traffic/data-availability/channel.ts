@@ -32,6 +32,10 @@ export interface Message {
   id: MessageId | null;
   /** Id of the blob; null for an inscription, or until it is known. */
   blob: BlobId | null;
+  /** The bytes of earlier attempts. Any of them may still reach the chain instead of the latest. */
+  earlier: readonly Uint8Array[];
+  /** The blobs whose dispersal was recorded. */
+  readonly recorded: Set<BlobId>;
   /** The last node that the message was sent to; null if it was never sent. */
   askedOf: string | null;
   /** True while the message is being delivered. */
@@ -47,8 +51,8 @@ export type BlobLayout = { readonly shares: number; readonly needed: number } | 
 
 /**
  * A channel as its only writer sees it: a list of messages, each of which refers to its predecessor. The order never
- * changes, so message i of the list is also message i in the canonical chain. Resending a message produces the same
- * transaction, so it is harmless if an earlier dispersal succeeded but its response was lost.
+ * changes, so message i of the list is also message i in the canonical chain. Resending a message is harmless even if
+ * an earlier attempt succeeded: all attempts name the same parent, so the chain takes only one.
  */
 export class Channel {
   readonly id: ChannelId;
@@ -85,6 +89,8 @@ export class Channel {
       parent: ZERO_ID,
       id: null,
       blob: null,
+      earlier: [],
+      recorded: new Set(),
       askedOf: null,
       sending: false,
       deliveredAt: null,
@@ -107,9 +113,20 @@ export class Channel {
   /** Returns messages to deliver (again): no node has accepted them, or the node that did has probably lost them. */
   due(headHeight: number): readonly Message[] {
     const patience = this.#layout === null ? PATIENCE_BLOCKS.unpredictable : PATIENCE_BLOCKS.predictable;
-    return this.underWay().filter(
+    // Without a layout, the parent of a later message isn't known until the chain has the one before it.
+    const sendable = this.underWay().slice(0, this.#layout === null ? 1 : undefined);
+    return sendable.filter(
       ({ sending, deliveredAt }) => !sending && (deliveredAt === null || headHeight - deliveredAt >= patience),
     );
+  }
+
+  /** Gives a message other bytes, and so another id, for its next attempt. */
+  renew(message: Message, bytes: Uint8Array): void {
+    const { content } = message;
+    if (content.type === "buried") return;
+    message.earlier = [...message.earlier, content.type === "blob" ? content.data : content.inscription];
+    message.content = content.type === "blob" ? { ...content, data: bytes } : { ...content, inscription: bytes };
+    this.#predict(message);
   }
 
   /** Returns messages that reached the chain although no node acknowledged them. Each is returned only once. */
@@ -124,13 +141,15 @@ export class Channel {
     const left = change.removed.flatMap((block) => this.#ownIn(block)).length;
     if (left > 0) this.#canonical.splice(-left);
     this.#extend(change.added.flatMap((block) => this.#ownIn(block)));
+    // Real nodes forget a message once it was in a block, so there is no use in waiting for an abandoned one.
+    if (left > 0 && this.#layout === null) for (const message of this.underWay()) message.deliveredAt = null;
     this.#bury();
   }
 
   #bury(): void {
     for (; this.#buried < this.#confirmed() - this.#reachable; this.#buried++) {
       const message = this.#messages[this.#buried];
-      if (message) message.content = { type: "buried" };
+      if (message) Object.assign(message, { content: { type: "buried" }, earlier: [] });
     }
   }
 
@@ -149,7 +168,8 @@ export class Channel {
       this.#canonical.push(id);
       if (!message) continue;
       message.blob = blob;
-      if (message.deliveredAt === null) this.#unanswered.push(message);
+      const isEarlierAttempt = this.#layout === null && blob !== null && !message.recorded.has(blob);
+      if (message.deliveredAt === null || isEarlierAttempt) this.#unanswered.push(message);
       if (message.id === id) continue;
       message.id = id;
       for (const later of this.#messages.slice(this.#canonical.length)) this.#link(later);

@@ -1,6 +1,6 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
 import { txHash } from "../../chain/suite.ts";
-import type { BlobId, MessageId, SignedTx } from "../../chain/types.ts";
+import type { BlobId, SignedTx } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
@@ -78,7 +78,9 @@ export class Delivery extends WorkloadStage {
     message.sending = true;
     try {
       while (!channel.isConfirmed(message)) {
-        if (await this.#deliverOnce(channel, message)) {
+        const { parent } = message;
+        // A reorganisation may have replaced the parent meanwhile.
+        if ((await this.#deliverOnce(channel, message)) && message.parent === parent) {
           message.deliveredAt = feed.head().height;
           return;
         }
@@ -91,19 +93,34 @@ export class Delivery extends WorkloadStage {
 
   /** Records messages that reached the chain although no node acknowledged them. */
   #recordUnanswered(channel: Channel): void {
-    const { events, feed } = this.ctx;
+    const { events, feed, nodeKind } = this.ctx;
     for (const message of channel.takeUnanswered()) {
       const { content, id, blob, askedOf: node } = message;
       message.deliveredAt = feed.head().height;
       if (id === null || node === null) continue;
       if (content.type === "inscription") events.emit("inscription.accepted", { channel: channel.id, message: id });
-      if (content.type === "blob" && blob !== null) this.#recordDispersed(content, blob, id, node);
+      if (content.type !== "blob" || blob === null) continue;
+      const idOf = nodeKind.blobCode?.().idOf;
+      const data = message.earlier.find((bytes) => idOf?.(bytes) === blob) ?? content.data;
+      this.#recordDispersed(message, { ...content, data }, blob, node);
     }
   }
 
-  #recordDispersed({ n, data }: BlobContent, blob: BlobId, message: MessageId | null, node: string): void {
+  #recordDispersed({ id, recorded }: Message, { n, data }: BlobContent, blob: BlobId, node: string): void {
     const digest = bytesToHex(blake2b256(data));
-    this.ctx.events.emit("blob.dispersed", { workload: this.workload, n, blob, message, node, data: digest });
+    recorded.add(blob);
+    this.ctx.events.emit("blob.dispersed", { workload: this.workload, n, blob, message: id, node, data: digest });
+  }
+
+  /**
+   * Gives a message new bytes if real nodes may have seen it before. They never include the same message twice, even if
+   * its dispersal failed or its block was abandoned.
+   */
+  #renew(channel: Channel, message: Message): void {
+    const { content, askedOf, earlier, index } = message;
+    if (askedOf === null || content.type === "buried" || this.ctx.nodeKind.chain?.predictableMessageIds) return;
+    const { length } = content.type === "blob" ? content.data : content.inscription;
+    channel.renew(message, this.ctx.random(`retry ${channel.id} ${index} ${earlier.length}`).bytes(length));
   }
 
   /**
@@ -114,14 +131,15 @@ export class Delivery extends WorkloadStage {
     const { content, deliveredAt } = message;
     if (content.type === "buried") return true;
     if (content.type === "inscription" && this.ctx.nodeKind.chain?.keptWallets) {
-      return this.#inscribeByNode(channel, message, content.inscription);
+      this.#renew(channel, message);
+      return this.#inscribeByNode(channel, message);
     }
     const signed = channel.transactionOf(message);
     if (content.type === "inscription") return signed !== null && this.#inscribe(channel, message, signed);
     if (deliveredAt !== null && signed !== null && (await this.#offerAgain(channel, message, content.n, signed))) {
       return true;
     }
-    return this.#disperse(channel, message, content);
+    return this.#disperse(channel, message);
   }
 
   async #inscribe(channel: Channel, message: Message, signed: SignedTx): Promise<boolean> {
@@ -136,8 +154,10 @@ export class Delivery extends WorkloadStage {
   }
 
   /** Asks each running node once, in random order, to write an inscription from its own wallet. */
-  async #inscribeByNode(channel: Channel, message: Message, inscription: Uint8Array): Promise<boolean> {
+  async #inscribeByNode(channel: Channel, message: Message): Promise<boolean> {
     const { cluster, events, signal } = this.ctx;
+    if (message.content.type !== "inscription") return true;
+    const { inscription } = message.content;
     const id = must(message.id, `the id of the inscription of channel ${channel.id}`);
     const { parent, intended } = message;
     for (const node of this.random.shuffle(cluster.running())) {
@@ -178,13 +198,15 @@ export class Delivery extends WorkloadStage {
   }
 
   /** Asks each running executor once, in random order. */
-  async #disperse(channel: Channel, message: Message, content: BlobContent): Promise<boolean> {
+  async #disperse(channel: Channel, message: Message): Promise<boolean> {
     const { cluster } = this.ctx;
     const executors = cluster.running().filter(({ planned }) => planned.role === "executor");
     if (executors.length === 0) message.lastError = "no executor is running";
     for (const executor of this.#executors.shuffle(executors)) {
       if (channel.isConfirmed(message)) return true;
-      if (await this.#disperseOn(executor, channel, message, content)) return true;
+      this.#renew(channel, message);
+      const { content } = message;
+      if (content.type !== "blob" || (await this.#disperseOn(executor, channel, message, content))) return true;
     }
     return false;
   }
@@ -200,7 +222,7 @@ export class Delivery extends WorkloadStage {
         { channel: channel.id, parent, signer: channelSigner().key, data: content.data },
         { timeoutMs: dispersalTimeoutMs(plan.consensus.slotMs), signal },
       );
-      this.#recordDispersed(content, blob, message.id, node);
+      this.#recordDispersed(message, content, blob, node);
       return true;
     } catch (thrown) {
       message.lastError = `${node}: ${requestError(thrown, signal)}`;

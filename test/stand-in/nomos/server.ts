@@ -16,12 +16,17 @@ interface Node {
 }
 
 export function serveNode(address: string, { chain, blobs, disperses, peers }: Node): void {
+  const dispersed = new Set<string>();
   const dispersal: Routes = {
     "POST /disperse-data": (body) => {
       const request = JSON.parse(body);
       if (request.data.length === 0 || request.data.length % 31 > 0) return [500, "Failed to disperse data"];
       const tx = blobs.disperse(request);
-      chain.mempool.set(hashOf(tx), tx);
+      const bytes = String(request.data);
+      const isLost = dispersed.size === 0 && process.env["STAND_IN_LOSES_FIRST_BLOB"] !== undefined;
+      // Like the real node, it accepts the same bytes again but never includes them.
+      if (!isLost && !dispersed.has(bytes)) chain.mempool.set(hashOf(tx), tx);
+      dispersed.add(bytes);
       const [op] = tx.mantle_tx.ops;
       return [200, op?.opcode === 1 ? op.payload.blob : null];
     },

@@ -23,6 +23,8 @@ function run(
     inscribed?: boolean;
     /** Time of the first blob, in ms. */
     from?: number;
+    /** True if each blob is dispersed again with other bytes, which never reach the chain. */
+    retried?: boolean;
     read?: (n: number) => Partial<EventData<"blob.read">> | null;
   } = {},
 ): Recording {
@@ -55,6 +57,10 @@ function run(
       node: "executor-0",
       data: `digest${n}`,
     });
+    if (options.retried) {
+      const retry = { workload: "data-availability", n, blob: `retry${n}`, message: null, node: "executor-0" };
+      recording.at(intended + 9, "blob.dispersed", { ...retry, data: `other${n}` });
+    }
     if (!options.without?.includes(n)) messages.push({ channel: "c", id: `m${n}`, blob: `blob${n}` });
   }
   recording.block(2, { messages });
@@ -274,4 +280,13 @@ test("the data-availability check excuses holders whose disks were wiped before 
   };
   assert.equal(judged(20_000), "passed");
   assert.equal(judged(40_000), "failed", "the sample was before the wipe");
+});
+
+test("a blob counts as included and read back if an earlier attempt reached the chain", () => {
+  const { outcome, figures } = judge(run(3, { retried: true }));
+  assert.deepEqual([outcome, figures["included"], figures["readBack"]], ["passed", 3, 3]);
+});
+
+test("the summary says so if no blob was read back", () => {
+  assert.match(judge(run(3, { read: () => null })).summary, /3 of 3 blobs included \(.*\), no blob read back/);
 });

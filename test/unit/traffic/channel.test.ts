@@ -131,3 +131,29 @@ test("a channel drops the data of messages that no reorganisation can reach", ()
     row.map((_, index) => index < 7),
   );
 });
+
+test("without a layout, a message of an abandoned block is due at once, and the one after it waits for its parent", () => {
+  const { channel: made, row } = channel(2, null);
+  const blocks = [blockOf(1, [idOf(row[0])]), blockOf(2, ["a".repeat(64)]), blockOf(3, ["b".repeat(64)])];
+  made.follow({ removed: [], added: blocks });
+  for (const message of row) message.deliveredAt = 2;
+  made.follow({ removed: blocks.slice(1), added: [blockOf(2, []), blockOf(3, [])] });
+  assert.deepEqual(made.due(3), [row[1]]);
+});
+
+test("a renewed message remembers its earlier bytes, and is reported if one of them reaches the chain", () => {
+  const { channel: made, row } = channel(1, null);
+  const [opening, blob] = row;
+  assert.ok(opening && blob);
+  const first = idOf(opening);
+  made.renew(opening, data(9));
+  assert.notEqual(idOf(opening), first);
+  made.renew(blob, data(7));
+  assert.deepEqual([blob.content, blob.earlier], [{ type: "blob", n: 0, data: data(7) }, [data(0)]]);
+  opening.deliveredAt = 1;
+  made.follow({ removed: [], added: [blockOf(1, [first])] });
+  blob.deliveredAt = 1;
+  blob.recorded.add("new");
+  made.follow({ removed: [], added: [{ ...blockOf(2, []), messages: [{ channel: ID, id: STRANGER, blob: "old" }] }] });
+  assert.deepEqual(made.takeUnanswered(), [blob]);
+});

@@ -21,6 +21,7 @@ test("nomos-run verifies the shares of blobs dispersed by the real node, and rec
     const column = columnOf(hexToBytes(data));
     const share = shareOf(blob, { index: 0, column });
     const empty = shareOf(blob, { index: 1, column: new Uint8Array(column.length) });
+    assert.equal(code.idOf?.(hexToBytes(data)), blob);
     assert.ok(code.isSound(share) && code.isSound(empty));
     assert.equal(bytesToHex(code.recover([empty, share])), data);
     assert.ok(!code.isSound({ ...share, column: column.with(5, 77) }));
