@@ -1,7 +1,7 @@
 import { one, scenario } from "nomos-run";
 
 /**
- * Three plans that real nodes can run too: `--node-bin FILE` names their program. Choose one with
+ * Three plans written for the pace of real nodes: `--node-bin FILE` names their program. Choose one with
  * `scenarios/real-nodes.scenario.ts#chaos`. Only one slot in five has a block, so judging liveness takes minutes.
  */
 const network = (name: string, nodes: number) =>

@@ -1,5 +1,6 @@
+import { spawnSync } from "node:child_process";
 import { durationMs } from "../core/duration.ts";
-import type { SetField, Settings } from "../plan/choose.ts";
+import { kindByName, type SetField, type Settings } from "../plan/choose.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
@@ -12,27 +13,47 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--seed <text>", summary: "Seed of all random choices; if omitted, a random one is used and printed" },
   {
     flags: "--profile <name>",
-    summary: "default, or fast: 250 ms slots, with the scenario's durations scaled to match",
+    summary: "default, or fast: a quicker chain, with the scenario's durations scaled to match",
   },
   { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
   { flags: "--node-bin <file>", summary: "Path of the node binary to run: logos-blockchain-node or nomos-node" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
+  { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
 ];
 
-export function planSettings(args: Arguments, { env }: World): Settings {
+export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
   const environment = readEnvironment(env);
+  const nodeBinary = args.value("node-bin");
   return {
     seed: args.value("seed"),
     drawnSeed: drawSeed(),
     profile: args.value("profile"),
     deployer: args.value("deployer"),
     nodeKind: args.value("node-kind"),
-    nodeBinary: args.value("node-bin"),
+    nodeBinary,
+    nodeBinaryKind: nodeBinary === undefined || args.has("node-kind") ? undefined : kindOfBinary(nodeBinary),
+    strict: args.has("strict"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,
   };
+}
+
+/** A program that takes longer is taken for the newer kind, whose check then reports the delay. */
+const VERSION_MS = 5_000;
+
+/** Returns the kind of node that a program is. Asks the program if its name doesn't show that. */
+function kindOfBinary(path: string): string | undefined {
+  const named = kindByName(path);
+  if (named !== undefined || path === "") return named;
+  const { stdout } = spawnSync(path, ["--version"], {
+    env: {},
+    encoding: "utf8",
+    timeout: VERSION_MS,
+    killSignal: "SIGKILL",
+  });
+  return kindByName(String(stdout).split(" ")[0] ?? "");
 }
 
 /** Returns 16 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */

@@ -9,6 +9,7 @@ import type { BoundNode } from "../model/binding.ts";
 import { createUndiciTransport } from "../nodes/client/undici-transport.ts";
 import { createLogosKind } from "../nodes/logos/kind.ts";
 import { createNomosKind } from "../nodes/nomos/kind.ts";
+import type { Variables } from "../nodes/real/ask-program.ts";
 import { referenceKind } from "../nodes/reference/kind.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import type { Parts } from "../run/start.ts";
@@ -19,8 +20,9 @@ import { taskVariables } from "./task-variables.ts";
 /**
  * Returns the built-in backends, node kinds, workloads, expectations and tasks.
  * @param nodeBinary path of the binary for real nodes; by default it comes from the environment
+ * @param env the variables that real nodes and tasks read
  */
-export function builtIn(nodeBinary?: string): Parts {
+export function builtIn(nodeBinary?: string, env: Variables = process.env): Parts {
   const openTransport = (node: BoundNode) => createUndiciTransport(node, systemClock);
   const backends = [
     createLocalDeployer({ openTransport }),
@@ -33,7 +35,7 @@ export function builtIn(nodeBinary?: string): Parts {
     createKubernetesDeployer({ env: process.env, openTransport }),
     createSimulationDeployer(),
   ];
-  const realKinds = [createLogosKind(process.env, nodeBinary), createNomosKind(process.env, nodeBinary)];
+  const realKinds = [createLogosKind(env, nodeBinary), createNomosKind(env, nodeBinary)];
   const deployers = new Map(backends.map((deployer) => [deployer.name, deployer]));
   const parts: Parts = {
     deployers,
@@ -49,8 +51,8 @@ export function builtIn(nodeBinary?: string): Parts {
     },
     place: () => ({
       folder: process.cwd(),
-      env: process.env,
-      variables: taskVariables(readEnvironment(process.env)),
+      env,
+      variables: taskVariables(readEnvironment(env)),
     }),
     registry: {
       nodeKinds: new Map([referenceKind, ...realKinds].map((kind) => [kind.name, kind])),

@@ -12,10 +12,10 @@ import { readEnvironment } from "../plan/environment.ts";
 import { renderError } from "../report/error-text.ts";
 import type { PageServer } from "../report/page/server.ts";
 import { printable } from "../report/printable.ts";
-import type { Outlet, Reporter, RunHeader } from "../report/reporter.ts";
+import type { Outlet, Reporter } from "../report/reporter.ts";
 import { type Ended, type Fields, fieldsText, headlinesOf, summaryHtml, summaryText } from "../report/summary.ts";
 import type { RunReport } from "../run/run-report.ts";
-import { type Parts, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
+import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import { type EndSignal, verdictExit } from "./exit-codes.ts";
@@ -212,7 +212,7 @@ function* inRounds(prepared: readonly PreparedRun[], { times }: Rounds): Generat
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(
   { resolved: { plan, sources }, again, fields = [] }: PreparedRun,
-  place: Pick<RunHeader, "runId" | "folder">,
+  place: RunPlace,
   { reporting, outlets, world }: Call,
 ): Reporter {
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
@@ -262,7 +262,7 @@ async function runConcurrently(run: PreparedRun, call: Call): Promise<Finished> 
   const { world } = call;
   world.errors.write(`started: ${printable(commandLine(run.again, world.env))}\n`);
   const { report, folder } = await runAsJob(run.again, call);
-  const reporter = reporterOf(run, { runId: report.runId, folder }, call);
+  const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
   return finished(run, report, folder, world);

@@ -34,6 +34,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
+  countsSlots: true,
 
   figures: () => ["blocks", "fewest", "most"],
 

@@ -8,6 +8,7 @@ import type { Json } from "../model/plan.ts";
 import type { Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { demandsLoad } from "./demands-load.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";
 import {
@@ -77,6 +78,7 @@ export function createThresholds(
     comes: "on-request",
     needsChain: false,
     dependsOnPace: true,
+    judgesThroughput: ({ limits }) => limits.some(demandsLoad),
     formerly: { minSamples: 1 },
     isMachineTime: ({ limits }, path) => !scalesWithSlots(limits, Number(path.split(".")[1]), factories),
     figures: () => [],

@@ -42,6 +42,7 @@ export const transactionLimit: BuiltInExpectation<typeof schema> = {
   comes: "with-workload",
   needsChain: true,
   dependsOnPace: true,
+  judgesThroughput: () => true,
 
   figures: () => ["low", "high", "probes"],
 

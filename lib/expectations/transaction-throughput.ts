@@ -29,6 +29,7 @@ export const transactionThroughput: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
+  judgesThroughput: () => true,
   figures: () => ["included", "rate"],
 
   margins: marginsOf([["rate", "at least", "atLeast", "slow-transactions"]]),

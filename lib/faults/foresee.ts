@@ -1,7 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
-import { heldMs } from "./checks/faults.ts";
+import { lastsMs } from "./checks/cuts.ts";
 import { spanMs } from "./checks/figures.ts";
 import { missingFor, whyUnfit } from "./fit.ts";
 import { kindOf } from "./kinds.ts";
@@ -70,7 +70,7 @@ function foreseeFaults(
 
 function timesOf(fault: PlannedFault, slotMs: number, timings: ReadonlyMap<string, Timed>): Timed {
   const span = spanMs(fault, slotMs);
-  const held = heldMs(fault.options);
+  const held = lastsMs(fault);
   const before = fault.follows && timings.get(fault.follows.fault);
   const pause = fault.follows?.pauseMs ?? 0;
   const from = before ? before.from + pause : fault.at;
@@ -99,7 +99,7 @@ function whyNot(
 
 /** Returns true if the targets of a fault have no process while it lasts. */
 function hasNoProcess(fault: PlannedFault): boolean {
-  return kindOf(fault).takesDown === "stopped" && heldMs(fault.options) > 0;
+  return kindOf(fault).takesDown === "stopped" && lastsMs(fault) > 0;
 }
 
 /** Replaces each run-time target with the worst case: the node with the most stake that no other fault affects. */

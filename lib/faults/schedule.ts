@@ -15,6 +15,8 @@ export interface PlannedFault {
   readonly targets: readonly string[];
   /** Start, in ms from the start of the drive. */
   readonly at: number;
+  /** The shortest time that its targets stay down, in ms. Absent if they need no rest. */
+  readonly restMs?: number;
   /** The author's options; absent for a random restart. */
   readonly options?: FaultOptions;
   /**
@@ -40,7 +42,7 @@ type Drawn = Omit<PlannedFault, "fault" | "follows"> & {
  */
 export function faultSchedule(plan: Plan, options: ChaosOptions): readonly PlannedFault[] {
   const { seed, durationMs } = plan;
-  const { nodes } = plan.topology;
+  const { nodes, restMs } = plan.topology;
   const joins = joinTimes(plan, options);
   const drawn: Drawn[] = [];
   if (options.restart) {
@@ -52,7 +54,13 @@ export function faultSchedule(plan: Plan, options: ChaosOptions): readonly Plann
     for (const at of times(fault, durationMs, random))
       drawn.push(...occurrence(fault, `${i} at ${at}`, at, { nodes, absent: absentAt(joins, at) }, random));
   }
-  return numbered(drawn);
+  return numbered(drawn.map((fault) => (restMs !== undefined && stopsNodes(fault) ? { ...fault, restMs } : fault)));
+}
+
+/** Returns true if a fault ends the processes of running nodes. */
+export function stopsNodes(fault: { readonly kind: FaultName }): boolean {
+  const { takesDown, joins } = kindOf(fault);
+  return takesDown === "stopped" && !joins;
 }
 
 /** Returns when each late node joins, in ms from the start of the drive. */

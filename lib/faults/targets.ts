@@ -81,7 +81,7 @@ export function stakePercent(some: readonly RosterEntry[], nodes: readonly Roste
 /** Returns the nodes that a selector may pick, in network order. */
 export function candidates(targets: Targets, nodes: readonly RosterEntry[]): readonly RosterEntry[] {
   if (Array.isArray(targets)) return nodes.filter(({ name }) => targets.includes(name));
-  return nodes.filter(({ role }) => targets.role === null || role === targets.role);
+  return nodes.filter(({ role, writtenRole = role }) => targets.role === null || writtenRole === targets.role);
 }
 
 /**

@@ -57,6 +57,10 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly dependsOnPace: boolean;
   /** Set if it judges final blocks, so that the run has to wait until the drive's last blocks are final. */
   readonly awaitsFinality?: true;
+  /** Returns true if it judges how much the network carries. The plan's load is then never fitted to the nodes. */
+  judgesThroughput?(options: Options): boolean;
+  /** Set if it needs every slot that the plan foresees, so that the settle stage must not end early. */
+  readonly countsSlots?: true;
   /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */

@@ -17,8 +17,8 @@ interface NamedProgram {
   readonly program: NodeProgram;
   /** Finds settings that nodes of this kind don't support. Paths start at the plan's root. */
   objections?(plan: Plan): readonly Objection[];
-  /** Warns of settings with which nodes of this kind are known to fail in some runs. */
-  warnings?(plan: Plan): readonly Objection[];
+  /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */
+  suggestions?(plan: Plan): readonly Objection[];
 }
 
 /** A kind of node that makes a blockchain. */
@@ -35,6 +35,14 @@ export interface ServiceKind extends NamedProgram {
 
 /** A kind of node: a program, and either the chain that it makes or its health checks. */
 export type NodeKind = ChainKind | ServiceKind;
+
+/**
+ * Returns true if a kind's chain has other defaults than the embedded one. The durations of a scenario were probably
+ * not chosen for it, so they are fitted.
+ */
+export function hasOwnPace({ chain }: NodeKind): boolean {
+  return chain?.consensus !== undefined;
+}
 
 /** Returns the initial state of a plan's chain, which is empty for nodes without one. */
 export function genesisOf({ chain }: NodeKind, plan: Plan): Genesis {

@@ -2,6 +2,7 @@
  * The program of a node kind. A run passes through three steps, and each returns what the next one needs:
  * `prepare` finds the program, `bind` gives it addresses, and the result renders and reaches each node.
  */
+
 import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { Binding, BoundNode } from "./binding.ts";
 import type { Capability } from "./capability.ts";
@@ -9,6 +10,7 @@ import type { NodeConditions } from "./conditions.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { Json, Plan, PlannedNode } from "./plan.ts";
+import type { Objection } from "./workload.ts";
 
 /** A file that is delivered into a node's folder before the node starts. */
 export interface RenderedFile {
@@ -84,6 +86,27 @@ export interface PrepareRequest {
   readonly runInImage?: RunInImage;
 }
 
+/** This program itself, a file that the user named, the usual places on this machine, or an image. */
+export type ProgramSource =
+  | { readonly type: "embedded" | "file" | "search" }
+  | { readonly type: "image"; readonly name: string };
+
+/** The program that was found, as the verdict names it. */
+export interface FoundProgram {
+  /** The path on this machine, or the name of the image. */
+  readonly program: string;
+  readonly version: string;
+}
+
+/** The quickest chain on which a program's healthy nodes still agree. */
+export interface FastProfile {
+  readonly consensus: Readonly<Partial<Pick<Plan["consensus"], "slotMs" | "k" | "f">>>;
+  /** The profile shortens a longer drive towards this, in ms. It leaves a shorter one alone. */
+  readonly driveMs: number;
+  /** The smallest factor for the scenario's durations. The nodes' own timers don't shrink with them. */
+  readonly leastScale: number;
+}
+
 /** How to configure and start the nodes of a kind, and which faults they survive. */
 export interface NodeProgram {
   /** The faults that nodes of this kind are expected to survive. */
@@ -92,16 +115,26 @@ export interface NodeProgram {
   readonly applies?: readonly Capability[];
   /** False if its nodes have no API for tests, and use that port for something else. */
   readonly hasTestingApi?: false;
+  /** False if its nodes store no blobs. */
+  readonly storesBlobs?: false;
   /** The names of the metrics that its nodes export. Absent if they are only known at run time. */
   readonly metrics?: readonly string[];
   /** Set if its nodes can push metrics by OTLP. */
   readonly pushesMetrics?: true;
   /** Longest pause or cut that its nodes' connections survive, in ms. Absent if the nodes connect again by themselves. */
   readonly longestSilenceMs?: number;
+  /** How long a stopped node must stay down, in ms. Absent if it can start again at once. */
+  readonly restMs?: number;
+  /** What the profile `fast` means for this program. Absent if it copes with slots of any length. */
+  readonly fast?: FastProfile;
   /** Set if the genesis contains the nodes' addresses, so that nothing can be rendered with placeholders. */
   readonly genesisHasAddresses?: true;
   /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */
   checkPatch?(patch: Json): { readonly field: string; readonly message: string; readonly hint: string } | null;
+  /** Returns where `prepare` looks for the program. Absent if only `prepare` can tell. */
+  source?(plan: Plan): ProgramSource;
+  /** Returns the built-in tasks that would install what this machine lacks to run such nodes. */
+  tasksFor?(plan: Plan): Promise<readonly string[]>;
   /**
    * Finds the program, and checks that this machine can run it.
    * @throws CodedError with what is missing
@@ -116,6 +149,11 @@ export interface NodeProgram {
 
 /** The nodes of a plan whose program was found. */
 export interface PreparedNodes {
+  /** Absent if the nodes are of a custom kind. */
+  readonly found?: FoundProgram;
+  /** Problems of the plan that only the program can show. Paths start at the plan's root. */
+  readonly objections?: readonly Objection[];
+  readonly warnings?: readonly Objection[];
   /**
    * Returns a node's program, so that its image can be built before the addresses are reserved.
    * @param draft addresses of the same form as the final ones

@@ -22,6 +22,8 @@ const plannedNode = v.object({
   /** The node's name, such as `validator-0` or `executor-0`. It is the same on every backend. */
   name: v.string(),
   role,
+  /** The role in the scenario, if the node's kind doesn't have it. Faults choose their targets by this role. */
+  writtenRole: v.optional(role),
   /** Position among all nodes, validators first. */
   index: count,
   /** The node's stake, which is the value of its leader note. */
@@ -110,6 +112,16 @@ export const OBSERVABILITY_URLS = v.keyof(observability).options;
 /** Addresses of existing metrics servers. */
 export type Observability = v.InferOutput<typeof observability>;
 
+/** Schema of a value that was changed because the nodes can't carry what the scenario says. */
+export const FittedSchema = v.object({
+  /** Dotted path of the field, as for `--set`. */
+  path: v.string(),
+  from: json,
+  to: json,
+  reason: v.string(),
+});
+export type Fitted = v.InferOutput<typeof FittedSchema>;
+
 /** Schema of the resolved plan. `plan.lock.json` and recorded runs are read with it. */
 export const PlanSchema = v.object({
   v: v.literal(1),
@@ -132,6 +144,8 @@ export const PlanSchema = v.object({
     layout: v.picklist(LAYOUTS),
     nodes: v.pipe(v.array(plannedNode), v.minLength(1)),
     limits: v.optional(nodeLimits),
+    /** How long a stopped node must stay down. Absent if it can start again at once. */
+    restMs: v.optional(ms),
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
   wallets: v.object({ count, totalFunds: count }),
@@ -144,6 +158,8 @@ export const PlanSchema = v.object({
   observability: v.optional(observability),
   /** The pod settings. Present only if the backend runs nodes in pods. */
   kubernetes: v.optional(KubernetesSchema),
+  /** The changes that fit the scenario to its nodes. The other fields already have the new values. */
+  fitted: v.optional(v.array(FittedSchema)),
 });
 
 /** The resolved plan. Contains no addresses, times of day or keys, so it can be stored and compared. */

@@ -2,7 +2,7 @@ import type * as v from "valibot";
 import type { ErrorCode } from "../core/error-codes.ts";
 import type { Capability } from "./capability.ts";
 import type { NodeKind } from "./node-kind.ts";
-import type { Plan, PlannedNode, PlannedPiece } from "./plan.ts";
+import type { Json, Plan, PlannedNode, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
 
 /**
@@ -16,6 +16,22 @@ export interface Objection {
   readonly message: string;
   /** How to fix the problem. */
   readonly hint: string;
+  /** Changes that together remove the problem and keep the meaning of the test. Without them, the plan is refused. */
+  readonly fits?: readonly Fit[];
+}
+
+/** A change that fits a plan to its nodes. */
+export interface Fit {
+  /** Dotted path of the field. It starts where the objection's path does, unless `fromRoot` is set. */
+  readonly path: string;
+  readonly fromRoot?: true;
+  readonly to: Json;
+  /** Set if the change is allowed only where the scenario left the default. */
+  readonly onlyDefault?: true;
+  /** Set if the change alters the load, which a scenario that judges throughput doesn't allow. */
+  readonly changesLoad?: true;
+  /** For a change that is more than one field: the old value to show, and the function that makes the change. */
+  readonly rewrite?: { readonly from: Json; apply(plan: Plan): Plan };
 }
 
 /** The predicted behaviour of a run, shared by all plan checks. Block figures are 0 if there is no blockchain. */

@@ -1,9 +1,11 @@
 import { must } from "../core/errors.ts";
 import type { Consensus } from "../model/node-chain.ts";
 import type { NodeKind } from "../model/node-kind.ts";
+import type { FastProfile } from "../model/node-program.ts";
 import { type Plan, PROFILES } from "../model/plan.ts";
 import type { Backend, Registry } from "../model/registry.ts";
 import type { Objection } from "../model/workload.ts";
+import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
 import { available } from "./nearest.ts";
 import { shown } from "./shown.ts";
@@ -30,12 +32,18 @@ export interface Settings {
   readonly profile?: string | undefined;
   /** `--deployer`: the backend; `local` by default. */
   readonly deployer?: string | undefined;
-  /** `--node-kind`; `logos` if there is a program for it, else `reference`. */
+  /** `--node-kind`; by default the kind of the program that is named, else `reference`. */
   readonly nodeKind?: string | undefined;
   /** `--node-bin`: path of a real node's program. */
   readonly nodeBinary?: string | undefined;
+  /** The kind of node that this program is. */
+  readonly nodeBinaryKind?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
   readonly durationMs?: number | undefined;
+  /** Set if the drive may be lengthened on every kind of node, whoever chose its length. */
+  readonly lengthens?: boolean;
+  /** `--strict`: refuse a plan instead of fitting it to its nodes. */
+  readonly strict?: boolean | undefined;
   readonly sets?: readonly SetField[];
   readonly environment?: Environment;
 }
@@ -55,6 +63,7 @@ export interface Choice {
   readonly nodeKind: NodeKind;
   readonly profile: Plan["profile"];
   readonly seed: string;
+  readonly warnings: readonly Objection[];
 }
 
 export const DEFAULT_DEPLOYER = "local";
@@ -103,6 +112,7 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
     profile: profile ?? "default",
     seed,
     objections,
+    warnings: kindName === DEFAULT_NODE_KIND && !settings.nodeKind ? unusedPrograms(inputs, deployerName) : [],
   };
 }
 
@@ -112,16 +122,48 @@ const NOUNS = { profile: "profile", deployer: "backend", nodeKind: "node kind" }
  * Returns the node kind that a node binary or image implies, or the default kind. `--node-bin` always counts. Variables
  * are ignored if the backend only runs its built-in nodes.
  */
-function kindOfProgram({ settings, environment: { from }, registry, sources }: Inputs, backendName: string): string {
+function kindOfProgram({ settings, environment, registry, sources }: Inputs, backendName: string): string {
   if (settings.nodeBinary !== undefined) {
     sources.override("nodeKind", "--node-bin");
-    return /(^|\/)nomos-node[^/]*$/.test(settings.nodeBinary) ? "nomos" : "logos";
+    return settings.nodeBinaryKind ?? kindByName(settings.nodeBinary) ?? "logos";
   }
-  const logos = backendName === DEFAULT_DEPLOYER ? from.nodeBinary : (from.nodeImage ?? from.nodeBinary);
-  const variable = logos ?? from.validatorBinary;
-  if (variable === undefined || registry.deployers.get(backendName)?.nodeKinds) return DEFAULT_NODE_KIND;
+  if (registry.deployers.get(backendName)?.nodeKinds) return DEFAULT_NODE_KIND;
+  const usesImages = backendName !== DEFAULT_DEPLOYER;
+  const [kind, variable] = namedPrograms(environment).find(([, , isImage]) => usesImages || !isImage) ?? [];
+  if (kind === undefined || variable === undefined) return DEFAULT_NODE_KIND;
   sources.override("nodeKind", variable);
-  return logos === undefined ? "nomos" : "logos";
+  return kind;
+}
+
+/** Returns the node kind that the name of a program's file shows; undefined if it shows none. */
+export function kindByName(path: string): string | undefined {
+  if (/(^|\/)nomos-node[^/]*$/.test(path)) return "nomos";
+  return /(^|\/)logos-blockchain-node[^/]*$/.test(path) ? "logos" : undefined;
+}
+
+type NamedProgram = readonly [kind: string, variable: string | undefined, isImage: boolean];
+
+/** Returns the variables that name real nodes, in the order in which they count. */
+function namedPrograms({ from, values }: Environment): readonly NamedProgram[] {
+  // Older setups may have the name of an image of the embedded node in this variable.
+  const isOwnImage = /(^|\/)nomos-run(-node)?([:@]|$)/.test(values.testnetImage ?? "");
+  const all: readonly NamedProgram[] = [
+    ["logos", from.nodeImage, true],
+    ["logos", from.nodeBinary, false],
+    ["nomos", from.validatorBinary, false],
+    ["nomos", from.binariesTar, false],
+    ["nomos", isOwnImage ? undefined : from.testnetImage, true],
+  ];
+  return all.filter(([, variable]) => variable !== undefined);
+}
+
+/** Warns that local processes are embedded nodes although a variable names an image of real ones. */
+function unusedPrograms({ environment }: Inputs, backendName: string): Objection[] {
+  const [, variable] = namedPrograms(environment)[0] ?? [];
+  if (variable === undefined || backendName !== DEFAULT_DEPLOYER) return [];
+  const message = `${variable} names an image, which local processes can't use, so this run tests the embedded node`;
+  const hint = "Use --deployer compose, or name a program with --node-bin.";
+  return [{ code: "NR-PLAN-NODE-KIND", path: "nodeKind", message, hint }];
 }
 
 /** The real node's parameters, except for the tie-break: only "smaller-id" guarantees that healthy nodes agree. */
@@ -136,7 +178,7 @@ export const FAST_CONSENSUS = { slotMs: 250, k: 40 } as const;
 
 export interface ResolvedConsensus {
   readonly consensus: Consensus;
-  /** Factor for the scenario's durations, which keeps the number of slots the same as without the profile. */
+  /** Factor for the scenario's durations. On the embedded node, it keeps the number of slots the same. */
   readonly timeScale: number;
   /** Warnings about explicit settings that the profile replaced. */
   readonly warnings: readonly Objection[];
@@ -156,14 +198,20 @@ export function resolveConsensus(inputs: Inputs, { nodeKind, profile }: Choice):
     sources.override(`consensus.${key}`, from[key] ?? "the environment");
   }
   if (profile === "default") return { consensus, timeScale: 1, warnings: [] };
-  const warnings = (["slotMs", "k"] as const)
-    .filter((key) => asked.has(key) && consensus[key] !== FAST_CONSENSUS[key])
+  const { fast } = nodeKind.program;
+  const replaced: FastProfile["consensus"] = fast?.consensus ?? FAST_CONSENSUS;
+  const warnings = (["slotMs", "k", "f"] as const)
+    .filter((key) => asked.has(key) && (replaced[key] ?? consensus[key]) !== consensus[key])
     .map((key): Objection => {
-      const [what, unit] = key === "k" ? ["security parameter", ""] : ["slot length", " ms"];
-      const message = `the profile fast replaces the ${what} of ${consensus[key]}${unit} with ${FAST_CONSENSUS[key]}${unit}`;
+      const unit = key === "slotMs" ? " ms" : "";
+      const message = `the profile fast replaces the ${PARAMETERS[key]} of ${consensus[key]}${unit} with ${replaced[key]}${unit}`;
       const hint = `To change it, use --set consensus.${key}=..., or leave out the profile.`;
       return { code: "NR-PLAN-PROFILE", path: `consensus.${key}`, message, hint };
     });
-  const timeScale = FAST_CONSENSUS.slotMs / consensus.slotMs;
-  return { consensus: { ...consensus, ...FAST_CONSENSUS }, timeScale, warnings };
+  const timeScale = fast
+    ? Math.min(1, Math.max(fast.leastScale, fast.driveMs / (document.durationMs ?? DEFAULT_RUN_MS)))
+    : FAST_CONSENSUS.slotMs / consensus.slotMs;
+  return { consensus: { ...consensus, ...replaced }, timeScale, warnings };
 }
+
+const PARAMETERS = { slotMs: "slot length", k: "security parameter", f: "active slot coefficient" } as const;

@@ -16,7 +16,12 @@ export interface Problem {
 
 /** Prefixes the paths of objections with the path of the part that they are about. */
 export function within(path: string, objections: readonly Objection[] = []): Objection[] {
-  return objections.map((one) => ({ ...one, path: one.path === "" ? path : `${path}.${one.path}` }));
+  const below = (inner: string) => (inner === "" ? path : `${path}.${inner}`);
+  return objections.map(({ fits, ...one }) => ({
+    ...one,
+    path: below(one.path),
+    ...(fits && { fits: fits.map((fit) => (fit.fromRoot ? fit : { ...fit, path: below(fit.path) })) }),
+  }));
 }
 
 /** What remains usable of a plan after `build()` refused it. */
@@ -73,6 +78,10 @@ export class WrongParts {
   /** @param paths dotted paths in the plan; workloads, expectations and nodes by name */
   constructor(paths: Iterable<string> = []) {
     this.#paths = new Set(paths);
+  }
+
+  copy(): WrongParts {
+    return new WrongParts(this.#paths);
   }
 
   get isEmpty(): boolean {

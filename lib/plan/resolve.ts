@@ -5,21 +5,14 @@ import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast, Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
-import {
-  type CapabilityRow,
-  capabilityMatrix,
-  checkCapabilities,
-  ingestWithoutEffect,
-  limitsWithoutEffect,
-} from "./checks/capabilities.ts";
-import { checkExpectations, checkNoChain, planWarnings } from "./checks/expectations.ts";
-import { checkBackendSize } from "./checks/network.ts";
-import { checkPlan, checkUnicode, checkUrlPasswords } from "./checks/resolved.ts";
-import { checkSetup, plannedSetup } from "./checks/setup.ts";
+import { checkAll, type Findings } from "./checks/all.ts";
+import type { CapabilityRow } from "./checks/capabilities.ts";
+import type { CheckContext } from "./checks/context.ts";
+import { plannedSetup } from "./checks/setup.ts";
 import { type Choice, choose, type Inputs, type ResolvedConsensus, resolveConsensus, type Settings } from "./choose.ts";
 import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
-import { forecast } from "./forecast.ts";
+import { nextFits, withFits } from "./fit.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
@@ -47,7 +40,7 @@ export interface ResolvedPlan {
 }
 
 /**
- * Turns a scenario into the plan that runs: applies the environment and flags, then checks it for its backend and node kind.
+ * Turns a scenario into the plan that runs: applies the environment and flags, then fits it to its nodes and checks it.
  * @throws RefusedPlan with all problems, each with the line, flag or variable that caused it
  */
 export function resolve(written: WrittenPlan, settings: Settings, registry: Registry): ResolvedPlan {
@@ -71,9 +64,6 @@ export function refusedForAll(refused: RefusedPlan, settings: Settings, registry
   const more = certain.filter(({ code, at }) => !refused.problems.some((one) => one.code === code && one.at === at));
   return new RefusedPlan(refused.what, [...refused.problems, ...more], refused.draft);
 }
-
-/** The parts of the plan that the forecast depends on. */
-const FORECAST_READS = ["profile", "nodeKind", "consensus", "topology", "durationMs"];
 
 /** Resolves the plan, or finds its problems. @param wrong the invalid parts so far; new ones are added */
 function examine(
@@ -107,34 +97,46 @@ function examine(
   find(draft.objections);
   const set = applySets(draft.plan, settings.sets ?? [], sources);
   problems.push(...set.problems);
-  const plan = withDerived(set.plan, nodeKind, registry);
-
-  const context = { plan, deployer, nodeKind, registry, customs, wrong };
-  find(checkPlan(context));
-  find(checkNoChain(context));
-  if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
-  find(checkSetup(context));
-  find(checkUrlPasswords(plan));
-  find(checkUnicode(context));
-  const capabilities = capabilityMatrix(context);
-  if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, document.nodeControl));
-  if (!wrong.sound(...FORECAST_READS)) return { problems };
-  const expected = forecast(plan, nodeKind, registry);
-  find(checkExpectations(context, expected));
-  // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
-  if (problems.length > 0 || !wrong.isEmpty) return { problems };
-
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
-  const warnings = [
-    ...consensus.warnings,
-    ...planWarnings(context, expected, writtenMs),
-    ...(nodeKind.warnings?.(plan) ?? []),
-    ...ingestWithoutEffect(context),
-    ...limitsWithoutEffect(context),
-  ].map((objection) => sources.locate(objection));
-  const digest = digestOf(plan);
-  const resolved = { plan, digest, forecast: expected, warnings, customs, capabilities, writtenMs, sources };
+
+  const { plan, found } = fitToNodes(
+    { plan: set.plan, deployer, nodeKind, registry, customs, wrong },
+    inputs,
+    writtenMs,
+  );
+  find(found.objections);
+  // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
+  if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
+  const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
+  const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, writtenMs, sources };
   return { problems, resolved };
+}
+
+/** Each round removes at least one objection, so only fits that undo each other could need this many. */
+const MOST_ROUNDS = 50;
+
+/** Checks a plan, and changes what its nodes can't carry. With `strict`, each such change is an objection instead. */
+function fitToNodes(
+  drafted: CheckContext,
+  inputs: Inputs,
+  writtenMs: ReadonlyMap<string, number>,
+): { readonly plan: Plan; readonly found: Findings } {
+  const { nodeKind, registry } = drafted;
+  let plan = withDerived(drafted.plan, nodeKind, registry);
+  // Some problems show only once others are fitted, and a strict refusal lists them all.
+  const fitted: Objection[] = [];
+  for (let round = 1; ; round++) {
+    const context = { ...drafted, plan, wrong: drafted.wrong.copy() };
+    const found = checkAll(context, inputs.document.nodeControl, writtenMs);
+    const wanted = nextFits([...found.objections, ...found.suggestions, ...found.warnings], context, inputs);
+    if (wanted.length === 0 || round === MOST_ROUNDS) {
+      const refused = inputs.settings.strict ? fitted : [];
+      const others = found.objections.filter(({ path }) => !refused.some((one) => one.path === path));
+      return { plan, found: { ...found, objections: [...others, ...refused] } };
+    }
+    fitted.push(...wanted.filter(({ path }) => !fitted.some((one) => one.path === path)));
+    plan = withDerived(withFits(plan, wanted), nodeKind, registry);
+  }
 }
 
 /** Returns the plan before `--set` changes it. */
@@ -159,6 +161,7 @@ function draftPlan(
   // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
   const layout = nodeKind.service ? "full" : topology.layout;
   const nodes = withNeighbours(layout, roster(topology));
+  const { restMs } = nodeKind.program;
   const plan: Plan = {
     v: 1,
     name: document.name,
@@ -170,7 +173,12 @@ function draftPlan(
     durationMs: settings.durationMs ?? asWritten * timeScale,
     timeScale,
     consensus: { ...consensus },
-    topology: { layout, nodes, ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }) },
+    topology: {
+      layout,
+      nodes,
+      ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }),
+      ...(restMs !== undefined && { restMs }),
+    },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,
     workloads,

@@ -1,5 +1,6 @@
 import { elementName, isRounded, leavesOf, parseExactly } from "../core/canonical-json.ts";
 import { parseDuration } from "../core/duration.ts";
+import { must } from "../core/errors.ts";
 import type { Json, Plan } from "../model/plan.ts";
 import type { SetField } from "./choose.ts";
 import { meant, nearest } from "./nearest.ts";
@@ -20,6 +21,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["topology.nodes.*.role", "Change the numbers of validators and executors in the scenario file."],
   ["topology.nodes.*.index", "The order of the nodes determines it."],
   ["topology.nodes.*.neighbours", "The layout determines a node's peers: set topology.layout."],
+  ["topology.restMs", "The kind of the nodes determines it."],
   ["da", "The nodes and their kind determine it."],
   ["workloads.*.kind", "Choose workloads in the scenario file."],
   ["workloads.*.name", "Rename workloads in the scenario file."],
@@ -43,6 +45,15 @@ export function applySets(
     if (problem) problems.push({ ...problem, at: set.at });
   }
   return { plan: document as unknown as Plan, problems };
+}
+
+/** Returns a copy of a plan with one field replaced, and the field's old value. */
+export function replaceField(plan: Plan, path: string, value: Json): { readonly plan: Plan; readonly old: Json } {
+  const document = structuredClone(plan) as unknown as Container;
+  const { holder, key } = must(find(document, path.split(".")), `the field ${path}`);
+  const old = holder[key] as Json;
+  holder[key] = value;
+  return { plan: document as unknown as Plan, old };
 }
 
 type Container = { [key: string]: Json };

@@ -22,6 +22,11 @@ export class Sources {
     return this.#overrides.get(path);
   }
 
+  /** Returns true if the scenario, a flag or a variable set exactly this part. */
+  isSet(path: string): boolean {
+    return this.#overrides.has(path) || this.#sites.has(path);
+  }
+
   /** Returns the origin of this part, or of its closest ancestor that has one. */
   at(path: string): string | undefined {
     for (let part = path; ; part = part.slice(0, Math.max(0, part.lastIndexOf(".")))) {
@@ -30,7 +35,7 @@ export class Sources {
     }
   }
 
-  locate({ path, ...objection }: Objection): Problem {
+  locate({ path, fits: _, ...objection }: Objection): Problem {
     const at = this.at(path);
     return at === undefined ? objection : { ...objection, at };
   }

@@ -41,7 +41,7 @@ const STATUS_EVERY_MS = 10_000;
 /** Creates a reporter for pipes and logs. It prints one timestamped line for each notable event. */
 function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
   const { plan } = header;
-  const run = new LiveRun(plan, clock);
+  const run = new LiveRun(header, clock);
   const line = (t: number, text: string) => screen.write(`[${(t / 1_000).toFixed(3).padStart(8)}s] ${text}\n`);
   const stop = every(clock, STATUS_EVERY_MS, () => {
     const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up`;

@@ -1,19 +1,25 @@
+import { basename } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
+import { nodesText } from "../plan/check-program.ts";
 import { type EventLine, Narrator } from "./narrator.ts";
+import type { RunHeader } from "./reporter.ts";
 
 /** Tracks a run in progress for the live reporters. */
 export class LiveRun {
   readonly #plan: Plan;
   readonly #clock: Clock;
   readonly #progress = new ProgressFold();
-  readonly #narrator = new Narrator();
+  readonly #narrator: Narrator;
   readonly now: ProgressFold["now"] = this.#progress.now;
   /** The start of the run on this process's clock. Each event corrects it. */
   #startedAt: number;
 
-  constructor(plan: Plan, clock: Clock) {
+  constructor({ plan, program }: Pick<RunHeader, "plan" | "program">, clock: Clock) {
+    // The first line must fit a terminal. The verdict has the whole path.
+    const short = program && { ...program, program: basename(program.program) };
+    this.#narrator = new Narrator(nodesText(plan.nodeKind, short));
     this.#plan = plan;
     this.#clock = clock;
     this.#startedAt = clock.now();

@@ -22,8 +22,16 @@ export class Narrator {
   /** Nodes whose outage wasn't reported, so their recovery isn't either. */
   readonly #unreported = new Set<string>();
 
+  readonly #nodes: string;
+
+  /** @param nodes names the run's nodes in its first line */
+  constructor(nodes: string) {
+    this.#nodes = nodes;
+  }
+
   /** Returns the event's line; null for routine events and for those that are only counted. */
   line(event: RunEvent): EventLine | null {
+    if (event.type === "run.started") return printable(plain(`${this.#nodes}; run ${event.runId}, seed ${event.seed}`));
     if (event.type === "node.started" || event.type === "node.ended") this.#excused.add(event.node);
     if (event.type === "node.answered") this.#excused.delete(event.node);
     if (event.type === "node.reachable") {
@@ -39,8 +47,6 @@ export class Narrator {
 
 function eventLine(event: RunEvent): EventLine | null {
   switch (event.type) {
-    case "run.started":
-      return plain(`run ${event.runId}, seed ${event.seed}`);
     case "stage.ended": {
       const weight = event.outcome === "done" ? "plain" : event.outcome === "late" ? "warning" : "bad";
       return { weight, text: `${event.stage}: ${event.outcome} after ${formatDuration(Math.round(event.ms))}` };

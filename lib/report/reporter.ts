@@ -1,4 +1,5 @@
 import type { RunEvent } from "../model/events.ts";
+import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { RunReport } from "../run/run-report.ts";
 
@@ -11,6 +12,8 @@ export interface RunHeader {
   readonly plan: Plan;
   /** Absolute path of the run folder. */
   readonly folder: string;
+  /** The nodes' program, if it is known already. */
+  readonly program?: FoundProgram | undefined;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   /** Returns where an expectation was declared: `file:line`, a flag or a variable; undefined if unknown. */

@@ -21,7 +21,7 @@ const STYLES = { plain: "reset", good: "green", warning: "yellow", bad: "red" } 
 export function createTtyReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
   const { plan } = header;
   const paint = paintFor(screen);
-  const run = new LiveRun(plan, clock);
+  const run = new LiveRun(header, clock);
   const nodes = plan.topology.nodes.length;
   let drawn = 0;
 

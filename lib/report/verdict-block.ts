@@ -4,6 +4,8 @@ import { formatDuration } from "../core/duration.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { Figure, Outcome, Verdict } from "../model/verdict.ts";
+import { nodesText } from "../plan/check-program.ts";
+import { fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { messageLines } from "./error-text.ts";
 import { marginsIn } from "./explanation.ts";
@@ -47,6 +49,10 @@ export function verdictBlock(written: RunReport, { folder, command }: RunHeader,
   if (report.errors.length > 0) lines.push("");
 
   const { created, removed } = report.inventory;
+  lines.push(`  tested      ${nodesText(report.nodeKind, report.nodeProgram)}`);
+  for (const change of fittedTexts(report.fitted)) {
+    lines.push(`  fitted      ${wrap(change, columns, " ".repeat(14)).trimStart()}`);
+  }
   lines.push(`  resources   ${created} created, ${removed} removed`);
   if (report.kept) lines.push(`  kept        the nodes are up; take them down with: nomos-run down ${report.runId}`);
   lines.push(`  evidence    ${printable(folder)}`);

@@ -57,6 +57,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
   // An error from closing the event stream can only be recorded in the report.
   if (wasWritable && recorder.failed.aborted) errors.push(describeError(recorder.failed.reason, "tear down"));
   const { plan } = run;
+  const nodeProgram = run.program();
   return await writeReport(run, {
     v: 1,
     runId: run.runId,
@@ -68,6 +69,8 @@ async function execute(options: RunOptions): Promise<RunReport> {
     seed: plan.seed,
     deployer: plan.deployer,
     nodeKind: plan.nodeKind,
+    ...(nodeProgram && { nodeProgram }),
+    ...(plan.fitted && { fitted: plan.fitted }),
     profile: plan.profile,
     planDigest: run.digest,
     build: run.build,

@@ -9,13 +9,15 @@ import type { Conducted } from "./stages/judge.ts";
 
 /** Reduces a plan to its network: without workloads and expectations, and with every node up from the start. */
 export function networkOnly<Resolved extends Pick<ResolvedPlan, "plan">>(resolved: Resolved): Resolved {
-  const { plan } = resolved;
+  const { fitted: allFitted = [], ...plan } = resolved.plan;
+  const fitted = allFitted.filter(({ path }) => /^(topology|consensus|wallets)\./.test(path));
   const { layout, nodes } = plan.topology;
   const plain = {
     ...plan,
     topology: { ...plan.topology, nodes: withNeighbours(layout, nodes.map(fromTheStart)) },
     workloads: [],
     expectations: [],
+    ...(fitted.length > 0 && { fitted }),
   };
   return { ...resolved, plan: plain, digest: digestOf(plain) };
 }

@@ -6,6 +6,8 @@ import { readRegular } from "../host/run-folder/regular-file.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { EVENT_SCHEMAS, type EventData } from "../model/events.ts";
 import type { InventorySummary } from "../model/inventory.ts";
+import type { FoundProgram } from "../model/node-program.ts";
+import { type Fitted, FittedSchema } from "../model/plan.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
 import { STAGES, type StageTiming } from "./stage-runner.ts";
@@ -35,6 +37,10 @@ export interface RunReport {
   readonly seed: string;
   readonly deployer: string;
   readonly nodeKind: string;
+  /** The nodes' program. Absent if they are custom or attached, or if it wasn't found. */
+  readonly nodeProgram?: FoundProgram | undefined;
+  /** The changes that fitted the scenario to its nodes. Absent if there are none. */
+  readonly fitted?: readonly Fitted[] | undefined;
   readonly profile: string;
   readonly planDigest: string;
   readonly build: string;
@@ -88,6 +94,8 @@ export const RunReportSchema = v.object({
   seed: text,
   deployer: text,
   nodeKind: text,
+  nodeProgram: v.optional(v.object({ program: text, version: text })),
+  fitted: v.optional(v.array(FittedSchema)),
   profile: text,
   planDigest: text,
   build: text,

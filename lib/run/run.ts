@@ -10,10 +10,11 @@ import type { EventSink, RunEvent } from "../model/events.ts";
 import type { BlockFeed } from "../model/feed.ts";
 import type { Health } from "../model/health.ts";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { NodeAccess } from "../model/node-program.ts";
+import type { FoundProgram, NodeAccess, PreparedNodes, PrepareRequest } from "../model/node-program.ts";
 import type { Registry } from "../model/registry.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
+import { checkPrepared } from "../plan/check-program.ts";
 import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { InventoryBook } from "./inventory.ts";
@@ -27,11 +28,13 @@ import { TeardownStack } from "./teardown.ts";
 export type Keep = "never" | "on-failure" | "always" | "on-success";
 
 /** The inputs and dependencies of a run. */
-export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings"> {
+export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "forecast" | "warnings" | "sources"> {
   readonly runId: string;
   readonly customs: CustomPieces;
   readonly registry: Registry;
   readonly nodeKind: NodeKind;
+  /** The nodes, if their program was looked for before the run. */
+  readonly prepared?: Promise<PreparedNodes> | undefined;
   readonly deployer: Deployer;
   /** The version of this build. */
   readonly build: string;
@@ -83,6 +86,8 @@ export interface Run extends RunOptions {
   readonly machine: MachineWatch | undefined;
   /** The guardian that starts the run's processes. Null before preflight, and for a run without processes. */
   guardian: Guardian | null;
+  /** Returns the nodes' program, once it was found. */
+  program(): FoundProgram | undefined;
   /** Aborts with the error when the machine, the backend or the guardian fails. The nodes can't be kept after that. */
   readonly broken: AbortController;
   /** Aborts when the run must end early. */
@@ -111,8 +116,19 @@ export function beginRun(options: RunOptions): Run {
   const broken = new AbortController();
   machine = options.watchMachine?.({ events: recorder, onBroken: (error) => broken.abort(error) });
   const signal = AbortSignal.any([interrupt, recorder.failed, broken.signal]);
+  let found: FoundProgram | undefined;
+  const { program } = options.nodeKind;
+  // The stage that prepares the nodes depends on the backend and the tasks, so the result is recorded here.
+  const prepare = async (request: PrepareRequest) => {
+    const prepared = await (options.prepared ?? program.prepare(request));
+    found = prepared.found;
+    for (const warning of checkPrepared(options, prepared)) recorder.emit("warning", { text: problemLine(warning) });
+    return prepared;
+  };
   return {
     ...options,
+    nodeKind: { ...options.nodeKind, program: { ...program, prepare } },
+    program: () => found,
     recorder,
     redact,
     stages: new StageRunner({ clock, events: recorder, deadlines: stageDeadlines(plan, forecast), signal }),

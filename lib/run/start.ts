@@ -13,6 +13,7 @@ import { type KeptSources, writeSources } from "../host/scenario-files/kept-sour
 import { startSigningAhead } from "../host/sign-ahead/sign-ahead.ts";
 import type { Deployer } from "../model/deployer.ts";
 import type { RunEvent } from "../model/events.ts";
+import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
@@ -21,6 +22,7 @@ import { lockPlan } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { executeRun } from "./execute.ts";
+import { prepareEarly } from "./node-program.ts";
 import { startGuardianIn } from "./part-from-guardian.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
@@ -47,6 +49,15 @@ export interface RunRecord {
   readonly report: RunReport | null;
 }
 
+/** What is known about a run before its first event. */
+export interface RunPlace {
+  readonly runId: string;
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  /** The nodes' program; undefined if it is found only later, in an image or after a task. */
+  readonly program?: FoundProgram | undefined;
+}
+
 export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "secrets"> {
   readonly parts: Parts;
   /** If omitted, a new id is generated. */
@@ -63,7 +74,7 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
   /** Called before the run's first event. Returns a listener for its events. */
-  onStart(run: { readonly runId: string; readonly folder: string }): (event: RunEvent) => void;
+  onStart(run: RunPlace): (event: RunEvent) => void;
 }
 
 export interface StartedRun {
@@ -77,6 +88,7 @@ export interface StartedRun {
 /**
  * Creates the run's folder and starts the run.
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE when its evidence can't be written
+ * @throws RefusedPlan if the nodes' program objects to the plan
  */
 export async function startRun(options: StartOptions): Promise<StartedRun> {
   const { parts, resolved, scenarioDigest, scenario, command, sources, interrupt, keep, act, secrets } = options;
@@ -85,6 +97,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const registry = withCustomNodeKind(parts.registry, customs);
   const deployer = must(parts.deployers.get(plan.deployer), `backend ${plan.deployer}`);
   deployer.checkSettings?.();
+  const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
+  const { prepared, program } = await prepareEarly(resolved, nodeKind, deployer, interrupt);
   const simulated = deployer.simulate ? simulatedRunId(digest, scenarioDigest) : null;
   const fixedId = simulated ?? options.runId;
   const nextId = fixedId === undefined ? () => newRunId(wallNow()) : counted(fixedId);
@@ -103,14 +117,15 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     ...resolved,
     runId,
     registry,
-    nodeKind: must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`),
+    nodeKind,
+    prepared,
     deployer,
     build: BUILD,
     folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, value) },
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
     startGuardian: () => startGuardianIn(path, runId),
-    listeners: [options.onStart({ runId, folder: path }), (event) => void recorded.push(event)],
+    listeners: [options.onStart({ runId, folder: path, program }), (event) => void recorded.push(event)],
     interrupt,
     keep,
     act,

@@ -1,20 +1,22 @@
-import { formatDuration } from "../../core/duration.ts";
+import { must } from "../../core/errors.ts";
+import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
+import { withNamedProgram } from "../../plan/check-program.ts";
 import type { Settings } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { shortestRunMs } from "../../plan/forecast.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
+import type { Parts } from "../../run/start.ts";
 import { scenario } from "../../scenario/scenario.ts";
 import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
-import { notes } from "../notes.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
+import type { World } from "../world.ts";
 
 const DEFAULT_RUN_MS = 60_000;
 const DEFAULT_NODES = 1;
@@ -28,58 +30,81 @@ export const demoCommand: CommandDetail = {
     },
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
+    { flags: "--bundle <file>", summary: "Bundle of nomos nodes to run, as in NOMOS_BINARIES_TAR" },
     ...without(PLAN_OPTIONS, "duration", "deployer"),
     ...RUN_OPTIONS,
   ],
   examples: [
     ["demo", "run one validator and one executor on this machine"],
     ["demo -t 60 -v 3 -e 2 local", "run five nodes for 60 seconds"],
+    ["demo -t 120 --bundle nomos-binaries.tar.gz host", "run real nodes from a bundle"],
     ["demo -v 3 -e 2 --profile fast", "run five nodes, eight times as fast"],
   ],
   async run(args, world) {
-    const environment = readEnvironment(world.env);
     const how = runSettings(args, world);
-    const parts = builtIn(args.value("node-bin"));
-    const { registry, deployers } = parts;
-    const [deployer] = args.positionals;
-    if (deployer !== undefined && !deployers.has(deployer)) {
-      const hint =
-        deployer === "host"
-          ? "In nomos-run, that backend is called local."
-          : `The backends are ${[...deployers.keys()].join(", ")}.`;
-      throw valueError(`there is no backend ${JSON.stringify(deployer)}`, hint);
-    }
-    const wanted = secondsMs(args) ?? environment.values.demoRunMs ?? DEFAULT_RUN_MS;
-    const validators = count(args, "validators") ?? environment.values.demoValidators ?? DEFAULT_NODES;
-    const executors = count(args, "executors") ?? environment.values.demoExecutors ?? DEFAULT_NODES;
+    const bundle = args.value("bundle");
+    const withBundle: World["env"] = { ...world.env, ...(bundle !== undefined && { NOMOS_BINARIES_TAR: bundle }) };
+    const image = imageToLoad(args, withBundle);
+    const env: World["env"] = { ...withBundle, ...(image !== null && { NOMOS_TESTNET_IMAGE: image }) };
+    const parts = builtIn(args.value("node-bin"), env);
+    const { registry } = parts;
+    const given = planSettings(args, { env });
+    const { values, from } = readEnvironment(env);
+    const validators = count(args, "validators") ?? values.demoValidators ?? DEFAULT_NODES;
+    const executors = count(args, "executors") ?? values.demoExecutors ?? DEFAULT_NODES;
     if (validators + executors === 0) throw valueError("a demo needs at least one node", "Set -v or -e to 1 or more.");
-    const written = demoPlan(validators, executors);
-    const settings: Settings = { ...planSettings(args, world), deployer };
-
-    let resolved = resolve(written, { ...settings, durationMs: wanted }, registry);
-    const shortest = shortestRunMs(resolved.plan, resolved.forecast);
-    if (wanted < shortest) {
-      resolved = resolve(written, { ...settings, durationMs: shortest, seed: resolved.plan.seed }, registry);
-      notes.warn(
-        `${formatDuration(wanted)} is too short to detect a network that runs at half speed, so the demo runs for ${formatDuration(shortest)}`,
-      );
-    }
+    // The flag beats variables that name other programs. A checkout is built, as the Rust framework's script does.
+    const isNomos = bundle !== undefined || (env["NOMOS_NODE_PATH"] && !from.nodeBinary && !from.nodeImage);
+    const settings: Settings = {
+      ...given,
+      nodeKind: given.nodeKind ?? (isNomos && given.nodeBinary === undefined ? "nomos" : undefined),
+      deployer: backendOf(args, parts),
+      durationMs: secondsMs(args) ?? values.demoRunMs ?? DEFAULT_RUN_MS,
+      lengthens: true,
+    };
+    const plain = resolve(demoPlan(validators, executors, [], null), settings, registry);
+    const nodeKind = must(registry.nodeKinds.get(plain.plan.nodeKind), "the demo's node kind");
+    const tasks = (await nodeKind.program.tasksFor?.(plain.plan)) ?? [];
+    const resolved = resolve(
+      demoPlan(validators, executors, tasks, plain.plan.nodeKind === "nomos" ? image : null),
+      settings,
+      registry,
+    );
+    if (bundle !== undefined) resolved.sources.override("nodeKind", "--bundle");
+    await withNamedProgram(resolved, nodeKind);
     const again = ["demo", ...args.positionals, ...decidingWords(args, demoCommand.options, resolved.plan.seed)];
     return runAll([{ resolved, scenarioDigest: null, again }], how, parts, world);
   },
 };
 
+/** Returns the image to build from a bundle and to load into a local cluster; null if the demo needs none. */
+function imageToLoad(args: Arguments, env: World["env"]): string | null {
+  const { binariesTar, testnetImage, deployer } = readEnvironment(env).values;
+  const needsImage = (args.positionals[0] ?? deployer) === "k8s" && binariesTar !== undefined;
+  return needsImage && testnetImage === undefined && !args.has("node-bin") ? TESTNET_IMAGE : null;
+}
+
+/** Returns the backend that the argument names. The Rust framework calls local processes `host`. */
+function backendOf({ positionals: [name] }: Arguments, { deployers }: Parts): string | undefined {
+  if (name === "host") return "local";
+  if (name === undefined || deployers.has(name)) return name;
+  const hint = `The backends are ${[...deployers.keys()].join(", ")}. host means local.`;
+  throw valueError(`there is no backend ${JSON.stringify(name)}`, hint);
+}
+
 /**
- * Creates a plan whose transaction and blob rates any such network can sustain. Problems are reported without source
+ * Creates the plan, whose rates embedded nodes can sustain. Problems are reported without source
  * lines, because the user wrote no file.
  */
-function demoPlan(validators: number, executors: number): WrittenPlan {
+function demoPlan(validators: number, executors: number, tasks: readonly string[], image: string | null): WrittenPlan {
   const demo = scenario("demo")
     .topologyWith((t) => t.networkStar().validators(validators).executors(executors))
     .wallets(50)
     .transactionsWith((txs) => txs.rate(5).users(50))
     .expectConsensusLiveness();
   if (executors > 0) demo.daWith((da) => da.channelRate(1).blobRate(1));
+  for (const task of tasks) demo.setup(task);
+  if (image !== null) demo.setup("build-image", { bundle: "yes" }).setup("load-image", { image });
   try {
     return { ...demo.build(), sites: new Map() };
   } catch (thrown) {

@@ -1,3 +1,4 @@
+import { withNamedProgram } from "../../plan/check-program.ts";
 import { planDocument } from "../../plan/describe/document.ts";
 import { describePlan } from "../../plan/describe/text.ts";
 import { resolve } from "../../plan/resolve.ts";
@@ -18,10 +19,12 @@ export const planCommand: CommandDetail = {
     const settings = planSettings(args, world);
     const { registry } = builtIn(args.value("node-bin"));
     const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
-    const resolved = resolve(plan, settings, registry);
+    const planned = resolve(plan, settings, registry);
+    const kind = registry.nodeKinds.get(planned.plan.nodeKind);
+    const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
     const text = args.has("json")
-      ? printableJson(planDocument(resolved, registry), 2)
-      : describePlan(resolved, registry).trimEnd().split("\n").map(printableOutput).join("\n");
+      ? printableJson(planDocument(resolved, registry, found), 2)
+      : describePlan(resolved, registry, found).trimEnd().split("\n").map(printableOutput).join("\n");
     world.output.writeNow(`${text}\n`);
   },
 };

@@ -1,8 +1,8 @@
 import { formatDuration } from "../../core/duration.ts";
 import { longestSafePartition, partitionConflict } from "../../evidence/judgement/partition.ts";
-import type { NodeKind } from "../../model/node-kind.ts";
+import { hasOwnPace, type NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
+import type { Fit, Objection } from "../../model/workload.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
@@ -16,6 +16,8 @@ type Sides = readonly (readonly PlannedNode[])[];
 
 /** How long a node may take to restart and respond on a busy machine, in ms. Profiles don't scale it. */
 export const RETURN_MS = 3_000;
+/** Fitting raises the security parameter by at most this factor. */
+const MOST_K_FACTOR = 2;
 /** Messages list the size of each side only if a split has at most this many sides. */
 const COUNTED_SIDES = 6;
 
@@ -44,11 +46,16 @@ function sidesWithout(gone: readonly string[], nodes: readonly PlannedNode[]): S
   return sides.length > 1 ? sides : null;
 }
 
+/** Returns how long a fault lasts, in ms. Nodes that need a rest stay down for longer than it says. */
+export function lastsMs({ options, restMs = 0 }: PlannedFault): number {
+  return Math.max(heldMs(options), restMs);
+}
+
 /** Returns how long the sides of a fault stay separated. */
 function apartBy(fault: PlannedFault, plan: Plan): Apart {
   const { options } = fault;
   const kind = kindOf(fault);
-  const held = heldMs(options);
+  const held = lastsMs(fault);
   if (kind.takesDown === "stopped") {
     return { ms: held + RETURN_MS, why: `, including ${formatDuration(RETURN_MS)} to restart` };
   }
@@ -127,8 +134,22 @@ function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: 
   const held = safe * slotMs - (takesDown === "stopped" ? RETURN_MS : 0);
   const remedies = `${takesDown ? "networkFull(), other targets, " : ""}a larger securityParam, or expectDivergence()`;
   const hint =
-    held <= 0 || !Number.isFinite(held)
+    held <= (fault.restMs ?? 0) || !Number.isFinite(held)
       ? `No duration is safe: use ${remedies}.`
       : `Use at most ${safe} slots (${formatDuration(held)}), ${remedies}.`;
-  return [{ code: "NR-PLAN-PARTITION", path: option in (fault.options ?? {}) ? option : "", message, hint }];
+  const objection = {
+    code: "NR-PLAN-PARTITION",
+    path: option in (fault.options ?? {}) ? option : "",
+    message,
+    hint,
+  } as const;
+  // A split that outlasts even such a k was probably meant to test finality.
+  const deeper = Array.from({ length: k * (MOST_K_FACTOR - 1) }, (_, more) => k + more + 1);
+  const to = hasOwnPace(nodeKind) ? deeper.find((k) => slots <= longestSafePartition({ ...split, k })) : undefined;
+  return [to === undefined ? objection : { ...objection, fits: [deeperFinality(to)] }];
+}
+
+/** Returns the fit that raises the security parameter, if the scenario left it to the nodes' kind. */
+export function deeperFinality(k: number): Fit {
+  return { path: "consensus.k", fromRoot: true, to: k, onlyDefault: true };
 }

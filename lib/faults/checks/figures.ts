@@ -2,6 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
@@ -10,7 +11,7 @@ import { combined, linkConditions } from "../links.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
-import { checkCuts, checkSilence, RETURN_MS } from "./cuts.ts";
+import { checkCuts, checkSilence, lastsMs, RETURN_MS } from "./cuts.ts";
 import { heldMs } from "./faults.ts";
 
 /**
@@ -24,7 +25,7 @@ export function healAllowanceMs(slotMs: number): number {
 /** Returns the time from a fault's start until the network must have recovered. */
 export function spanMs(fault: PlannedFault, slotMs: number): number {
   const backlog = kindOf(fault).backlogMs?.(fault.options) ?? 0;
-  return heldMs(fault.options) + backlog + healAllowanceMs(slotMs);
+  return lastsMs(fault) + backlog + healAllowanceMs(slotMs);
 }
 
 /** The maximum number of peers that a hint lists. */
@@ -69,7 +70,7 @@ function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Pla
   if (first.at + span <= plan.durationMs) return [];
   const message = `${kind} at ${formatDuration(first.at)} doesn't fit into ${drive}: it needs ${formatDuration(span)}, including recovery`;
   const hint = `Use a withRunDuration of at least ${formatDuration(first.at + span)} with this profile.`;
-  return [{ code, path: "", message, hint }];
+  return [{ code, path: "", message, hint, fits: [longerDrive(first.at + span)] }];
 }
 
 /** Checks that every link named by a fault exists in the layout. */

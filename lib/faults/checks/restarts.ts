@@ -15,7 +15,10 @@ export function chaosTargets(restart: RandomRestarts, nodes: readonly RosterEntr
   const total = stakeOf(nodes);
   const validators = nodes.filter((node) => node.role === "validator").length;
   return nodes.filter((node) => {
-    const included = node.role === "validator" ? restart.includeValidators && validators > 1 : restart.includeExecutors;
+    const included =
+      (node.writtenRole ?? node.role) === "validator"
+        ? restart.includeValidators && validators > 1
+        : restart.includeExecutors;
     return included && keepsQuorum(total - node.stake, total);
   });
 }
@@ -52,7 +55,9 @@ function checkTargets(restart: RandomRestarts, nodes: readonly RosterEntry[]): O
     const hint = "Remove includeValidators(false) or includeExecutors(false).";
     return refuse("restarts include neither validators nor executors", hint);
   }
-  const included = nodes.filter(({ role }) => (role === "validator" ? includeValidators : includeExecutors));
+  const included = nodes.filter(({ role, writtenRole = role }) =>
+    writtenRole === "validator" ? includeValidators : includeExecutors,
+  );
   if (included.length === 0) {
     const [role, other] = includeExecutors ? ["executors", "validators"] : ["validators", "executors"];
     return refuse(`only ${role} may be restarted, but the network has none`, `Include ${other}, or add ${role}.`);

@@ -5,8 +5,8 @@ import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
-import { kindOf } from "../kinds.ts";
-import type { PlannedFault } from "../schedule.ts";
+import { type PlannedFault, stopsNodes } from "../schedule.ts";
+import { deeperFinality } from "./cuts.ts";
 
 /** The lowest probability of a fork that triggers a warning. */
 const LEAST_CHANCE = 0.005;
@@ -17,7 +17,7 @@ export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, n
   const { nodes } = plan.topology;
   const unheardMs = nodeKind.chain?.unheardMs;
   if (unheardMs === undefined || nodes.length === 1) return [];
-  const stops = schedule.filter((fault) => kindOf(fault).takesDown === "stopped" && !kindOf(fault).joins);
+  const stops = schedule.filter((fault) => stopsNodes(fault));
   const restarted = new Set(stops.flatMap(({ targets }) => targets));
   const [richest] = nodes.filter(({ name }) => restarted.has(name)).toSorted((a, b) => b.stake - a.stake);
   if (!richest) return [];
@@ -31,5 +31,5 @@ export function unheardRestarts(schedule: readonly PlannedFault[], plan: Plan, n
     `after ${richest.name} restarts, its blocks may reach nobody for ${formatDuration(unheardMs)}: in up to ` +
     `${chance(fork(consensus.k))} of such restarts, it finalises its own chain (k ${consensus.k})`;
   const hint = `Use securityParam(${safe}), a lower activeSlotCoeff, or more nodes.`;
-  return [{ code: "NR-PLAN-PARTITION", path: "", message, hint }];
+  return [{ code: "NR-PLAN-PARTITION", path: "", message, hint, fits: [deeperFinality(safe)] }];
 }

@@ -3,8 +3,8 @@ import type { Variables } from "../real/ask-program.ts";
 import { logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
-import { prepareLogos } from "./prepare.ts";
-import { logosObjections } from "./restrictions.ts";
+import { logosSource, logosTasks, prepareLogos } from "./prepare.ts";
+import { logosObjections, logosSuggestions } from "./restrictions.ts";
 
 /**
  * Creates the node kind for `logos-blockchain-node`, the real node since 2026.
@@ -16,10 +16,16 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     name: "logos",
     chain: logosChain,
     objections: logosObjections,
+    suggestions: logosSuggestions,
     program: {
       ...LOGOS_FAULTS,
       hasTestingApi: false,
       pushesMetrics: true,
+      storesBlobs: false,
+      // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
+      fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },
+      source: (plan) => logosSource(plan, env, path),
+      tasksFor: (plan) => logosTasks(plan, env, path),
       prepare: (request) => prepareLogos(request, env, path),
       attach: () => ({ connect: (node, transport) => createLogosClient(node.name, transport) }),
     },

@@ -1,9 +1,17 @@
-import type { PreparedNodes, PrepareRequest } from "../../model/node-program.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
+import type { Plan } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Variables } from "../real/ask-program.ts";
+import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindLogos } from "./bind.ts";
 import { findProgram } from "./program.ts";
+
+export function logosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
+  const { nodeBinary, nodeImage } = readEnvironment(env).values;
+  return programSource(plan, { flag: path, file: nodeBinary, image: nodeImage });
+}
 
 /**
  * Finds `logos-blockchain-node` for a plan.
@@ -16,13 +24,23 @@ export async function prepareLogos(
 ): Promise<PreparedNodes> {
   const environment = readEnvironment(env);
   const tracing = tracingOf(environment, plan);
-  const { nodeBinary, nodeImage: name, nodeVersion: version } = environment.values;
-  const image =
-    plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId, run };
+  const { nodeBinary, nodeVersion: version } = environment.values;
+  const source = logosSource(plan, env, path);
+  const image = source.type === "image" ? { name: source.name, runId, run } : undefined;
   const program = await findProgram({ path: path ?? nodeBinary, image, version }, env);
   const executable = { path: program.path, ...(program.image !== undefined && { image: program.image }) };
   return {
+    found: { program: program.image ?? program.path, version: program.version },
     executableOf: () => executable,
     bind: (binding, context) => bindLogos({ plan, program, executable, tracing }, binding, context),
   };
+}
+
+/** Returns the task that downloads a release, if the user named no program and this machine has none. */
+export async function logosTasks(plan: Plan, env: Variables, path: string | undefined): Promise<string[]> {
+  if (logosSource(plan, env, path).type !== "search") return [];
+  return await findProgram({ path, image: undefined, version: undefined }, env).then(
+    () => [],
+    (thrown: unknown) => (thrown instanceof CodedError && thrown.code === "NR-NODE-MISSING" ? ["setup-node"] : []),
+  );
 }

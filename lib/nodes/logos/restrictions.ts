@@ -1,7 +1,12 @@
+import * as v from "valibot";
 import { counted } from "../../evidence/text.ts";
-import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
+import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
+import { spaceRestarts } from "../../faults/checks/spacing.ts";
+import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
+import type { JsonObject } from "../../plan/written.ts";
+import { MAX_INSCRIPTION_BYTES } from "../../traffic/inscriptions/options.ts";
 import {
   consensusObjections,
   expectationObjections,
@@ -14,6 +19,9 @@ import {
 /** Selects embedded nodes even if the environment names a real node's program. */
 const EMBEDDED = "--node-kind reference";
 
+/** The usual time from the stop of a node until it follows the chain again. */
+const RESTART_MS = 20_000;
+
 /** JavaScript numbers are exact up to 9e15 units. That range is split between stakes and wallets. */
 const MAX_STAKE = 5e15 / UNITS_PER_STAKE;
 const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
@@ -21,7 +29,7 @@ const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
 /** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
 export function logosObjections(plan: Plan): readonly Objection[] {
   return [
-    ...topologyObjections(plan),
+    ...roleObjections(plan),
     ...consensusObjections(plan, "logos", 0.2),
     ...genesisObjections(plan),
     ...workloadObjections(plan),
@@ -29,27 +37,52 @@ export function logosObjections(plan: Plan): readonly Objection[] {
   ];
 }
 
-function* topologyObjections({ topology: { layout, nodes } }: Plan): Iterable<Objection> {
-  const executors = nodes.filter(({ role }) => role === "executor").length;
-  if (executors > 0) {
-    const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
-    const hint = `Use validators(${nodes.length}) without executors, or ${EMBEDDED}.`;
-    yield unsupported("topology.executors", message, hint);
-  }
-  if (layout !== "full" && nodes.length > 2) {
-    const message = `logos nodes can't form a ${layout}: they only dial their peers at startup, so a restart could split the network permanently`;
-    yield unsupported("topology.layout", message, `Use networkFull(), --set topology.layout=full, or ${EMBEDDED}.`);
-  }
+/** Finds the parts of a plan that suit `logos-blockchain-node` badly. */
+export function logosSuggestions(plan: Plan): readonly Objection[] {
+  return [...layoutSuggestions(plan), ...spaceRestarts(plan, RESTART_MS)];
 }
 
-function* genesisObjections({ topology: { nodes }, wallets }: Plan): Iterable<Objection> {
+function layoutSuggestions({ topology: { layout, nodes } }: Plan): Objection[] {
+  if (layout === "full" || nodes.length <= 2) return [];
+  const message = "the scenario names no layout, and logos nodes form a full mesh by themselves";
+  const fits = [{ path: "topology.layout", to: "full", onlyDefault: true } as const];
+  return [{ ...unsupported("topology.layout", message, "Call networkFull() or networkStar()."), fits }];
+}
+
+function* roleObjections({ topology: { nodes }, workloads }: Plan): Iterable<Objection> {
+  const executors = nodes.filter(({ role }) => role === "executor").length;
+  if (executors === 0) return;
+  const message = `the plan has ${counted(executors, "executor")}, but logos nodes can only be validators`;
+  // Blobs need an executor, so they must go too.
+  const blobs = workloads.some(({ kind }) => kind === "data-availability")
+    ? " and inscriptionsWith(...) for the blobs"
+    : "";
+  const hint = `Use validators(${nodes.length}) without executors${blobs}, or ${EMBEDDED}.`;
+  const rewrite = { from: executors, apply: withoutExecutors };
+  const fits = [{ path: "topology.executors", to: 0, rewrite }];
+  yield { ...unsupported("topology.executors", message, hint), fits };
+}
+
+/** The nodes keep their names, because faults and custom code may use them. */
+function withoutExecutors(plan: Plan): Plan {
+  const nodes = plan.topology.nodes.map((node) =>
+    node.role === "executor" ? { ...node, role: "validator" as const, writtenRole: node.role } : node,
+  );
+  return { ...plan, topology: { ...plan.topology, nodes } };
+}
+
+function* genesisObjections(plan: Plan): Iterable<Objection> {
+  const {
+    topology: { nodes },
+    wallets,
+  } = plan;
   const maxWallets = MAX_NOTES - 2 * nodes.length;
   if (wallets.count > maxWallets) {
     const owners =
       counted(nodes.length, "node") + (wallets.count > 0 ? ` and ${counted(wallets.count, "wallet")}` : "");
     const message = `${owners} need ${2 * nodes.length + wallets.count} genesis notes (two per node and one per wallet), but logos nodes allow at most ${MAX_NOTES}`;
     yield maxWallets > 0
-      ? unsupported("wallets.count", message, `Use wallets(${maxWallets}) or fewer.`)
+      ? { ...unsupported("wallets.count", message, `Use wallets(${maxWallets}) or fewer.`), fits: fewerWallets(plan) }
       : unsupported("topology.validators", message, `Use validators(${Math.floor((MAX_NOTES - 1) / 2)}) or fewer.`);
   }
   const stake = nodes.reduce((sum, node) => sum + node.stake, 0);
@@ -63,9 +96,48 @@ function* genesisObjections({ topology: { nodes }, wallets }: Plan): Iterable<Ob
   }
 }
 
+/** Returns the changes to as many wallets as the genesis holds, each with the same funds as before. */
+function fewerWallets(plan: Plan): Fit[] {
+  const { topology, wallets, workloads } = plan;
+  const { length } = topology.nodes;
+  const inscribes = workloads.some(({ kind }) => kind === "inscriptions" || kind === "data-availability");
+  const room = MAX_NOTES - 2 * length;
+  const count = inscribes ? Math.ceil((room * 3) / 4) : room;
+  const users = workloads
+    .filter(({ kind, custom, options }) => kind === "transactions" && !custom && Number(options["users"]) > count)
+    .map(({ name }) => ({ path: `workloads.${name}.options.users`, to: count, changesLoad: true }) as const);
+  return [
+    { path: "wallets.count", to: count, changesLoad: true },
+    { path: "wallets.totalFunds", to: Math.floor((wallets.totalFunds / wallets.count) * count) },
+    ...users,
+  ];
+}
+
 function workloadObjections({ workloads }: Plan): Objection[] {
   const hint = `Use inscriptionsWith(...) to write data to channels, or ${EMBEDDED}.`;
   return workloads
-    .filter(({ kind }) => kind === "data-availability")
-    .map(({ name }) => unsupported(`workloads.${name}`, "logos nodes don't store blobs", hint));
+    .filter(({ kind, custom }) => kind === "data-availability" && !custom)
+    .map((workload) => {
+      const path = `workloads.${workload.name}`;
+      const rewrite = { from: "blobs", apply: (plan: Plan) => withInscriptions(plan, workload.name) };
+      const fits = [{ path, to: "inscriptions", changesLoad: true, rewrite } as const];
+      return { ...unsupported(path, "logos nodes don't store blobs", hint), fits };
+    });
+}
+
+/** Replaces a workload of blobs with one of inscriptions of the same rate and size, and judges those instead. */
+function withInscriptions(plan: Plan, name: string): Plan {
+  const workloads = plan.workloads.map((workload) => {
+    if (workload.name !== name) return workload;
+    const { blobRate = 1, blobSize } = workload.options;
+    const size = Math.min(Number(blobSize), MAX_INSCRIPTION_BYTES);
+    return { ...workload, kind: "inscriptions", options: { rate: blobRate, per: "block", channels: null, size } };
+  });
+  const judges = (kind: string) => plan.expectations.some((one) => one.kind === kind && !one.custom);
+  const expectations = plan.expectations.flatMap((expectation): PlannedPiece[] => {
+    if (expectation.kind !== "data-availability" || expectation.custom) return [expectation];
+    const { kind, options } = transactionInclusion;
+    return judges(kind) ? [] : [{ kind, name: kind, options: v.parse(options, {}) as JsonObject, custom: false }];
+  });
+  return { ...plan, workloads, expectations };
 }

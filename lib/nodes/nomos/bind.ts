@@ -15,12 +15,7 @@ import { NoteBook } from "./notes.ts";
 import { IN_IMAGES } from "./places.ts";
 import type { Installation } from "./program.ts";
 import { type ZkSignature, zkSign } from "./proof.ts";
-
-/**
- * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
- * don't resend their subscriptions, so its blocks reach nobody.
- */
-const REST_MS = 17_000;
+import { REST_MS } from "./restrictions.ts";
 
 /** A plan, and the programs that were found for it. */
 interface Prepared {

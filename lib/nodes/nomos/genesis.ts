@@ -8,7 +8,6 @@ import type { JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { NodeKeys } from "./keys.ts";
 import type { ZkSignature } from "./proof.ts";
-import { NOTES_PER_NODE } from "./restrictions.ts";
 import { type DeclareOp, type JsonMantleTx, noteIds, signedBytes, transactionHash } from "./transaction.ts";
 
 export interface GenesisNode {
@@ -37,13 +36,14 @@ export interface Genesis {
   readonly declarants: readonly Declarant[];
 }
 
+/** Each node has one genesis note for its stake, and one for each of the two services. */
+const NOTES_PER_NODE = 3;
 /** The value of the note that a service declaration locks. */
 const LOCKED = 1;
 
 /**
  * Creates the genesis transaction and computes the id of the genesis block.
  * @param services must include `BN`, or the nodes never produce a block
- * @param wallets together with the three notes per node, at most 255 notes
  */
 export function genesisOf(
   nodes: readonly GenesisNode[],

@@ -3,8 +3,8 @@ import type { ChainKind } from "../../model/node-kind.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { nomosChain } from "./chain.ts";
 import { type Common, createNomosClient } from "./client.ts";
-import { prepareNomos } from "./prepare.ts";
-import { nomosObjections, nomosWarnings } from "./restrictions.ts";
+import { nomosSource, nomosTasks, prepareNomos } from "./prepare.ts";
+import { nomosObjections, nomosSuggestions, REST_MS } from "./restrictions.ts";
 
 /**
  * Creates the node kind for `nomos-node` and `nomos-executor`, the real nodes of December 2025.
@@ -16,7 +16,7 @@ export function createNomosKind(env: Variables, path?: string): ChainKind {
     name: "nomos",
     chain: nomosChain,
     objections: nomosObjections,
-    warnings: nomosWarnings,
+    suggestions: nomosSuggestions,
     program: {
       // Link faults aren't supported: in a test, a node never reconnected after a partition of 8 s.
       capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join"],
@@ -24,6 +24,10 @@ export function createNomosKind(env: Variables, path?: string): ChainKind {
       longestSilenceMs: 8_000,
       pushesMetrics: true,
       genesisHasAddresses: true,
+      restMs: REST_MS,
+      fast: { consensus: { slotMs: 1_000, k: 20 }, driveMs: 60_000, leastScale: 0.5 },
+      source: (plan) => nomosSource(plan, env, path),
+      tasksFor: (plan) => nomosTasks(plan, env, path),
       prepare: (request) => prepareNomos(request, env, path),
       attach: () => ({
         connect: ({ name }, transport) =>

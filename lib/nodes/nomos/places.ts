@@ -7,3 +7,6 @@ export const IN_IMAGES = {
   circuits: "/opt/circuits",
   kzgFile: `/opt/nomos/kzg-params/${KZG_FILE}`,
 } as const;
+
+/** The name of the Rust framework's test image. */
+export const TESTNET_IMAGE = "logos-blockchain-testing:local";

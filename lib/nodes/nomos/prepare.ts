@@ -1,38 +1,57 @@
 import { must } from "../../core/errors.ts";
-import type { PreparedNodes, PrepareRequest } from "../../model/node-program.ts";
-import type { PlannedNode } from "../../model/plan.ts";
+import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
+import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import type { Variables } from "../real/ask-program.ts";
+import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindNomos } from "./bind.ts";
-import { findInstallation } from "./program.ts";
+import { findInstallation, missingTasks, type NomosSettings } from "./program.ts";
+
+export function nomosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
+  const { validatorBinary, binariesTar, testnetImage } = readEnvironment(env).values;
+  return programSource(plan, { flag: path, file: validatorBinary ?? binariesTar, image: testnetImage });
+}
 
 /**
  * Finds `nomos-node`, `nomos-executor` and their circuits for a plan.
  * @param path the `nomos-node` that the user named with a flag, which beats the environment
  */
 export async function prepareNomos(
-  { plan, runId, runInImage: run }: PrepareRequest,
+  request: PrepareRequest,
   env: Variables,
   path: string | undefined,
 ): Promise<PreparedNodes> {
-  const environment = readEnvironment(env);
-  const tracing = tracingOf(environment, plan);
-  const { testnetImage: name, ...values } = environment.values;
-  const settings = {
+  const { plan } = request;
+  const tracing = tracingOf(readEnvironment(env), plan);
+  const roles = new Set(plan.topology.nodes.map(({ role }) => role));
+  const installation = await findInstallation(settingsOf(request, env, path), env, roles);
+  const executableOf = (node: PlannedNode) => must(installation.programs.get(node.role), `the program of ${node.name}`);
+  return {
+    found: installation.found,
+    executableOf,
+    bind: (binding, context) => bindNomos({ plan, installation, executableOf, tracing }, binding, context),
+  };
+}
+
+export function nomosTasks(plan: Plan, env: Variables, path: string | undefined): Promise<string[]> {
+  return missingTasks(settingsOf({ plan, runId: "" }, env, path), env);
+}
+
+function settingsOf(
+  { plan, runId, runInImage: run }: PrepareRequest,
+  env: Variables,
+  path: string | undefined,
+): NomosSettings {
+  const { values } = readEnvironment(env);
+  const source = nomosSource(plan, env, path);
+  return {
     validator: path ?? values.validatorBinary,
     executor: values.executorBinary,
     circuits: values.circuitsFolder,
     kzgFile: values.kzgFile,
     bundle: values.binariesTar,
     revision: values.nodeRevision,
-    image: plan.deployer === "local" || path !== undefined || name === undefined ? undefined : { name, runId, run },
-  };
-  const roles = new Set(plan.topology.nodes.map(({ role }) => role));
-  const installation = await findInstallation(settings, env, roles);
-  const executableOf = (node: PlannedNode) => must(installation.programs.get(node.role), `the program of ${node.name}`);
-  return {
-    executableOf,
-    bind: (binding, context) => bindNomos({ plan, installation, executableOf, tracing }, binding, context),
+    image: source.type === "image" ? { name: source.name, runId, run } : undefined,
   };
 }

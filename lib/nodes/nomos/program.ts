@@ -1,9 +1,9 @@
 import { access, constants, stat } from "node:fs/promises";
 import { dirname, join, resolve } from "node:path";
-import { CodedError, systemCode } from "../../core/errors.ts";
+import { CodedError, must, systemCode } from "../../core/errors.ts";
 import { ifExists } from "../../host/files/paths.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
-import type { Executable } from "../../model/node-program.ts";
+import type { Executable, FoundProgram } from "../../model/node-program.ts";
 import type { Role } from "../../model/plan.ts";
 import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
@@ -33,6 +33,8 @@ export interface NomosSettings {
 export interface Installation {
   /** The program of each role in the plan. */
   readonly programs: ReadonlyMap<Role, Executable>;
+  /** The program of the plan's first node. */
+  readonly found: FoundProgram;
   readonly circuits: string;
   readonly kzgFile: string;
 }
@@ -70,11 +72,31 @@ export async function findInstallation(
   });
   const circuits = await findCircuits(settings.circuits ?? (await circuitsIn(bundle)), env);
   const kzgFile = await findKzgFile(settings.kzgFile ?? circuits);
-  for (const [role, path] of paths) await checkProgram(role, path, image, env);
+  const checked: FoundProgram[] = [];
+  for (const [role, path] of paths) {
+    checked.push({ program: image?.name ?? path, version: await checkProgram(role, path, image, env) });
+  }
+  const found = must(checked[0], "the program of the first node");
   const source = image
     ? { image: image.name }
     : { extras: { [IN_IMAGES.circuits]: circuits, [IN_IMAGES.kzgFile]: kzgFile } };
-  return { programs: new Map(paths.map(([role, path]) => [role, { path, ...source }])), circuits, kzgFile };
+  return { programs: new Map(paths.map(([role, path]) => [role, { path, ...source }])), found, circuits, kzgFile };
+}
+
+/** Returns the tasks that would install the circuits and build the programs, as far as this machine lacks them. */
+export async function missingTasks(settings: NomosSettings, env: Variables): Promise<string[]> {
+  const { bundle, circuits, image, revision, validator } = settings;
+  const isNamed = (validator ?? bundle ?? image) !== undefined;
+  const builds = !isNamed && Boolean(env["NOMOS_NODE_PATH"]);
+  const { name } = PROGRAMS.validator;
+  // Without a program or a checkout, circuits would be downloaded in vain.
+  if (!isNamed && !builds && !findTool(name, env) && !findTool(join(BUNDLE, name), env)) return [];
+  // The check of the program reports a broken bundle.
+  const folder = bundle === undefined ? undefined : await unpacked(bundle, revision).catch(() => null);
+  if (folder === null) return [];
+  const folders = circuitFolders(circuits ?? (await circuitsIn(folder)), env);
+  const isInstalled = (await Promise.all(folders.map(hasCircuits))).includes(true);
+  return [...(isInstalled ? [] : ["setup-circuits"]), ...(builds ? ["build-bundle"] : [])];
 }
 
 /** Imports the archive code lazily, because most runs don't need it. */
@@ -94,9 +116,12 @@ function findNode(role: Role, given: string | undefined, env: Variables): string
   });
 }
 
+function circuitFolders(given: string | undefined, env: Variables): string[] {
+  return given === undefined ? [join(env["HOME"] ?? "", ".nomos-circuits"), join(BUNDLE, "circuits")] : [given];
+}
+
 async function findCircuits(given: string | undefined, env: Variables): Promise<string> {
-  const usual = [join(env["HOME"] ?? "", ".nomos-circuits"), join(BUNDLE, "circuits")];
-  const folders = given === undefined ? usual : [given];
+  const folders = circuitFolders(given, env);
   for (const folder of folders) if (await hasCircuits(folder)) return resolve(folder);
   throw new CodedError("NR-NODE-CIRCUITS", `no circuits found in ${folders.join(" or ")}`, {
     hint: `Download them with nomos-run task setup-circuits, or set NOMOS_CIRCUITS to a folder with ${PROVER} and ${WITNESS}.`,
@@ -129,7 +154,8 @@ async function findKzgFile(place: string): Promise<string> {
   });
 }
 
-async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Variables): Promise<void> {
+/** Has a program check a sample configuration, and returns its version. */
+async function checkProgram(role: Role, path: string, image: NodeImage | undefined, env: Variables): Promise<string> {
   const { name, variable } = PROGRAMS[role];
   const ask = askProgram(path, image, env);
   const givePath = image
@@ -141,7 +167,7 @@ async function checkProgram(role: Role, path: string, image: NodeImage | undefin
   const files = filesOf(plan, binding, { name: `${role}-0`, kzgFile: IN_IMAGES.kzgFile, proofs });
   const config = files.filter((file) => file.path === CONFIG_FILE);
   const refusal = await refusalOf(ask, [CONFIG_FILE], config);
-  if (refusal === null) return;
+  if (refusal === null) return version;
   if (/Unrecognized fields.*"testing_http/.test(refusal)) {
     throw new CodedError("NR-NODE-PROGRAM", `${path} was built without the Cargo feature "testing"`, {
       hint: "Build it with nomos-run task build-bundle path=CHECKOUT, which enables the feature.",

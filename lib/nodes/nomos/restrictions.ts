@@ -1,15 +1,18 @@
+import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
-import {
-  BLEND_FROM,
-  consensusObjections,
-  expectationObjections,
-  MAX_NOTES,
-  unsupported,
-} from "../real/restrictions.ts";
+import { BLEND_FROM, consensusObjections, expectationObjections, unsupported } from "../real/restrictions.ts";
 
-/** Each node has one genesis note for its stake, and one for each of the two services. */
-export const NOTES_PER_NODE = 3;
+/**
+ * How long a node must stay down. Peers keep a dead connection for up to 15 seconds. If the node returns sooner, they
+ * don't resend their subscriptions, so its blocks reach nobody.
+ */
+export const REST_MS = 17_000;
+
+/** The usual time from the stop of a node until it follows the chain again: its rest, and 12 to 19 s to catch up. */
+const RESTART_MS = 40_000;
+/** Each node's file lists every wallet, and the node reads it slowly. */
+const MAX_WALLETS = 10_000;
 
 /** Finds the parts of a plan that `nomos-node` and `nomos-executor` don't support. */
 export function nomosObjections(plan: Plan): readonly Objection[] {
@@ -21,13 +24,9 @@ export function nomosObjections(plan: Plan): readonly Objection[] {
   ];
 }
 
-/** Finds the parts of a plan that are known to be flaky with these nodes. */
-export function nomosWarnings({ workloads, expectations }: Plan): readonly Objection[] {
-  const chaos = workloads.find(({ kind }) => kind === "chaos");
-  if (!chaos || !expectations.some(({ kind }) => kind === "data-availability")) return [];
-  const message =
-    "nomos nodes can lose blobs during faults: if a dispersal fails while a node is down, the blob never reaches a block";
-  return [unsupported(`workloads.${chaos.name}`, message, "Test blobs and faults in separate scenarios.")];
+/** Finds the parts of a plan that suit these nodes badly. */
+export function nomosSuggestions(plan: Plan): readonly Objection[] {
+  return spaceRestarts(plan, RESTART_MS);
 }
 
 function sizeObjections({ topology: { nodes } }: Plan): Objection[] {
@@ -36,10 +35,8 @@ function sizeObjections({ topology: { nodes } }: Plan): Objection[] {
   return [unsupported("topology", message, `Use at most ${BLEND_FROM - 1} nodes.`)];
 }
 
-function walletObjections({ topology: { nodes }, wallets }: Plan): Objection[] {
-  const max = MAX_NOTES - NOTES_PER_NODE * nodes.length;
-  // A negative maximum means too many nodes, which is reported separately.
-  if (wallets.count <= max || max < 0) return [];
-  const message = `${wallets.count} wallets don't fit into the genesis of nomos nodes: it holds at most ${MAX_NOTES} notes, and needs ${NOTES_PER_NODE} per node and one per wallet`;
-  return [unsupported("wallets.count", message, `Use wallets(${max}) or fewer.`)];
+function walletObjections({ wallets }: Plan): Objection[] {
+  if (wallets.count <= MAX_WALLETS) return [];
+  const message = `the plan has ${wallets.count} wallets, but the limit for nomos nodes is ${MAX_WALLETS}`;
+  return [unsupported("wallets.count", message, `Use wallets(${MAX_WALLETS}) or fewer.`)];
 }

@@ -1,4 +1,4 @@
-import { type Transfer, Writer, writeLedgerTx, writeOpPayload } from "../../chain/encoding.ts";
+import { type Transfer, Writer, writeOpPayload } from "../../chain/encoding.ts";
 import type { ChannelId, Hex32, MessageId } from "../../chain/types.ts";
 
 /** The notes that a transaction spends and creates, in the node's JSON format. */
@@ -13,8 +13,13 @@ export interface Inscription<Bytes> {
   readonly signer: Hex32;
 }
 
-export function encodeLedgerTx(ledger: JsonLedgerTx): Uint8Array {
-  return writeLedgerTx(new Writer(), ledger).finish();
+/** A genesis of nomos nodes can have more than 255 outputs. They encode that count modulo 256, and so does this. */
+export function encodeLedgerTx({ inputs, outputs }: JsonLedgerTx): Uint8Array {
+  const out = new Writer().count(inputs.length, "inputs");
+  for (const input of inputs) out.id(input);
+  out.u8(outputs.length % 256);
+  for (const { value, pk } of outputs) out.u64(value).id(pk);
+  return out.finish();
 }
 
 export function encodeInscription({ channel_id: channel, ...rest }: Inscription<Uint8Array>): Uint8Array {

@@ -7,6 +7,7 @@ import type { Genesis, Note } from "../../chain/types.ts";
 import { leaderSecret } from "../../chain/wallet.ts";
 import { must } from "../../core/errors.ts";
 import { MACHINE_METRICS } from "../../devnet/machine/metrics.ts";
+import { VERSION } from "../../host/runtime/build-stamp.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
@@ -45,8 +46,10 @@ const program: NodeProgram = {
   // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
   checkPatch: (patch) => checkPatch(patch),
   attach: access,
+  source: () => ({ type: "embedded" }),
 
   prepare: async ({ plan }) => ({
+    found: { program: "embedded in nomos-run", version: VERSION },
     executableOf: () => "self",
     bind: async (binding, { genesis }) => ({
       ...access(false),

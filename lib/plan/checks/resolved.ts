@@ -7,6 +7,7 @@ import { fraction, type Plan, PlanSchema, wholeFromOne } from "../../model/plan.
 import type { Objection } from "../../model/workload.ts";
 import { MAX_WINDOW_SLOTS, MIN_OCCUPANCY, MIN_RUN_SLOTS } from "../bounds.ts";
 import { defaultConsensus, FAST_CONSENSUS } from "../choose.ts";
+import { longerDrive } from "../fit.ts";
 import { healthyNetwork, settleSlotsOf } from "../forecast.ts";
 import { wanted } from "../option-objections.ts";
 import { checkOptions, knownWorkloads } from "../pieces.ts";
@@ -117,7 +118,8 @@ function checkRunLength({ plan, nodeKind, registry }: CheckContext): Objection[]
   if (slots < MIN_RUN_SLOTS) {
     const message = `a run of ${formatDuration(durationMs)} has ${slots} ${slots === 1 ? "slot" : "slots"} of ${formatDuration(consensus.slotMs)}`;
     const hint = `Use at least ${formatDuration(MIN_RUN_SLOTS * consensus.slotMs)}.`;
-    return [{ code: "NR-PLAN-RUN-SHORT", path: "durationMs", message, hint }];
+    const fits = [longerDrive(MIN_RUN_SLOTS * consensus.slotMs)];
+    return [{ code: "NR-PLAN-RUN-SHORT", path: "durationMs", message, hint, fits }];
   }
   if (nodeKind.service) return [];
   const p = healthyNetwork(plan, nodeKind).occupancy;

@@ -1,3 +1,4 @@
+import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { Forecast } from "../../model/workload.ts";
@@ -12,6 +13,8 @@ export interface PlanDocument {
   /** The plan. Paths for `--set` start here. */
   readonly plan: Plan;
   readonly digest: string;
+  /** The nodes' program, if its file was named. */
+  readonly nodeProgram?: FoundProgram;
   readonly forecast: Forecast;
   /** Shortest drive in which liveness can be judged, in ms. */
   readonly shortestRunMs: number;
@@ -23,11 +26,12 @@ export interface PlanDocument {
   readonly warnings: readonly Problem[];
 }
 
-export function planDocument(resolved: ResolvedPlan, registry: Registry): PlanDocument {
+export function planDocument(resolved: ResolvedPlan, registry: Registry, found?: FoundProgram): PlanDocument {
   const { plan, digest, forecast, writtenMs, capabilities, warnings } = resolved;
   return {
     plan,
     digest,
+    ...(found && { nodeProgram: found }),
     forecast,
     shortestRunMs: shortestRunMs(plan, forecast),
     writtenMs: Object.fromEntries(writtenMs),

@@ -1,7 +1,9 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
+import { fieldLabel, fittedTexts } from "../fit.ts";
 import { shortestRunMs } from "../forecast.ts";
 import { knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { problemText } from "../problem.ts";
@@ -16,13 +18,15 @@ const COLUMNS = 110;
 type Entry = readonly [label: string, texts: readonly string[]];
 
 /** Returns the output of the `plan` command: the parts of the run, its forecast, and how it will be judged. */
-export function describePlan(resolved: ResolvedPlan, registry: Registry): string {
+export function describePlan(resolved: ResolvedPlan, registry: Registry, found?: FoundProgram): string {
   const { plan, digest, warnings } = resolved;
   const by = overrides(resolved);
   const scaled = `durations, scaled by ${figure(plan.timeScale)} for the profile ${plan.profile}`;
   const lines = [
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
+    ...(found ? [`program ${found.program}, version ${found.version}`] : []),
+    ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [...networkEntries(resolved), ...forecastEntries(resolved)]),
     ...section("setup, before the network is deployed", setupEntries(plan)),
     ...section("workloads", workloadEntries(resolved, registry)),
@@ -52,6 +56,10 @@ function overrides({ sources }: ResolvedPlan): (path: string) => string {
     const override = sources.overrideOf(path);
     return override === undefined ? "" : ` (${override})`;
   };
+}
+
+function fittedEntries({ fitted }: Plan): Entry[] {
+  return fittedTexts(fitted).map((text) => ["-", [text]]);
 }
 
 function networkEntries(resolved: ResolvedPlan): Entry[] {
@@ -92,7 +100,13 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
 function namesOf(nodes: readonly PlannedNode[], role: PlannedNode["role"]): string {
   const names = nodes.filter((node) => node.role === role).map((node) => node.name);
   if (names.length === 0) return "";
-  const range = names.length === 1 ? names[0] : `${names[0]} to ${names.at(-1)}`;
+  const asWritten = Map.groupBy(
+    nodes.filter((node) => node.role === role),
+    (node) => node.writtenRole,
+  );
+  const range = [...asWritten.values()]
+    .map((some) => (some.length === 1 ? some[0]?.name : `${some[0]?.name} to ${some.at(-1)?.name}`))
+    .join(", ");
   return `${names.length} ${role}${names.length === 1 ? "" : "s"} (${range}), `;
 }
 
@@ -187,8 +201,7 @@ function customText(piece: Pick<PlannedPiece, "options">): string {
 function durationEntries({ plan, writtenMs }: ResolvedPlan): Entry[] {
   if (plan.timeScale === 1) return [];
   return [...writtenMs].map(([path, ms]) => {
-    const label = path === "durationMs" ? "run" : path.replace(/^\w+\.|Ms$/g, "").replace(".options", "");
-    return [label, [`${formatDuration(ms)} becomes ${formatDuration(ms * plan.timeScale)}`]];
+    return [fieldLabel(path), [`${formatDuration(ms)} becomes ${formatDuration(ms * plan.timeScale)}`]];
   });
 }
 

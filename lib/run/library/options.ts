@@ -24,6 +24,8 @@ export interface LibraryOptions {
   readonly deployer?: string;
   /** Kind of node; by default `reference`, the embedded node. */
   readonly nodeKind?: string;
+  /** True to refuse a plan that its nodes can't carry, instead of fitting it to them. */
+  readonly strict?: boolean;
   /** Time to drive the network; not scaled by the profile. Only `run` uses it. */
   readonly duration?: Duration;
   /** Replaces fields of the plan by their dotted paths: `{ "wallets.count": 5 }`. */
@@ -47,6 +49,7 @@ const FORMS: Readonly<Record<keyof LibraryOptions, readonly [form: string, is: (
   seed: ["text", isText],
   profile: ["text: default or fast", isText],
   deployer: ["text: the name of a backend", isText],
+  strict: ["true or false", (value) => typeof value === "boolean"],
   nodeKind: ["text: the name of a node kind", isText],
   duration: ["a duration, such as 90s", (value) => isText(value) || typeof value === "number"],
   set: ["an object of paths and values", (value) => typeof value === "object" && value !== null],
@@ -68,6 +71,7 @@ export function readOptions(parts: Parts, written: WrittenPlan, options: Library
     profile,
     deployer,
     nodeKind,
+    strict: options.strict,
     durationMs: duration === undefined ? undefined : durationMs(duration),
     sets: Object.entries(set).map(([path, value]) => ({ path, value: String(value), at: `set ${path}` })),
   };

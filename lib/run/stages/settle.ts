@@ -1,21 +1,43 @@
 import { errorText } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
+import { hasOwnPace } from "../../model/node-kind.ts";
+import { slotsToJudge } from "../../plan/checks/window.ts";
+import { knownExpectations } from "../../plan/pieces.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
 
 /**
- * Waits at least `leastMs`, and until no workload has anything in flight. Then lets expectations collect evidence
+ * Waits until the drive's blocks are final, and until no workload has anything in flight. Then lets expectations collect evidence
  * from the running nodes, and closes the judged window.
  */
-export async function settle(run: Run, network: Network, window: Window, leastMs: number): Promise<void> {
+export async function settle(run: Run, network: Network, window: Window, plannedMs: number): Promise<void> {
   const { recorder, signal, stages } = run;
   await stages.runForEvidence("settle", async (inner, timeoutMs) => {
-    await Promise.all([run.clock.sleep(leastMs, inner), settleWorkloads(run, window, timeoutMs, inner)]);
+    await Promise.all([untilFinal(run, network, plannedMs, inner), settleWorkloads(run, window, timeoutMs, inner)]);
     await collect(run, window, inner);
   });
   const slot = currentSlot(run, network) - 1;
   await network.health.catchUp(signal);
   recorder.emit("window.closed", { slot, height: network.feed.head().height });
+}
+
+/**
+ * Waits for the time in which the drive's last block all but surely becomes final. Real nodes make blocks so unevenly
+ * that this is far longer than most runs need, so for them it ends when every node shows that block as final.
+ */
+async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal: AbortSignal): Promise<void> {
+  const { clock, forecast, nodeKind, plan, registry } = run;
+  const countsSlots = knownExpectations(plan, registry).some(({ kind }) => kind.countsSlots);
+  if (!hasOwnPace(nodeKind) || countsSlots) return await clock.sleep(plannedMs, signal);
+  const { slotMs } = plan.consensus;
+  const until = clock.now() + plannedMs;
+  const { height } = feed.head();
+  const spareSlots = Math.max(0, forecast.windowSlots - slotsToJudge(plan, forecast, registry));
+  const earliest = until - spareSlots * slotMs;
+  const isFinal = () => feed.views().every(({ lib }) => (feed.block(lib)?.height ?? 0) >= height);
+  while (clock.now() < until && !(clock.now() >= earliest && isFinal())) {
+    await clock.sleep(Math.min(slotMs / 2, until - clock.now()), signal);
+  }
 }
 
 /** @param customMs time limit for a custom workload, in ms; built-in ones may use the whole stage */

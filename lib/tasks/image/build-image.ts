@@ -3,12 +3,10 @@ import { CodedError } from "../../core/errors.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import type { BuiltImage } from "../../host/docker/images/image.ts";
 import type { TaskContext } from "../../model/task.ts";
+import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
 import { task } from "../../plan/task.ts";
 import { engineFor } from "../engine.ts";
 import { checkImageName, nameList, yesOrNo } from "../option-checks.ts";
-
-/** The image name that the Rust framework uses. */
-const BUNDLE_NAME = "logos-blockchain-testing:local";
 
 export type Option = "tag" | "archive" | "bundle" | "tar" | "packages" | "base" | "circuits" | "kzg" | "testnet-image";
 
@@ -40,7 +38,7 @@ export const buildImageTask = task<Option>("build-image", {
     },
     "testnet-image": {
       summary: "name of an image built from a bundle, if tag isn't set",
-      default: BUNDLE_NAME,
+      default: TESTNET_IMAGE,
       variable: "NOMOS_TESTNET_IMAGE",
       check: checkImageName,
     },

@@ -18,11 +18,13 @@ export const DataAvailabilityOptionsSchema = v.strictObject({
 });
 export type DataAvailabilityOptions = v.InferOutput<typeof DataAvailabilityOptionsSchema>;
 
-/**
- * Throughput of a channel that must wait for each message to be in a block before it can send the next. Real nodes take
- * about five blocks per blob.
- */
-export const SERIAL_MESSAGES_PER_BLOCK = 0.15;
+/** What a channel waits for if it can't send a blob before the last one is in a block. */
+const SERIAL_BLOB = {
+  /** Real nodes take 1.6 s to disperse a blob, and start to sample it after a delay of 5 s. */
+  dispersalMs: 6_600,
+  /** The wait for a block, with room for empty slots and for a leader that hasn't sampled the blob yet. */
+  blocks: 3.5,
+} as const;
 /** The probability with which a run must keep up with a rate. */
 const CERTAINTY = 0.95;
 /** Longest time until the run sees a new block, in slots: it polls nodes five times a slot. */
@@ -49,6 +51,7 @@ export interface CarryingChain {
   readonly p: number;
   /** Number of slots in which blobs are sent. */
   readonly slots: number;
+  readonly slotMs: number;
   /** True if a channel can send its next message before the last one is in a block. */
   readonly predictableIds: boolean;
 }
@@ -64,7 +67,8 @@ export function channelsOpened(options: Pick<DataAvailabilityOptions, "channels"
 export function sustainableBlobRate(options: Channels, chain: CarryingChain): number {
   const asked = channelsOpened(options) * options.pipeline;
   const window = Math.min(asked, WIDEST_WINDOW);
-  if (!chain.predictableIds) return channelsOpened(options) * SERIAL_MESSAGES_PER_BLOCK;
+  if (!chain.predictableIds)
+    return threeDigits((channelsOpened(options) * chain.slotMs) / chain.p / serialBlobMs(chain));
   let carried = 0;
   let tooMuch = window / chain.p;
   while (tooMuch - carried > tooMuch / 2_000) {
@@ -72,9 +76,17 @@ export function sustainableBlobRate(options: Channels, chain: CarryingChain): nu
     if (isCarried(middle, window, chain)) carried = middle;
     else tooMuch = middle;
   }
-  carried *= asked / window;
-  const digits = 10 ** Math.max(0, 2 - Math.floor(Math.log10(carried || 1)));
-  return Math.floor(carried * digits) / digits;
+  return threeDigits(carried * (asked / window));
+}
+
+/** Returns the time that each blob occupies a channel which can have only one pending message, in ms. */
+export function serialBlobMs({ slotMs, p }: CarryingChain): number {
+  return SERIAL_BLOB.dispersalMs + (SERIAL_BLOB.blocks * slotMs) / p;
+}
+
+function threeDigits(rate: number): number {
+  const digits = 10 ** Math.max(0, 2 - Math.floor(Math.log10(rate || 1)));
+  return Math.floor(rate * digits) / digits;
 }
 
 /** Returns the fewest channels to request for the blob rate, headroom included. */

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { MAX_BLOB_BYTES } from "../../chain/blob.ts";
-import { counted } from "../../evidence/text.ts";
+import { counted, duration } from "../../evidence/text.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection, RosterEntry, WorkloadKind } from "../../model/workload.ts";
@@ -12,7 +12,7 @@ import {
   channelsOpened,
   type DataAvailabilityOptions,
   DataAvailabilityOptionsSchema,
-  SERIAL_MESSAGES_PER_BLOCK,
+  serialBlobMs,
   sustainableBlobRate,
 } from "./capacity.ts";
 import { DataAvailabilityWorkload } from "./workload.ts";
@@ -28,6 +28,8 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
   checkWritten: (_options, { nodes }) => checkExecutors(nodes),
 
   check(options, plan, nodeKind) {
+    // The kind objects itself if its nodes store no blobs.
+    if (nodeKind.program.storesBlobs === false) return [];
     return [
       ...checkExecutors(plan.topology.nodes),
       ...checkBlobRate(options, plan, nodeKind),
@@ -46,7 +48,7 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
     const predictableIds = chain?.predictableMessageIds ?? false;
     const count = Math.ceil((plan.durationMs * options.blobRate) / blockIntervalMs);
     const headroom = channelsOpened(options) - options.channels;
-    const most = sustainableBlobRate(options, { p, slots, predictableIds });
+    const most = sustainableBlobRate(options, { p, slots, slotMs: plan.consensus.slotMs, predictableIds });
     return [
       `${channelsOpened(options)} channels (${headroom} of them spare), ${options.blobRate} blobs of ${options.blobSize} bytes per block ` +
         `across all channels, about ${count} during the run`,
@@ -70,7 +72,12 @@ function checkExecutors(nodes: readonly Pick<RosterEntry, "role">[]): Objection[
 function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { occupancy: p } = healthyNetwork(plan, nodeKind);
   const slots = Math.floor(plan.durationMs / plan.consensus.slotMs);
-  const chain = { p, slots, predictableIds: nodeKind.chain?.predictableMessageIds ?? false };
+  const chain = {
+    p,
+    slots,
+    slotMs: plan.consensus.slotMs,
+    predictableIds: nodeKind.chain?.predictableMessageIds ?? false,
+  };
   const sustainable = sustainableBlobRate(options, chain);
   if (options.blobRate <= sustainable) return [];
   const message =
@@ -78,9 +85,11 @@ function checkBlobRate(options: DataAvailabilityOptions, plan: Plan, nodeKind: N
     `${counted(channelsOpened(options), "channel")} can carry: ` +
     (chain.predictableIds
       ? `each can have at most ${options.pipeline} pending messages, which allows ${figure(sustainable)} over ${slots} slots`
-      : `each carries ${SERIAL_MESSAGES_PER_BLOCK} per block, which allows ${figure(sustainable)}`);
+      : `each carries one blob in ${duration(serialBlobMs(chain))}, which allows ${figure(sustainable)}`);
   const hint = `Use channelRate(${channelsFor(options, chain)}), or blobRate(${figure(sustainable)}).`;
-  return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint }];
+  // More channels would keep the rate, but real nodes need more CPU for each, and would starve a small machine.
+  const fits = [{ path: "options.blobRate", to: sustainable, changesLoad: true } as const];
+  return [{ code: "NR-PLAN-BLOB-RATE", path: "options.blobRate", message, hint, ...(sustainable > 0 && { fits }) }];
 }
 
 /** Checks that blobs fit into requests, and that the drive is long enough for two of them. */
@@ -95,8 +104,9 @@ function checkBlobs({ blobRate, blobSize }: DataAvailabilityOptions, plan: Plan,
   const step = nodeKind.chain?.blobStep ?? 1;
   if (blobSize % step !== 0) {
     const message = `${nodeKind.name} nodes need a blob size that is a multiple of ${step} bytes, not ${blobSize}`;
-    const hint = `Use blobSize(${step * Math.ceil(blobSize / step)}).`;
-    found.push({ code: "NR-PLAN-NODE-KIND", path: "options.blobSize", message, hint });
+    const to = step * Math.min(Math.ceil(blobSize / step), Math.floor(MAX_BLOB_BYTES / step));
+    const fits = blobSize > MAX_BLOB_BYTES ? {} : { fits: [{ path: "options.blobSize", to }] };
+    found.push({ code: "NR-PLAN-NODE-KIND", path: "options.blobSize", message, hint: `Use blobSize(${to}).`, ...fits });
   }
   return [...found, ...tooRare("options.blobRate", `${blobRate} blobs per block`, distance, plan)];
 }

@@ -25,13 +25,16 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
     if (channels !== null && channels < needed) {
       const message = `${wanted} ${need} ${needed} channels, not ${channels}: each waits until its last message is in a block`;
       const hint = `Use channels(${needed}), or remove channels(...) to get as many as the rate needs.`;
-      found.push({ code: "NR-PLAN-TX-RATE", path: "options.channels", message, hint });
+      const fits = [{ path: "options.channels", to: needed, changesLoad: true } as const];
+      found.push({ code: "NR-PLAN-TX-RATE", path: "options.channels", message, hint, fits });
     }
     const payable = nodeKind.chain?.keptWallets?.(plan).messages ?? Number.POSITIVE_INFINITY;
     if (needed > payable) {
       const message = `${wanted} ${need} ${needed} notes to pay their fees, but the nodes have only ${payable}`;
-      const hint = `Use a rate of at most ${Math.floor((100 * rate * payable) / needed) / 100} per ${per}, or use fewer wallets to leave room for more notes.`;
-      found.push({ code: "NR-PLAN-TX-RATE", path: "options.rate", message, hint });
+      const most = Math.floor((100 * rate * payable) / needed) / 100;
+      const hint = `Use a rate of at most ${most} per ${per}, or use fewer wallets to leave room for more notes.`;
+      const fits = [{ path: "options.rate", to: most, changesLoad: true } as const];
+      found.push({ code: "NR-PLAN-TX-RATE", path: "options.rate", message, hint, ...(most > 0 && { fits }) });
     }
     return [...found, ...tooRare("options.rate", wanted, 1 / ratePerMs(rate, per, interval), plan)];
   },

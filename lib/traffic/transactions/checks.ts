@@ -1,7 +1,7 @@
 import { MAX_BLOCK_TXS } from "../../chain/ledger.ts";
 import { formatDuration } from "../../core/duration.ts";
 import type { Plan } from "../../model/plan.ts";
-import type { Objection } from "../../model/workload.ts";
+import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import { tooRare } from "../too-rare.ts";
 import {
@@ -23,8 +23,7 @@ import { type LimitOptions, paysOthers, type TransactionsOptions } from "./optio
 
 /**
  * Checks that the wallets can send the transactions of each stage.
- * @param blockIntervalMs mean time between blocks; null if it isn't known yet, which skips the check of rates per
- *   second
+ * @param blockIntervalMs mean time between blocks; null if it isn't known yet, which skips the check of rates
  */
 export function checkWallets(
   options: TransactionsOptions,
@@ -61,7 +60,8 @@ export function checkWallets(
     const message = "every stage has the rate 0, so nothing would be sent";
     return [{ code: "NR-PLAN-VALUE", path: "options.stages", message, hint: "Set at least one rate above 0." }];
   }
-  return stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
+  // A rate that is too high may be fitted, which needs the resolved plan.
+  return blockIntervalMs === null ? [] : stages.flatMap((stage) => tooFast(stage, perBlock(stage), options, wallets));
 }
 
 function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOptions, wallets: number): Objection[] {
@@ -77,7 +77,30 @@ function tooFast(stage: LoadStage, perBlock: number, options: TransactionsOption
     `${where}${users} wallets can't send ${rate}: ` +
     `each is busy for ${BUSY_BLOCKS} blocks (${MEAN_INCLUSION_BLOCKS} until inclusion, ${REUSE_DEPTH_BLOCKS} more before it sends again), which allows ${figure(sustainable)}${stage.per === "second" ? " per block" : ""}`;
   const hint = `Use ${enough(usersFor(perBlock), options, wallets)}, or ${most}.`;
-  return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint }];
+  const fits = rateFits(stage, { users: usersFor(perBlock), rate: (sustainable * peak) / perBlock }, options, wallets);
+  return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint, ...(fits && { fits }) }];
+}
+
+/**
+ * Returns the changes that let the wallets carry a stage. Idle wallets take part first, because that keeps the rate.
+ * @param carried the users that the stage's rate needs, and the rate that the present users carry
+ */
+export function rateFits(
+  stage: LoadStage,
+  carried: { readonly users: number; readonly rate: number },
+  { users, groups }: TransactionsOptions,
+  wallets: number,
+): readonly Fit[] | null {
+  // More users would change the share of each group in the load.
+  if (users !== null && users < wallets && groups.length === 0) {
+    return [{ path: "options.users", to: Math.min(wallets, carried.users), changesLoad: true }];
+  }
+  const to = floored(carried.rate);
+  if (to === 0) return null;
+  if (stage.path === "rate") return [{ path: "options.rate", to, changesLoad: true }];
+  const own = stage.path.split(".").slice(0, 2).join(".");
+  const ends = stage.to === stage.rate ? (["rate"] as const) : (["rate", "to"] as const);
+  return ends.filter((end) => stage[end] > to).map((end) => ({ path: `options.${own}.${end}`, to, changesLoad: true }));
 }
 
 /** Returns the builder calls that would provide enough wallets, for a hint. */

@@ -4,7 +4,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import { type TxSender } from "../senders.ts";
-import { enough, floored } from "./checks.ts";
+import { enough, floored, rateFits } from "./checks.ts";
 import { loadStages, peakRate, ratePerBlock, SENDERS_PER_TX } from "./load.ts";
 import { groupedShares, type TransactionsOptions } from "./options.ts";
 
@@ -69,6 +69,7 @@ export function checkKeptWallets(
   }
   if (found.length > 0 || wallets === 0) return found;
   const users = options.users ?? wallets;
+  if (users > wallets) return [];
   return loadStages(options).flatMap((stage): Objection[] => {
     const peak = peakRate(stage);
     const perBlock = ratePerBlock(peak, stage.per, blockIntervalMs);
@@ -77,6 +78,7 @@ export function checkKeptWallets(
     const most = floored((keptTxRate(users) * peak) / perBlock);
     const message = `${figure(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`;
     const hint = `Use ${enough(needed, options, wallets)}, or at most ${most} per ${stage.per}.`;
-    return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint }];
+    const fits = rateFits(stage, { users: needed, rate: (keptTxRate(users) * peak) / perBlock }, options, wallets);
+    return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint, ...(fits && { fits }) }];
   });
 }

@@ -365,10 +365,26 @@ const REFUSALS: readonly Refusal[] = [
   It must be a whole number of seconds, at least 1.`,
   },
   {
-    what: "a demo that uses a backend name from the Rust framework",
-    line: "demo -t 60 -v 3 -e 2 host",
-    says: `error NR-CLI-VALUE: there is no backend "host"
-  In nomos-run, that backend is called local.`,
+    what: "a demo on an unknown backend",
+    line: "demo -t 60 -v 3 -e 2 hots",
+    says: `error NR-CLI-VALUE: there is no backend "hots"
+  The backends are local, compose, k8s, sim. host means local.`,
+  },
+  {
+    what: "a demo with a bundle that doesn't exist",
+    line: "demo -t 60 -v 1 -e 1 --bundle missing.tar.gz host",
+    says: `error NR-PLAN-REFUSED: the plan "demo" was refused: 1 problem
+  --bundle  NR-NODE-MISSING
+    the bundle missing.tar.gz doesn't exist or is not a file
+    Set NOMOS_BINARIES_TAR to a bundle created by nomos-run task build-bundle, or unset it.`,
+  },
+  {
+    what: "a plan for a program that doesn't exist",
+    line: "plan ok.scenario.ts --node-bin ./missing",
+    says: `error NR-PLAN-REFUSED: the plan "ok" was refused: 1 problem
+  --node-bin  NR-NODE-MISSING
+    ./missing doesn't exist
+    Set the path to logos-blockchain-node with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.`,
   },
   {
     what: "an unknown selftest case",

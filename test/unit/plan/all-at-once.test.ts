@@ -90,7 +90,7 @@ test("builder errors and backend errors are reported together", async (t) => {
   for (const { what, calls, settings, problems } of cases) {
     await t.test(what, async () => {
       const file = await write(calls);
-      const all = { drawnSeed: "drawn", ...settings };
+      const all = { drawnSeed: "drawn", strict: true, ...settings };
       const found = await problemsOf(file.path, async () => {
         try {
           resolve(await file.load(), all, registry);

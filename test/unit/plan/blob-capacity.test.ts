@@ -53,7 +53,7 @@ test("at the forecast channel capacity, at most 5 % of simulated runs miss too m
       for (const slots of [45, 300]) {
         const chain = { p: 0.9, slots };
         const options = { channels, headroomPercent: 0, pipeline };
-        const rate = sustainableBlobRate(options, { ...chain, predictableIds: true });
+        const rate = sustainableBlobRate(options, { ...chain, slotMs: 2_000, predictableIds: true });
         const what = `${rate} a block, ${channels} channels of ${pipeline}, ${slots} slots`;
         assert.ok(spoiltShare(rate, channels * pipeline, chain, 200) <= 0.1, what);
         assert.ok(spoiltShare(1.6 * rate, channels * pipeline, chain, 60) > 0.1, `1.6 times ${what}`);
@@ -62,9 +62,9 @@ test("at the forecast channel capacity, at most 5 % of simulated runs miss too m
   }
 });
 
-test("forecasts 2 to 3 blobs per block for one channel in a 90 s run, and 0.15 if nodes wait for blocks", () => {
+test("forecasts 2 to 3 blobs per block for one channel in a 90 s run, and one in 14 s if nodes wait for blocks", () => {
   const one = { channels: 1, headroomPercent: 0, pipeline: 4 };
-  const rate = sustainableBlobRate(one, { p: 0.9, slots: 45, predictableIds: true });
+  const rate = sustainableBlobRate(one, { p: 0.9, slots: 45, slotMs: 2_000, predictableIds: true });
   assert.ok(rate >= 2 && rate < 3, String(rate));
-  assert.equal(sustainableBlobRate(one, { p: 0.9, slots: 45, predictableIds: false }), 0.15);
+  assert.equal(sustainableBlobRate(one, { p: 0.9, slots: 45, slotMs: 2_000, predictableIds: false }), 0.154);
 });

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { CAPABILITIES } from "../../../lib/model/capability.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import { registry } from "./registry.ts";
 import { problemsOf, scenarioFolder } from "./scenario-files.ts";
 
 /** A scenario that `build()` refuses: its calls, which start in line 3, and every problem reported for it. */
@@ -684,7 +686,8 @@ test("refuses a scenario that no backend can run, with the line of every problem
   for (const { what, calls, problems } of cases) {
     await t.test(what, async () => {
       const file = await write(calls);
-      const found = await problemsOf(file.path, file.load);
+      const plan = async () => resolve(await file.load(), { drawnSeed: "drawn", strict: true }, registry);
+      const found = await problemsOf(file.path, plan);
       assert.deepEqual(
         found.map((problem) => problem.replace(file.path, "")),
         problems,

@@ -178,7 +178,7 @@ const cases: readonly Case[] = [
     what: "faults and rates that the node kind doesn't support",
     settings: { nodeKind: "strict" },
     problems: [
-      ":7 NR-PLAN-BLOB-RATE 2 blobs per block are more than 2 channels can carry: each carries 0.15 per block, which allows 0.3 | Use channelRate(11), or blobRate(0.3).",
+      ":7 NR-PLAN-BLOB-RATE 2 blobs per block are more than 2 channels can carry: each carries one blob in 14.38s, which allows 0.309 | Use channelRate(11), or blobRate(0.309).",
       ":9 NR-PLAN-CAPABILITY the workload chaos needs node.restart, but the node kind strict can't do that | Use a node kind that can: reference.",
     ],
   },
@@ -404,6 +404,7 @@ test("refuses a plan made impossible by flags, environment or backend, and names
       const written = await file.load();
       const all: Settings = {
         drawnSeed: "drawn",
+        strict: true,
         sets: sets.map(setField),
         environment: readEnvironment(env),
         ...settings,

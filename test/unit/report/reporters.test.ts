@@ -29,7 +29,7 @@ async function replayTo(
 test("the plain reporter prints a line for each notable event, then the verdict", async () => {
   assert.equal(
     await replayTo("plain", paper()),
-    `[   0.000s] run run-1, seed s33d
+    `[   0.000s] stand-in nodes; run run-1, seed s33d
 [   0.013s] reserve: done after 13ms
 [   1.500s] the judged window opens at slot 2, height 1
 [   2.000s] fault restart-0: restart validator-1
@@ -58,6 +58,7 @@ FAILED  conformance, 90s
   error NR-RUN-STAGE in heal: stage heal failed
     Look.
 
+  tested      reference nodes
   resources   6 created, 6 removed
   evidence    /tmp/runs/run-1-2
   look closer nomos-run why run-1-2 [ID]; nomos-run logs run-1-2 [NODE]

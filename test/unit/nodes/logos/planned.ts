@@ -16,7 +16,7 @@ export function warningsForRealNodes(written: WrittenPlan): string[] {
   return warnings.map(({ message, hint }) => `${message} | ${hint}`);
 }
 
-/** Plans a run of real nodes. Nothing is started, and no program is needed. */
-export function plannedForRealNodes(written: WrittenPlan, profile?: string): Plan {
-  return resolve(written, { profile, drawnSeed: "1", nodeKind: kind.name }, registry).plan;
+/** Plans a run of real nodes as written, without fitting it. Nothing is started, and no program is needed. */
+export function plannedForRealNodes(written: WrittenPlan): Plan {
+  return resolve(written, { strict: true, drawnSeed: "1", nodeKind: kind.name }, registry).plan;
 }

@@ -8,12 +8,12 @@ import { plannedForRealNodes } from "./planned.ts";
 type Write = (real: ScenarioBuilder) => ScenarioBuilder;
 
 /** Returns `CODE message | hint` of each problem of a plan for three real nodes. */
-function refusals(write: Write, profile?: string): string[] {
+function refusals(write: Write): string[] {
   const real = scenario("real")
     .topologyWith((t) => t.networkFull().validators(3))
     .withRunDuration("3m");
   try {
-    plannedForRealNodes(write(real).build(), profile);
+    plannedForRealNodes(write(real).build());
     return [];
   } catch (error) {
     if (!(error instanceof RefusedPlan)) throw error;
@@ -25,10 +25,6 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   "an executor": [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)),
     "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind reference.",
-  ],
-  "a star": [
-    (r) => r.topologyWith((t) => t.networkStar()),
-    "NR-PLAN-NODE-KIND logos nodes can't form a star: they only dial their peers at startup, so a restart could split the network permanently | Use networkFull(), --set topology.layout=full, or --node-kind reference.",
   ],
   "an active slot coefficient of 1": [
     (r) => r.topologyWith((t) => t.activeSlotCoeff(1)),
@@ -72,7 +68,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   blobs: [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)).daWith((blobs) => blobs.blobRate(1)),
-    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors, or --node-kind reference.",
+    "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
     "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
   ],
   "a clock offset": [
@@ -113,23 +109,14 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "a single inscription": [
     (r) => r.inscriptionsWith((messages) => messages.rate(0.01)),
-    "NR-PLAN-IMPOSSIBLE at 0.01 inscriptions per block, the second one is due after 500s, but the run duration is only 3m | Use a higher rate or a longer withRunDuration.",
+    "NR-PLAN-IMPOSSIBLE at 0.01 inscriptions per block, the second one is due after 500s, but the run duration is only 3m | Use a higher rate, or a run of at least 500s.",
   ],
 };
 
 for (const [what, [write, ...texts]] of Object.entries(REFUSED)) {
-  test(`planning rejects ${what} for real nodes, and suggests an alternative`, () =>
+  test(`strict planning rejects ${what} for real nodes, and suggests an alternative`, () =>
     assert.deepEqual(refusals(write), texts));
 }
-
-test("planning rejects the fast profile for real nodes", () => {
-  assert.deepEqual(
-    refusals((r) => r, "fast"),
-    [
-      "NR-PLAN-PROFILE the profile fast has slots of 250 ms, but logos nodes need a multiple of 1000 ms | Remove the profile, or use the node kind reference.",
-    ],
-  );
-});
 
 test("the plans suggested by the hints are accepted", () => {
   const accepted: Write[] = [

@@ -11,7 +11,7 @@ import { registry } from "../../plan/registry.ts";
 test("planning rejects each setting that the December 2025 nodes don't support", () => {
   const written = scenario("much")
     .topologyWith((t) => t.networkStar().validators(29).executors(1))
-    .wallets(200)
+    .wallets(20_000)
     .transactionsWith((txs) => txs.rate(1))
     .inscriptionsWith((messages) => messages.rate(1))
     .withRunDuration("60s")
@@ -70,23 +70,15 @@ test("planning infers the node kind from the variable or flag that sets the prog
   assert.equal(kindBy({}, { nodeBinary: "target/debug/nomos-node" }), "nomos");
   assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { nodeBinary: "nomos-node/logos-blockchain-node" }), "logos");
   assert.equal(kindBy({ NOMOS_NODE_BIN: "node" }, { deployer: "sim" }), "reference");
-  // Tasks read these two, so they are often set for runs of embedded nodes.
-  assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar", NOMOS_TESTNET_IMAGE: "image" }), "reference");
+  assert.equal(kindBy({}, { nodeBinary: "renamed", nodeBinaryKind: "nomos" }), "nomos");
+  assert.equal(kindBy({ NOMOS_BINARIES_TAR: "bundle.tar" }), "nomos");
+  assert.equal(kindBy({ NOMOS_TESTNET_IMAGE: "logos-blockchain-testing:local" }, { deployer: "compose" }), "nomos");
+  assert.equal(kindBy({ NOMOS_TESTNET_IMAGE: "nomos-run-node:1" }, { deployer: "compose" }), "reference");
 });
 
-test("planning warns that nomos nodes can lose blobs during faults", () => {
-  const blobs = () =>
-    scenario("blobs")
-      .topologyWith((t) => t.networkFull().validators(3).executors(2))
-      .daWith((da) => da.channelRate(1).blobRate(0.3))
-      .withRunDuration("5m");
-  const restarts = () =>
-    blobs()
-      .enableNodeControl()
-      .chaosWith((chaos) => chaos.restart({ at: "10s", targets: "executor-1" }));
-  const warns = (written: ReturnType<typeof blobs>) =>
-    resolve(written.build(), { drawnSeed: "1", nodeKind: "nomos" }, builtIn().registry).warnings.some(({ message }) =>
-      message.startsWith("nomos nodes can lose blobs during faults"),
-    );
-  assert.deepEqual([restarts(), blobs(), restarts().without("data-availability")].map(warns), [true, false, false]);
+test("planning warns that local processes can't use the image that a variable names", () => {
+  const environment = readEnvironment({ NOMOS_TESTNET_IMAGE: "image" });
+  const { plan, warnings } = resolve(three().build(), { drawnSeed: "1", environment }, builtIn().registry);
+  assert.equal(plan.nodeKind, "reference");
+  assert.match(warnings[0]?.message ?? "", /^NOMOS_TESTNET_IMAGE names an image.*tests the embedded node$/);
 });

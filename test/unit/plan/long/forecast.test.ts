@@ -73,7 +73,7 @@ test("computes the capacity of wallets and channels, and how many a given rate n
     assert.ok(sustainableTxRate(usersFor(rate) - 1) < rate);
   }
   for (const predictableIds of [true, false]) {
-    const chain = { p: 0.9, slots: 45, predictableIds };
+    const chain = { p: 0.9, slots: 45, slotMs: 2_000, predictableIds };
     for (const headroomPercent of [0, 20, 150]) {
       for (const blobRate of [0.2, 3, 17, 100]) {
         const options = { channels: 1, headroomPercent, blobRate, blobSize: 248, pipeline: 4 };

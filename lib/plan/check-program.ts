@@ -1,0 +1,55 @@
+import { CodedError } from "../core/errors.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { FoundProgram, PreparedNodes } from "../model/node-program.ts";
+import type { Plan } from "../model/plan.ts";
+import { type Problem, RefusedPlan } from "./problem.ts";
+import type { ResolvedPlan } from "./resolve.ts";
+import { shown } from "./shown.ts";
+
+type Located = Pick<ResolvedPlan, "plan" | "sources">;
+
+/**
+ * Traces what the nodes' program says about a plan to the plan's lines.
+ * @returns the warnings
+ * @throws RefusedPlan if the program objects
+ */
+export function checkPrepared(
+  { plan, sources }: Located,
+  { objections = [], warnings = [] }: PreparedNodes,
+): Problem[] {
+  if (objections.length > 0)
+    throw refusal(
+      plan,
+      objections.map((one) => sources.locate(one)),
+    );
+  return warnings.map((one) => sources.locate(one));
+}
+
+/**
+ * Checks a plan with the program whose file the user named. Does nothing if there is none, or if a task may still
+ * install it, so that a plan can be read on a machine without nodes.
+ * @throws RefusedPlan if the program can't run, or objects
+ */
+export async function withNamedProgram(
+  resolved: ResolvedPlan,
+  { program }: NodeKind,
+): Promise<ResolvedPlan & { readonly found?: FoundProgram | undefined }> {
+  const { plan, sources } = resolved;
+  if (plan.setup || program.source?.(plan).type !== "file") return resolved;
+  const prepared = await program.prepare({ plan, runId: "plan" }).catch((thrown: unknown) => {
+    if (!(thrown instanceof CodedError) || thrown instanceof RefusedPlan) throw thrown;
+    const { code, message, hint = "Name another program." } = thrown;
+    throw refusal(plan, [sources.locate({ code, path: "nodeKind", message, hint })]);
+  });
+  const warnings = [...resolved.warnings, ...checkPrepared(resolved, prepared)];
+  return { ...resolved, warnings, found: prepared.found };
+}
+
+function refusal({ name }: Plan, problems: readonly Problem[]): RefusedPlan {
+  return new RefusedPlan(`the plan ${shown(name)}`, problems);
+}
+
+/** Names the nodes of a run, such as `logos nodes, /usr/bin/logos-blockchain-node 0.3.6`. */
+export function nodesText(kind: string, found: FoundProgram | undefined): string {
+  return found ? `${kind} nodes, ${found.program} ${found.version}` : `${kind} nodes`;
+}

@@ -1,0 +1,61 @@
+import type { Forecast, Objection } from "../../model/workload.ts";
+import { forecast as forecastOf } from "../forecast.ts";
+import {
+  type CapabilityRow,
+  capabilityMatrix,
+  checkCapabilities,
+  ingestWithoutEffect,
+  limitsWithoutEffect,
+} from "./capabilities.ts";
+import type { CheckContext } from "./context.ts";
+import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
+import { checkBackendSize } from "./network.ts";
+import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
+import { checkSetup } from "./setup.ts";
+import { tooShortToJudge } from "./window.ts";
+
+/** The result of all checks of a plan. */
+export interface Findings {
+  readonly objections: readonly Objection[];
+  /** Settings that suit the nodes badly. They are fitted if that is allowed, and otherwise left alone. */
+  readonly suggestions: readonly Objection[];
+  readonly warnings: readonly Objection[];
+  /** Absent if the plan has objections. */
+  readonly sound?: { readonly forecast: Forecast; readonly capabilities: readonly CapabilityRow[] };
+}
+
+/** The parts of the plan that the forecast depends on. */
+const FORECAST_READS = ["profile", "nodeKind", "consensus", "topology", "durationMs"];
+
+/** Runs every check whose inputs are valid, and adds the invalid parts that it finds to `context.wrong`. */
+export function checkAll(
+  context: CheckContext,
+  nodeControl: boolean,
+  writtenMs: ReadonlyMap<string, number>,
+): Findings {
+  const { plan, nodeKind, registry, wrong } = context;
+  const objections: Objection[] = [];
+  const find = (found: readonly Objection[]) => {
+    objections.push(...found);
+    for (const { path } of found) wrong.add(path);
+  };
+  find(checkPlan(context));
+  find(checkNoChain(context));
+  if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  find(checkSetup(context));
+  find(checkUrlPasswords(plan));
+  find(checkUnicode(context));
+  const capabilities = capabilityMatrix(context);
+  if (wrong.sound("deployer", "nodeKind")) find(checkCapabilities(context, capabilities, nodeControl));
+  if (!wrong.sound(...FORECAST_READS)) return { objections, suggestions: [], warnings: [] };
+  const forecast = forecastOf(plan, nodeKind, registry);
+  find(checkExpectations(context, forecast));
+  const suggestions = [...(nodeKind.suggestions?.(plan) ?? []), ...tooShortToJudge(context, forecast)];
+  if (!wrong.isEmpty) return { objections, suggestions, warnings: [] };
+  const warnings = [
+    ...planWarnings(context, forecast, writtenMs),
+    ...ingestWithoutEffect(context),
+    ...limitsWithoutEffect(context),
+  ];
+  return { objections, suggestions, warnings, sound: { forecast, capabilities } };
+}

@@ -1,0 +1,28 @@
+import { formatDuration } from "../../core/duration.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { Forecast, Objection } from "../../model/workload.ts";
+import { longerDrive } from "../fit.ts";
+import { runMs } from "../forecast.ts";
+import { knownExpectations } from "../pieces.ts";
+import type { CheckContext } from "./context.ts";
+
+/** A slot in which some nodes are down proves less, so a plan that can stop nodes needs this much more time. */
+const FAULT_MARGIN = 1.25;
+
+/** Returns the number of slots in which the pace of a plan's chain can be judged; 0 if nothing judges it. */
+export function slotsToJudge(plan: Plan, forecast: Forecast, registry: Registry): number {
+  if (!knownExpectations(plan, registry).some(({ kind }) => kind.pacePromise)) return 0;
+  const hasFaults = plan.workloads.some(({ kind, custom }) => custom || registry.workloads.get(kind)?.controlsNodes);
+  return Math.ceil(forecast.shortestWindowSlots * (hasFaults ? FAULT_MARGIN : 1));
+}
+
+/** Suggests a longer drive if the plan's is too short to judge the pace of the chain. */
+export function tooShortToJudge({ plan, registry }: CheckContext, forecast: Forecast): Objection[] {
+  const needed = slotsToJudge(plan, forecast, registry);
+  if (forecast.windowSlots >= needed) return [];
+  const enough = runMs(needed, plan, forecast);
+  const message = `it takes ${needed} slots to detect a chain at half speed, but the run has only ${forecast.windowSlots}`;
+  const hint = `Use --duration ${formatDuration(enough)} or more.`;
+  return [{ code: "NR-PLAN-WINDOW", path: "durationMs", message, hint, fits: [longerDrive(enough)] }];
+}

@@ -1,0 +1,80 @@
+/**
+ * Fits a plan to its nodes. A check that knows a change which keeps the meaning of the test attaches it to its
+ * objection. `resolve` makes such changes and checks again, until none is left.
+ */
+import { formatDuration } from "../core/duration.ts";
+import { hasOwnPace } from "../model/node-kind.ts";
+import type { Fitted, Json, Plan } from "../model/plan.ts";
+import type { Fit, Objection } from "../model/workload.ts";
+import type { CheckContext } from "./checks/context.ts";
+import type { Inputs } from "./choose.ts";
+import { knownExpectations } from "./pieces.ts";
+import { replaceField } from "./sets.ts";
+
+/** Returns the fit that lengthens the drive to at least this, in whole seconds. */
+export function longerDrive(ms: number): Fit {
+  return { path: "durationMs", fromRoot: true, to: Math.ceil(ms / 1_000) * 1_000 };
+}
+
+/**
+ * Returns the objections to fit next: the first whose changes are all allowed, and those like it that concern other
+ * fields. The rest must be found again in the changed plan.
+ */
+export function nextFits(objections: readonly Objection[], context: CheckContext, inputs: Inputs): Objection[] {
+  const allowed = fittable(objections, context, inputs);
+  const changed = new Set<string>();
+  return allowed.filter(({ code, fits = [] }) => {
+    if (code !== allowed[0]?.code || fits.some(({ path }) => changed.has(path))) return false;
+    for (const { path } of fits) changed.add(path);
+    return true;
+  });
+}
+
+function fittable(objections: readonly Objection[], context: CheckContext, inputs: Inputs): Objection[] {
+  const { plan, nodeKind, registry } = context;
+  const { sources, settings } = inputs;
+  const judgesThroughput = () =>
+    knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options));
+  const isAllowed = ({ path, onlyDefault, changesLoad }: Fit) => {
+    if (path === "durationMs") return settings.lengthens || (hasOwnPace(nodeKind) && !sources.overrideOf(path));
+    if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path);
+    // A flag or a variable is about this very run, so its value is meant as it stands.
+    return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
+  };
+  return objections.filter(({ fits }) => fits?.every(isAllowed));
+}
+
+/** Makes the changes of these objections, and records them in the plan. */
+export function withFits(plan: Plan, objections: readonly Objection[]): Plan {
+  let fitted = plan;
+  for (const { message, fits = [] } of objections) for (const fit of fits) fitted = withFit(fitted, fit, message);
+  return fitted;
+}
+
+function withFit(before: Plan, { path, to, rewrite }: Fit, reason: string): Plan {
+  const { plan, old } = rewrite ? { plan: rewrite.apply(before), old: rewrite.from } : replaceField(before, path, to);
+  if (old === to) return plan;
+  const { fitted = [] } = before;
+  const earlier = fitted.find((one) => one.path === path);
+  const change = { path, from: earlier ? earlier.from : old, to, reason };
+  return { ...plan, fitted: [...fitted.filter((one) => one !== earlier), change] };
+}
+
+/** Words the changes of a plan, one text for each reason: `transactions.users from 20 to 30: REASON`. */
+export function fittedTexts(fitted: readonly Fitted[] = []): string[] {
+  const byReason = Map.groupBy(fitted, ({ reason }) => reason);
+  return [...byReason].map(([reason, changes]) => `${changes.map(changeText).join(", ")}: ${reason}`);
+}
+
+function changeText({ path, from, to }: Fitted): string {
+  const shown = (value: Json) => {
+    if (typeof value === "number" && path.endsWith("Ms")) return formatDuration(value);
+    return typeof value === "string" ? value : JSON.stringify(value);
+  };
+  return `${fieldLabel(path)} from ${shown(from)} to ${shown(to)}`;
+}
+
+/** Shortens the path of a field to what a reader needs. */
+export function fieldLabel(path: string): string {
+  return path === "durationMs" ? "run" : path.replace(/^(workloads|expectations)\.|Ms$/g, "").replace(".options", "");
+}

@@ -1,0 +1,246 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import * as v from "valibot";
+import { builtIn } from "../../../lib/cli/registry.ts";
+import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";
+import { faultSchedule } from "../../../lib/faults/schedule.ts";
+import { one } from "../../../lib/faults/targets.ts";
+import type { Settings } from "../../../lib/plan/choose.ts";
+import { describePlan } from "../../../lib/plan/describe/text.ts";
+import { lockPlan, readLock } from "../../../lib/plan/lock.ts";
+import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+
+const { registry } = builtIn();
+const LOGOS = { nodeKind: "logos" };
+const NOMOS = { nodeKind: "nomos" };
+
+const star = (validators = 3, executors = 0) =>
+  scenario("fit")
+    .topologyWith((t) => t.networkStar().validators(validators).executors(executors))
+    .withRunDuration("10m");
+
+const example = () =>
+  star(3, 2)
+    .wallets(50)
+    .transactionsWith((txs) => txs.rate(5).users(20))
+    .daWith((da) => da.channelRate(1).blobRate(2))
+    .expectConsensusLiveness()
+    .withRunDuration("90s");
+
+function planned(written: ScenarioBuilder, settings: Partial<Settings> = {}) {
+  return resolve(written.build(), { drawnSeed: "1", ...settings }, registry);
+}
+
+/** Returns the old and the new value of each fitted field. */
+function changes(written: ScenarioBuilder, settings: Partial<Settings> = {}) {
+  const { fitted = [] } = planned(written, settings).plan;
+  return Object.fromEntries(
+    fitted.map(({ path, from, to }) => [path.replace(/^workloads\.|\.options/g, ""), [from, to]]),
+  );
+}
+
+function refusedCodes(written: ScenarioBuilder, settings: Partial<Settings>): string[] {
+  try {
+    planned(written, settings);
+  } catch (thrown) {
+    assert.ok(thrown instanceof RefusedPlan);
+    assert.ok(thrown.problems.every(({ at }) => at !== undefined));
+    return thrown.problems.map(({ code }) => code);
+  }
+  return [];
+}
+
+test("a plan that its nodes can carry has no fitted field", () => {
+  assert.equal("fitted" in planned(example()).plan, false);
+});
+
+test("idle wallets take part before a rate is lowered", () => {
+  const load = (rate: number) =>
+    star()
+      .wallets(50)
+      .transactionsWith((txs) => txs.rate(rate).users(20));
+  assert.deepEqual(changes(load(10)), { "transactions.users": [20, 30] });
+  assert.deepEqual(changes(load(30)), { "transactions.users": [20, 50], "transactions.rate": [30, 16.66] });
+  assert.deepEqual(changes(load(30), LOGOS), { "transactions.users": [20, 50], "transactions.rate": [30, 8.33] });
+});
+
+test("only the ends of stages that are too high are lowered", () => {
+  const stages = [
+    { for: "1m", rate: 1 },
+    { for: "1m", rate: 1, to: 20 },
+    { for: "1m", rate: 20 },
+  ] as const;
+  assert.deepEqual(
+    changes(
+      star()
+        .wallets(90)
+        .transactionsWith((txs) => txs.stages(stages)),
+      LOGOS,
+    ),
+    {
+      "transactions.stages.1.to": [20, 15],
+      "transactions.stages.2.rate": [20, 15],
+    },
+  );
+});
+
+test("the load of a scenario that judges throughput is refused, not fitted", () => {
+  const load = () =>
+    star()
+      .wallets(50)
+      .transactionsWith((txs) => txs.rate(10).users(20));
+  assert.deepEqual(refusedCodes(load().expect("transaction-throughput", { atLeast: 9 }), {}), ["NR-PLAN-TX-RATE"]);
+  assert.deepEqual(refusedCodes(load().expectThreshold("transaction-inclusion.included >= 900"), {}), [
+    "NR-PLAN-TX-RATE",
+  ]);
+  assert.deepEqual(refusedCodes(load().expectThreshold("transaction-inclusion.includedPercent >= 99"), {}), []);
+});
+
+test("a value from a flag is never fitted", () => {
+  const sets = [{ path: "workloads.data-availability.options.blobRate", value: "3", at: "--set" }];
+  assert.deepEqual(refusedCodes(example(), { ...NOMOS, sets }), ["NR-PLAN-BLOB-RATE"]);
+  const short = planned(example(), { ...LOGOS, durationMs: 60_000 });
+  assert.equal(short.plan.durationMs, 60_000);
+  assert.ok(short.warnings.some(({ code }) => code === "NR-PLAN-WINDOW"));
+});
+
+test("nomos nodes get fewer blobs, at a rate that follows from seconds as well as blocks", () => {
+  assert.deepEqual(changes(example(), NOMOS), {
+    "transactions.users": [20, 30],
+    "data-availability.blobRate": [2, 0.311],
+  });
+  const slower = example()
+    .topologyWith((t) => t.slotDuration("5s"))
+    .withRunDuration("5m");
+  assert.deepEqual(changes(slower, NOMOS)["data-availability.blobRate"], [2, 0.428]);
+});
+
+test("on logos nodes, executors become validators and blobs become inscriptions", () => {
+  const { plan, warnings, forecast } = planned(example(), LOGOS);
+  assert.deepEqual(plan.topology.nodes.map(({ name, role }) => `${name} ${role}`).slice(2), [
+    "validator-2 validator",
+    "executor-0 validator",
+    "executor-1 validator",
+  ]);
+  assert.deepEqual(plan.workloads[1]?.options, { rate: 2, per: "block", channels: null, size: 248 });
+  assert.deepEqual(
+    plan.expectations.filter(({ kind }) => /inclusion|availability/.test(kind)).map(({ kind }) => kind),
+    ["transaction-inclusion"],
+  );
+  assert.ok(forecast.windowSlots >= forecast.shortestWindowSlots);
+  assert.deepEqual(warnings, []);
+});
+
+test("faults that target executors still hit the same nodes on logos", () => {
+  const written = star(3, 2)
+    .enableNodeControl()
+    .chaosWith((chaos) => {
+      chaos.restart({ minDelay: "60s", maxDelay: "60s", includeValidators: false });
+      return chaos.pause({ at: "30s", for: "4s", targets: one("executor") });
+    });
+  const { plan } = planned(written, LOGOS);
+  const targets = faultSchedule(plan, v.parse(ChaosOptionsSchema, plan.workloads[0]?.options)).flatMap(
+    (fault) => fault.targets,
+  );
+  assert.deepEqual(new Set(targets), new Set(["executor-0", "executor-1"]));
+});
+
+test("a short run is lengthened for real nodes, and only warned of for embedded ones", () => {
+  const short = () => star().expectConsensusLiveness().withRunDuration("30s");
+  assert.deepEqual(changes(short(), LOGOS), { durationMs: [30_000, 443_000] });
+  assert.deepEqual(changes(short()), {});
+  assert.deepEqual(
+    planned(short()).warnings.map(({ code }) => code),
+    ["NR-PLAN-WINDOW"],
+  );
+});
+
+test("restarts of nomos nodes leave time for the node's rest", () => {
+  const full = () =>
+    star()
+      .topologyWith((t) => t.networkFull())
+      .enableNodeControl();
+  const random = full().chaosWith((chaos) =>
+    chaos.restart({ minDelay: "10s", maxDelay: "20s", targetCooldown: "30s" }),
+  );
+  assert.deepEqual(changes(random.withRunDuration("60s"), NOMOS), {
+    "chaos.restart.minDelayMs": [10_000, 40_000],
+    "chaos.restart.maxDelayMs": [20_000, 50_000],
+    "chaos.restart.targetCooldownMs": [30_000, 40_000],
+    durationMs: [60_000, 80_000],
+  });
+  const timed = full().chaosWith((chaos) =>
+    chaos.restart({ at: "10s" }).kill({ at: "20s", for: "30s" }).restart({ at: "30s" }),
+  );
+  assert.deepEqual(changes(timed, NOMOS), {
+    "chaos.faults.1.atMs": [20_000, 50_000],
+    "chaos.faults.2.atMs": [30_000, 103_000],
+  });
+  const rolling = full()
+    .chaosWith((chaos) => chaos.rollingRestart({ at: "10s" }))
+    .withRunDuration("60s");
+  assert.deepEqual(changes(rolling, NOMOS), { durationMs: [60_000, 130_000] });
+});
+
+test("a default is fitted only if the scenario didn't ask for it", () => {
+  const plain = scenario("fit").topologyWith((t) => t.validators(3));
+  assert.deepEqual(changes(plain, LOGOS), { "topology.layout": ["star", "full"] });
+  assert.deepEqual(changes(star(), LOGOS), {});
+  const hub = () =>
+    star(5)
+      .enableNodeControl()
+      .chaosWith((chaos) => chaos.restart({ at: "10s", targets: "validator-0" }));
+  assert.deepEqual(changes(hub(), NOMOS), { "consensus.k": [10, 12] });
+  assert.deepEqual(
+    refusedCodes(
+      hub().topologyWith((t) => t.securityParam(10)),
+      NOMOS,
+    ),
+    ["NR-PLAN-PARTITION"],
+  );
+});
+
+test("1,000 wallets stay on nomos nodes, and shrink to the genesis of logos nodes with their funds", () => {
+  const many = () =>
+    star(2)
+      .wallets(1_000)
+      .transactionsWith((txs) => txs.rate(5).users(500));
+  assert.deepEqual(changes(many(), NOMOS), {});
+  assert.deepEqual(changes(many(), LOGOS), {
+    "wallets.count": [1_000, 251],
+    "wallets.totalFunds": [100_000, 25_100],
+    "transactions.users": [500, 251],
+  });
+});
+
+test("a strict plan is refused with every change that it would need", () => {
+  assert.deepEqual(refusedCodes(example(), { ...LOGOS, strict: true }), [
+    "NR-PLAN-NODE-KIND",
+    "NR-PLAN-NODE-KIND",
+    "NR-PLAN-TX-RATE",
+    "NR-PLAN-WINDOW",
+  ]);
+  assert.deepEqual(refusedCodes(example(), { strict: true }), []);
+});
+
+test("the plan's text and its lock list each change with both values and the reason", () => {
+  const resolved = planned(example(), NOMOS);
+  assert.match(
+    describePlan(resolved, registry),
+    /fitted to nomos nodes.*\n +- +transactions\.users from 20 to 30: 5 transactions per block need 30 wallets/,
+  );
+  const lock = JSON.parse(JSON.stringify(lockPlan(resolved.plan, { build: "test", scenarioDigest: null })));
+  assert.deepEqual(readLock(lock, "plan.lock.json").plan.fitted, resolved.plan.fitted);
+});
+
+test("the profile fast quickens the chain of logos nodes, and shortens only long runs", () => {
+  const fast = (duration: "8m" | "4m" | "90s") =>
+    planned(star().withRunDuration(duration), { ...LOGOS, profile: "fast" }).plan;
+  assert.deepEqual(fast("8m").consensus, { slotMs: 1_000, k: 20, f: 0.5, tieBreak: "first-seen" });
+  assert.deepEqual(
+    [fast("8m"), fast("4m"), fast("90s")].map(({ durationMs }) => durationMs),
+    [120_000, 120_000, 90_000],
+  );
+});
