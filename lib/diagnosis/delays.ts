@@ -50,7 +50,7 @@ export function blobDelays(blob: BlobHistory, history: History): readonly string
   const { sentAt: from, dispersedAt: to, askedOf } = blob;
   if (from === null || to === null) return [];
   const text = `${few(askedOf)} took ${duration(to - from)} to disperse it${during(faultsDuring({ from, to }, history.faults))}`;
-  return longestFirst(blob, [{ ms: to - from, text }, ...chainDelays(blob, to, [], history)], history);
+  return longestFirst(blob, [{ ms: to - from, text }, ...chainDelays(blob, to, blob.abandonedIn, history)], history);
 }
 
 function longestFirst(

@@ -42,7 +42,8 @@ export function foldHistory(recorded: Recorded): History {
     })),
     blobs: foldBlobs(events, closedSeq).blobs.map(({ read, ...life }) => ({
       ...scheduled(life, life.dispersed?.blob ?? null),
-      dispersedAt: life.dispersed?.t ?? null,
+      dispersedAt: life.firstDispersedAt,
+      abandonedIn: life.orphanedIn.flatMap((id) => places.get(id) ?? []),
       failed: life.failed,
       read: read && {
         t: read.t,

@@ -78,7 +78,10 @@ export interface TxHistory extends Scheduled {
 }
 
 export interface BlobHistory extends Scheduled {
+  /** The time of the first dispersal. */
   readonly dispersedAt: number | null;
+  /** Indexes of the orphaned blocks that contain the blob. */
+  readonly abandonedIn: readonly number[];
   readonly failed: string | null;
   /** The attempt to read the blob back. `lacking` lists the holders that returned no valid share. */
   readonly read: {

@@ -80,15 +80,19 @@ function inclusion(one: Scheduled, history: History): readonly Step[] {
     : [];
 }
 
+function abandonment({ abandonedIn }: TxHistory | BlobHistory, history: History) {
+  const abandoned = abandonedIn.flatMap((place) => history.blocks[place] ?? []);
+  return abandoned.flatMap((block) => step(block.seenAt, `was in ${blockName(block)}, which is not in the chain`));
+}
+
 function txLife(tx: TxHistory, history: History): Life {
-  const abandoned = tx.abandonedIn.flatMap((place) => history.blocks[place] ?? []);
   const steps = [
     ...sending(tx),
     ...tx.refusals.flatMap(({ t, node, reason }) => step(t, `was refused by ${node}: ${reason}`)),
     ...tx.acceptances.flatMap(({ t, node, duplicate }) =>
       step(t, `was ${duplicate ? "already known to" : "accepted by"} ${node}`),
     ),
-    ...abandoned.flatMap((block) => step(block.seenAt, `was in ${blockName(block)}, which is not in the chain`)),
+    ...abandonment(tx, history),
     ...inclusion(tx, history),
   ];
   return { kind: "transaction", id: tx.id ?? tx.name, fate: txFate(tx, history), steps };
@@ -99,6 +103,7 @@ function blobLife(blob: BlobHistory, history: History): Life {
   const steps = [
     ...sending(blob),
     ...step(blob.dispersedAt, `was dispersed by ${few(blob.askedOf.slice(-1))}`),
+    ...abandonment(blob, history),
     ...inclusion(blob, history),
     ...step(read?.t, read?.ok ? "was read back" : `could not be read back: ${read?.why}`),
   ];

@@ -89,9 +89,9 @@ export class ProgressFold {
   };
   /** Transactions that may still be sent again, because no final block holds them. */
   readonly #txs = new Map<string, SentTransaction>();
-  readonly #blobStarts = new Set<string>();
-  /** Dispersed blobs, and whether a block holds them. */
-  readonly #blobs = new Map<string, boolean>();
+  /** Scheduled blobs by workload and number, because each attempt on real nodes has another blob id. */
+  readonly #blobs = { sent: new Set<string>(), dispersed: new Set<string>(), included: new Set<string>() };
+  readonly #scheduledAs = new Map<string, string>();
 
   event(event: RunEvent): void {
     const { now } = this;
@@ -122,11 +122,7 @@ export class ProgressFold {
       }
     }
     if (event.type === "tx.refused" && event.final) now.transactions.refused++;
-    if (event.type === "blob.submitted") now.blobs.sent = this.#blobStarts.add(`${event.workload} ${event.n}`).size;
-    if (event.type === "blob.dispersed") {
-      if (!this.#blobs.has(event.blob)) this.#blobs.set(event.blob, false);
-      now.blobs.dispersed = this.#blobs.size;
-    }
+    if (event.type === "blob.submitted" || event.type === "blob.dispersed") this.#blob(event);
     if (event.type === "blob.read" && event.ok) now.blobs.read++;
     if (event.type === "fault.planned") now.faults.planned++;
     if (event.type === "fault.started") now.faults.started++;
@@ -144,10 +140,23 @@ export class ProgressFold {
       tx.height = height;
     }
     for (const { blob } of messages) {
-      if (blob === null || this.#blobs.get(blob) !== false) continue;
-      this.#blobs.set(blob, true);
-      this.now.blobs.included++;
+      const scheduled = this.#scheduledAs.get(blob ?? "");
+      if (scheduled !== undefined) this.now.blobs.included = this.#blobs.included.add(scheduled).size;
     }
+  }
+
+  #blob(event: EventOf<"blob.submitted"> | EventOf<"blob.dispersed">): void {
+    const { sent, dispersed, included } = this.#blobs;
+    const scheduled = `${event.workload} ${event.n}`;
+    if (event.type === "blob.dispersed") {
+      this.#scheduledAs.set(event.blob, scheduled);
+      dispersed.add(scheduled);
+    } else {
+      sent.add(scheduled);
+      // A blob that was in a block is sent again only if that block was abandoned.
+      included.delete(scheduled);
+    }
+    Object.assign(this.now.blobs, { sent: sent.size, dispersed: dispersed.size, included: included.size });
   }
 
   /** Forgets transactions that no reorganisation can remove: a long run has millions. */

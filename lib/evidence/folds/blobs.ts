@@ -1,4 +1,4 @@
-import type { BlobId, ChannelId, MessageId } from "../../chain/types.ts";
+import type { BlobId, ChannelId, HeaderId, MessageId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
 import { foldChain, type SeenEvent } from "./chain.ts";
@@ -20,6 +20,10 @@ export interface BlobLife extends Start {
   readonly channel: ChannelId;
   /** The dispersal, with the blob's id and the digest of its data; null if no executor dispersed it. */
   readonly dispersed: EventOf<"blob.dispersed"> | null;
+  /** The time of the first dispersal, which is earlier than `dispersed` if the blob was sent again. */
+  readonly firstDispersedAt: number | null;
+  /** The blocks outside the canonical chain that contain an attempt. */
+  readonly orphanedIn: readonly HeaderId[];
   /** Why the workload gave up sending; null if it did not. */
   readonly failed: string | null;
   /** Result of reading the blob back; null when that was never tried. */
@@ -68,7 +72,9 @@ export function foldBlobs(
 
   const byMessage = new Map<MessageId | null, SeenEvent>();
   const byBlob = new Map<BlobId, SeenEvent>();
-  for (const block of foldChain(events, untilSeq).canonical) {
+  const { canonical } = foldChain(events, untilSeq);
+  const orphans = orphanedBlobs(events, untilSeq, canonical);
+  for (const block of canonical) {
     for (const { id, blob } of block.messages) {
       byMessage.set(id, block);
       if (blob !== null && !byBlob.has(blob)) byBlob.set(blob, block);
@@ -82,13 +88,37 @@ export function foldBlobs(
     const attempts = dispersals.get(blob) ?? [];
     blob.dispersed = attempts.findLast((attempt) => byBlob.has(attempt.blob)) ?? attempts.at(-1) ?? null;
     if (!blob.dispersed) continue;
+    blob.firstDispersedAt = attempts[0]?.t ?? null;
+    blob.orphanedIn = [...new Set(attempts.flatMap((attempt) => orphans.get(attempt.blob) ?? []))];
     blob.block = byBlob.get(blob.dispersed.blob) ?? null;
     blob.read = reads.get(blob.dispersed.blob) ?? null;
   }
   return { channels: [...channels.values()], blobs: [...blobs.values()] };
 }
 
+/** Returns the blocks outside the canonical chain that contain each blob. */
+function orphanedBlobs(events: readonly RunEvent[], untilSeq: number, canonical: readonly SeenEvent[]) {
+  const kept = new Set(canonical.map(({ block }) => block));
+  const blocks = new Map<BlobId, HeaderId[]>();
+  for (const event of events) {
+    if (event.type !== "block.seen" || event.seq > untilSeq || kept.has(event.block)) continue;
+    for (const { blob } of event.messages) if (blob !== null) getOrMake(blocks, blob, () => []).push(event.block);
+  }
+  return blocks;
+}
+
 function draftBlob({ workload, n, intended, channel }: EventOf<"blob.planned">): Draft<BlobLife> {
   const unsent = { startedAt: null, missed: null, askedOf: [], block: null };
-  return { workload, n, intended, channel, ...unsent, dispersed: null, failed: null, read: null };
+  return {
+    workload,
+    n,
+    intended,
+    channel,
+    ...unsent,
+    dispersed: null,
+    firstDispersedAt: null,
+    orphanedIn: [],
+    failed: null,
+    read: null,
+  };
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { foldBlobs } from "../../../lib/evidence/folds/blobs.ts";
 import { dataAvailability } from "../../../lib/expectations/data-availability.ts";
 import type { EventData } from "../../../lib/model/events.ts";
 import { optionsOf, planOf, Recording } from "../../support/recording.ts";
@@ -23,7 +24,7 @@ function run(
     inscribed?: boolean;
     /** Time of the first blob, in ms. */
     from?: number;
-    /** True if each blob is dispersed again with other bytes, which never reach the chain. */
+    /** True if each blob is dispersed again with other bytes, which at most reach an abandoned block. */
     retried?: boolean;
     read?: (n: number) => Partial<EventData<"blob.read">> | null;
   } = {},
@@ -63,6 +64,8 @@ function run(
     }
     if (!options.without?.includes(n)) messages.push({ channel: "c", id: `m${n}`, blob: `blob${n}` });
   }
+  const retry = { channel: "c", id: "again", blob: "retry0" };
+  if (options.retried) recording.block(2, { branch: "side", parent: "b1", on: ["validator-1"], messages: [retry] });
   recording.block(2, { messages });
   for (let height = 3; height <= 30; height++) recording.block(height);
   for (let n = 0; n < blobs; n++) {
@@ -289,4 +292,12 @@ test("a blob counts as included and read back if an earlier attempt reached the 
 
 test("the summary says so if no blob was read back", () => {
   assert.match(judge(run(3, { read: () => null })).summary, /3 of 3 blobs included \(.*\), no blob read back/);
+});
+
+test("the history of a blob names the abandoned blocks of all its attempts", () => {
+  const { blobs } = foldBlobs(run(2, { retried: true }).evidence().events, Number.POSITIVE_INFINITY);
+  assert.deepEqual(
+    blobs.map(({ orphanedIn }) => orphanedIn),
+    [["side2"], []],
+  );
 });

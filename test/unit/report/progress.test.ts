@@ -65,3 +65,14 @@ test("the progress display counts a blob once if it is resubmitted and appears o
   ]);
   assert.deepEqual(blobs, { sent: 1, dispersed: 1, included: 1, read: 0 });
 });
+
+test("the progress display counts a blob once, and not as included while it is sent again", () => {
+  const scheduled = { workload: "data-availability", n: 0, node: "executor-0" };
+  const attempt = (blob: string) => [
+    event(1, "blob.submitted", { ...scheduled, channel: "c", intended: 1 }),
+    event(1, "blob.dispersed", { ...scheduled, blob, message: null, data: "d" }),
+  ];
+  const abandoned = [...attempt(BLOB), block("one", 5, BLOB), ...attempt("b2")];
+  assert.deepEqual(standing(abandoned).blobs, { sent: 1, dispersed: 1, included: 0, read: 0 });
+  assert.equal(standing([...abandoned, block("other", 6, "b2")]).blobs.included, 1);
+});
