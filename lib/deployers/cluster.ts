@@ -9,6 +9,7 @@ import type {
   RunningNode,
 } from "../model/cluster.ts";
 import type { EventSink } from "../model/events.ts";
+import { finalPanic } from "../model/log-text.ts";
 
 /**
  * The base class of every backend's cluster. Everything that custom code may call is a property instead of a method, so
@@ -19,6 +20,8 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly #events: EventSink;
   readonly #members = new Map<string, Member>();
   readonly #listeners = new Set<(end: NodeEnd) => void>();
+  /** The length of each node's log at its last crash. A log covers all starts, and a panic explains only one end. */
+  readonly #linesAtCrash = new Map<string, number>();
 
   constructor(events: EventSink) {
     this.#events = events;
@@ -56,9 +59,16 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   }
 
   /** Records that a node has exited and notifies the listeners. */
-  protected ended(end: NodeEnd): void {
+  protected ended(exit: NodeEnd): void {
+    const end = exit.expected ? exit : { ...exit, why: exit.why + this.#panicText(exit.node, this) };
     this.#events.emit("node.ended", { ...end });
     for (const listener of this.#listeners) listener(end);
+  }
+
+  #panicText(node: string, { log }: Cluster): string {
+    const { panic, lines } = finalPanic(log?.(node) ?? [], this.#linesAtCrash.get(node));
+    this.#linesAtCrash.set(node, lines);
+    return panic ? `; it panicked${panic.location ? ` at ${panic.location}` : ""}: ${panic.message}` : "";
   }
 }
 
@@ -86,20 +96,27 @@ export interface Controlled {
  */
 export function controlOf(backend: Controlled, events: EventSink): NodeControl {
   const paused = new Set<string>();
+  /** The nodes that a call may have frozen, even one that failed or was aborted. */
+  const frozen = new Set<string>();
   const shifted = new Set<string>();
   let linked = false;
 
   const perform = async (name: string, act: NodeAct, signal?: AbortSignal): Promise<void> => {
     // Even a failed call may have shifted the clock.
     if (typeof act === "object") shifted.add(name);
+    if (act === "pause") frozen.add(name);
     await backend.act(name, act, signal);
     if (typeof act === "object") {
       if (act.clockOffsetMs === 0) shifted.delete(name);
       events.emit("node.clock", { node: name, offsetMs: act.clockOffsetMs });
     } else if (act === "pause") {
+      frozen.add(name);
       paused.add(name);
       events.emit("node.paused", { node: name, paused: true });
-    } else if (paused.delete(name)) events.emit("node.paused", { node: name, paused: false });
+    } else {
+      frozen.delete(name);
+      if (paused.delete(name)) events.emit("node.paused", { node: name, paused: false });
+    }
   };
   const setLinks = async (conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> => {
     // New conditions may take effect as soon as the call begins, so record them first.
@@ -122,7 +139,8 @@ export function controlOf(backend: Controlled, events: EventSink): NodeControl {
     setClockOffset: (name, clockOffsetMs, signal) => perform(name, { clockOffsetMs }, signal),
     setLinks,
     async release(signal) {
-      await Promise.all(backend.nodes().map(({ planned }) => perform(planned.name, "resume", signal)));
+      // A node that froze by itself stays frozen: resuming it would hide that from the verdict.
+      await Promise.all([...frozen].map((name) => perform(name, "resume", signal)));
       await Promise.all([...shifted].map((name) => perform(name, { clockOffsetMs: 0 }, signal)));
       await setLinks([], signal);
     },

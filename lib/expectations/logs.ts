@@ -3,6 +3,7 @@ import { counted, names } from "../evidence/text.ts";
 import type { EventOf } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { isCutNote } from "../model/log-limit.ts";
+import { plainLine } from "../model/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -77,7 +78,8 @@ async function search({ cluster, events, plan }: RunContext, { rules }: Options)
       });
     let lines = 0;
     let cut = false;
-    for (const text of own.length === 0 ? [] : cluster.log(name)) {
+    for (const written of own.length === 0 ? [] : cluster.log(name)) {
+      const text = plainLine(written);
       if (lines++ === 0) cut = isCutNote(text);
       for (const one of own.filter(({ pattern }) => pattern.test(text))) {
         one.matches++;

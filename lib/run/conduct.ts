@@ -38,8 +38,8 @@ async function baseline({ stages }: Run, { health }: Network): Promise<void> {
 }
 
 /**
- * Ends every active fault: resumes paused nodes, restores links and starts nodes that a fault stopped. Then waits until
- * the nodes are healthy again. Nodes that crashed stay down.
+ * Ends every active fault: restores links, and resumes or starts the nodes that the run paused or stopped. Then waits
+ * until the nodes are healthy again. Nodes that crashed or froze by themselves stay as they are.
  */
 async function heal({ stages }: Run, { cluster, dead, health }: Network): Promise<void> {
   await stages.runForEvidence("heal", async (signal, timeoutMs) => {

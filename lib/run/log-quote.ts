@@ -1,4 +1,5 @@
 import type { Cluster } from "../model/cluster.ts";
+import { plainLine } from "../model/log-text.ts";
 
 /** Maximum number of quoted lines, and maximum length of each. */
 const MOST_LINES = 5;
@@ -11,7 +12,8 @@ const MOST_CHARACTERS = 300;
  */
 export function quoteLog({ log }: Pick<Cluster, "log">, node: string, intro: string, matching = /\S/): string {
   const last: string[] = [];
-  for (const line of log?.(node) ?? []) {
+  for (const written of log?.(node) ?? []) {
+    const line = plainLine(written);
     if (!matching.test(line)) continue;
     last.push(line.length > MOST_CHARACTERS ? `${line.slice(0, MOST_CHARACTERS)}...` : line);
     if (last.length > MOST_LINES) last.shift();

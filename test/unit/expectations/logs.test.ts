@@ -82,3 +82,18 @@ test("the logs check is inconclusive when the guardian has removed a log's oldes
   assert.equal(outcome, "inconclusive");
   assert.match(summary, /^the oldest lines of the log of .* are gone/);
 });
+
+test("the logs check matches and quotes lines without their colour codes and CR", async () => {
+  const recording = new Recording(plan).boot();
+  const lines = ["\u001b[31mERROR\u001b[0m \u001b[2mnode\u001b[0m: no disk\r", "\u001b[32m INFO\u001b[0m Online\r"];
+  const events = { emit: recording.at.bind(recording, 9_000) };
+  const context = { plan, events, cluster: { log: () => lines } } as unknown as RunContext;
+  const options = optionsOf(logs, {
+    rules: [
+      { pattern: "^ERROR node", flags: "", must: false, nodes: ["validator-1"] },
+      { pattern: "INFO Online$", flags: "", must: true, nodes: null },
+    ],
+  });
+  await logs.collect?.(context, options);
+  assert.deepEqual(logs.judge(recording.evidence(), options).findings, ["validator-1, line 1: ERROR node: no disk"]);
+});

@@ -28,3 +28,8 @@ test("quotes nothing if a node has no log, and truncates long lines", () => {
   const long = { log: () => ["x".repeat(5_000)] };
   assert.equal(quoteLog(long, "validator-0", "; log"), `; log:\n    ${"x".repeat(300)}...`);
 });
+
+test("finds and quotes lines without their colour codes", () => {
+  const coloured = { log: () => ["\u001b[31mERROR\u001b[0m no port\r"] };
+  assert.equal(quoteLog(coloured, "validator-0", "; errors", /\bERROR\b/), "; errors:\n    ERROR no port");
+});
