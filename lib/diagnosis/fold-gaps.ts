@@ -56,7 +56,8 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       return [cause, `${blockName(lost)} ${fate}${during(faults)}`];
     }
     const slots = slotsOf(gap);
-    const pEmpty = slots.reduce((p, slot) => p * (1 - occupancy(alive.stakes(slot), total)), 1);
+    const stakesIn = (slot: number) => nodes.filter(({ name }) => alive.counts(slot, name)).map(({ stake }) => stake);
+    const pEmpty = slots.reduce((p, slot) => p * (1 - occupancy(stakesIn(slot), total)), 1);
     // Compute the chance of such a gap anywhere in the run: one can begin after any block.
     const inSomeRun = -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1));
     if (inSomeRun < PLAUSIBLE) {

@@ -1,36 +1,71 @@
-import { atTime, counted, names } from "../evidence/text.ts";
+import { formatDuration } from "../core/duration.ts";
+import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { foldSilences, type Silence } from "../evidence/folds/silence.ts";
+import { findWindow } from "../evidence/folds/window.ts";
+import { atTime, counted, names, seconds } from "../evidence/text.ts";
+import type { Evidence } from "../model/expectation.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { listed, undecided } from "./findings.ts";
+import { listed, resultWith, undecided } from "./findings.ts";
 
-/** Expects that no node exits unless the runner stops it. This covers the whole run, not only the judged window. */
+/** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */
+const HUNG_MS = 30_000;
+
+/**
+ * Expects that no node exits or hangs unless the runner stops or pauses it. Exits count in the whole run, and silence
+ * in the judged window.
+ */
 export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
   kind: "no-unexpected-exit",
   options: noOptions,
   comes: "always",
   needsChain: false,
+  // The machine's trouble can explain silence, but no exit, so `judge` weighs it itself.
   dependsOnPace: false,
 
   figures: () => ["starts", "ends", "unexpected"],
-  describe: () => ["no node exits unless a planned fault stops it"],
+  describe: () => [`no node exits, or is silent for more than ${formatDuration(HUNG_MS)}, without a planned fault`],
 
-  judge({ events }) {
+  judge(evidence) {
+    const { events } = evidence;
     const starts = events.filter((event) => event.type === "node.started").length;
     if (starts === 0) return undecided("nothing to judge: no node was started");
     const ends = events.filter((event) => event.type === "node.ended");
     const unexpected = ends.filter(({ expected }) => !expected);
-    const nodes = unexpected.map(({ node }) => node);
-    return {
-      outcome: unexpected.length === 0 ? "passed" : "failed",
-      summary:
-        unexpected.length === 0
-          ? `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused by the run`
-          : `${names(nodes)} ended unexpectedly`,
+    const hangs = hangsIn(evidence);
+    const trouble = unexpected.length === 0 && hangs.length > 0 ? foldMachineTrouble(events) : [];
+    const result = resultWith({
       figures: { starts, ends: ends.length, unexpected: unexpected.length },
       limits: { unexpected: 0 },
-      findings: listed(
-        unexpected.map(({ node, start, t, why }) => `${node}, start ${start}, ended ${atTime(t)}: ${why}`),
-      ),
-    };
+      findings: listed([
+        ...trouble,
+        ...unexpected.map(({ node, start, t, why }) => `${node}, start ${start}, ended ${atTime(t)}: ${why}`),
+        ...hangs.map(hangText),
+      ]),
+    });
+    const [[first], [longest]] = [unexpected, hangs];
+    const facts = [];
+    if (first) {
+      const which = unexpected.length === 1 ? "" : `, first ${first.node}`;
+      facts.push(`${names(unexpected.map(({ node }) => node))} ended unexpectedly${which}: ${first.why}`);
+    }
+    if (longest) {
+      const time = `${hangs.length === 1 ? "" : "up to "}${seconds(longest.to - longest.from)}`;
+      const limit = `at most ${formatDuration(HUNG_MS)} allowed`;
+      facts.push(`${names(hangs.map(({ node }) => node))} stopped answering without a fault, for ${time}; ${limit}`);
+    }
+    if (trouble.length > 0) return result("inconclusive", `the machine may have caused this: ${facts.join("; ")}`);
+    if (facts.length > 0) return result("failed", facts.join("; "));
+    return result("passed", `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused by the run`);
   },
 };
+
+function hangsIn({ events, plan }: Evidence): readonly Silence[] {
+  const search = findWindow(events);
+  if (!("window" in search)) return [];
+  return foldSilences(events, plan.topology.nodes, search.window).filter(({ from, to }) => to - from > HUNG_MS);
+}
+
+function hangText({ node, from, to, why, isOpen }: Silence): string {
+  return `${node} stopped answering ${atTime(from)}, ${isOpen ? "for good" : `for ${seconds(to - from)}`}: ${why}`;
+}

@@ -73,6 +73,22 @@ export function awayTimes(
   return spans;
 }
 
+/** A node that is told to stop can be silent for this long before its end is recorded, in ms. */
+const STOPPING_MS = 15_000;
+
+/**
+ * Returns true for a silence that nothing explains: it began while the node was neither paused, starting nor ending.
+ * @param all all absences of the same node
+ */
+export function isUnplannedSilence({ cause, from, to }: Absence, all: readonly Absence[]): boolean {
+  if (cause !== "silent") return false;
+  const onset = { from, to: from + NOTICE_MS };
+  const explains = (other: Absence) =>
+    (other.cause === "paused" || other.cause === "ended") && other.from <= onset.to && other.to >= onset.from;
+  const isStopping = to - from <= STOPPING_MS && all.some((other) => other.cause === "ended" && other.from === to);
+  return !isStopping && !all.some(explains);
+}
+
 /** Returns the periods in which the cluster's API server was down. Nodes only appear unresponsive during these. */
 function blindTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans: { from: number; to: number }[] = [];

@@ -2,14 +2,17 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
-import { awayTimes, overlap, type Span } from "./away.ts";
+import { type Absence, awayTimes, isUnplannedSilence, overlap, type Span } from "./away.ts";
 import { slotStart, slotsOf, type Window } from "./window.ts";
 
 /** The nodes that could extend the main chain in each slot. */
 export interface StakeAlive {
-  /** Returns the stakes of the nodes that could extend the chain in this slot. */
+  /**
+   * Returns the stakes from which blocks are expected in this slot. They include those of nodes that were silent
+   * without a fault, or a sick network would lower its own bar.
+   */
   stakes(slot: number): readonly number[];
-  /** Returns whether the node could extend the chain in this slot. */
+  /** Returns whether the node could extend the chain in this slot. A silent node never could. */
   counts(slot: number, node: string): boolean;
   /** Returns the number of slots in the window in which the node couldn't extend the chain. */
   slotsWithout(node: string): number;
@@ -20,26 +23,27 @@ export interface StakeAlive {
  * stake. While the hub of a star restarts, every other node is a group by itself.
  *
  * A node counts only if it was responsive throughout the slot and the previous one, which it needs to catch up. So
- * liveness expects no blocks from stake that may have been offline. After a clock fault, a node counts again once real
- * time has reached the latest time that its clock showed.
+ * liveness expects no blocks from stake that a fault may have kept offline. After a clock fault, a node counts again
+ * once real time has reached the latest time that its clock showed.
  */
 export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): StakeAlive {
   const down = awayTimes(events, nodes, window.closedSeq);
+  const excused = new Map([...down].map(([name, all]) => [name, all.filter((one) => !isUnplannedSilence(one, all))]));
   const links = linkFaults(events, window.closedSeq);
   const groups = new Map<string, readonly PlannedNode[]>();
   const members = new Map<number, ReadonlySet<string>>();
   const counts = (slot: number, node: string) =>
-    getOrMake(members, slot, () => new Set(groupIn(slot).map(({ name }) => name))).has(node);
-  const groupIn = (slot: number) => {
+    getOrMake(members, slot, () => new Set(groupIn(slot, down).map(({ name }) => name))).has(node);
+  const groupIn = (slot: number, away: ReadonlyMap<string, readonly Absence[]>) => {
     const span = { from: slotStart(window, slot - 1), to: slotStart(window, slot + 1) };
-    const up = nodes.filter(({ name }) => !down.get(name)?.some((absence) => overlap(absence, span)));
+    const up = nodes.filter(({ name }) => !away.get(name)?.some((absence) => overlap(absence, span)));
     const cuts = links.filter((link) => overlap(link, span)).flatMap(({ cut }) => cut);
     const key = `${up.map(({ index }) => index).join()} ${cuts.join()}`;
     return getOrMake(groups, key, () => largestGroup(up, new Set(cuts)));
   };
   return {
     counts,
-    stakes: (slot) => groupIn(slot).map(({ stake }) => stake),
+    stakes: (slot) => groupIn(slot, excused).map(({ stake }) => stake),
     slotsWithout: (node) => slotsOf(window).filter((slot) => !counts(slot, node)).length,
   };
 }

@@ -19,6 +19,12 @@ const counts = (write: (recording: Recording) => void, slots: readonly number[])
   return slots.map((slot) => fold.stakes(slot).length);
 };
 
+/** Returns the number of nodes that could extend the chain in each of these slots. */
+const responsive = (write: (recording: Recording) => void, slots: readonly number[]) => {
+  const fold = alive(write);
+  return slots.map((slot) => plan.topology.nodes.filter(({ name }) => fold.counts(slot, name)).length);
+};
+
 test("all stake counts as online while no node is down", () => {
   assert.deepEqual(
     counts(() => undefined, [2, 3, 40]),
@@ -42,7 +48,19 @@ test("an unresponsive node counts as offline from before its timeout was noticed
     recording.at(20_500, "node.reachable", { node: "executor-0", reachable: false, why: "timeout" });
     recording.at(24_500, "node.reachable", { node: "executor-0", reachable: true, why: "answers" });
   };
-  assert.deepEqual(counts(silence, [8, 9, 12, 13, 14]), [5, 4, 4, 4, 5]);
+  assert.deepEqual(responsive(silence, [8, 9, 12, 13, 14]), [5, 4, 4, 4, 5]);
+  assert.deepEqual(counts(silence, [8, 9, 12, 13, 14]), [5, 5, 5, 5, 5], "its blocks are still expected");
+});
+
+test("no blocks are expected from a node that is silent because it was paused", () => {
+  const node = "executor-0";
+  const slowToWake = (recording: Recording) => {
+    recording.at(18_000, "node.paused", { node, paused: true });
+    recording.at(20_000, "node.reachable", { node, reachable: false, why: "timeout" });
+    recording.at(24_000, "node.paused", { node, paused: false });
+    recording.at(40_500, "node.reachable", { node, reachable: true, why: "answers" });
+  };
+  assert.deepEqual(counts(slowToWake, [6, 10, 19, 22]), [5, 4, 4, 5]);
 });
 
 test("a node that never answered never counts as online", () => {
@@ -107,6 +125,6 @@ test("an unresponsive node counts as online only if an API server outage explain
     recording.at(30_000, "backend.away", { ms: 10_000 });
     recording.at(t, "node.reachable", { node: "executor-0", reachable: true, why: "answers" });
   };
-  assert.deepEqual(counts(silentUntil(31_000), [9, 12, 15]), [5, 5, 5]);
-  assert.deepEqual(counts(silentUntil(50_000), [20, 24]), [4, 4]);
+  assert.deepEqual(responsive(silentUntil(31_000), [9, 12, 15]), [5, 5, 5]);
+  assert.deepEqual(responsive(silentUntil(50_000), [20, 24]), [4, 4]);
 });
