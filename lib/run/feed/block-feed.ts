@@ -197,7 +197,7 @@ export class ClusterFeed implements BlockFeed {
     const blocks: BlockOutline[] = [];
     for (let id = tip; !this.#tree.has(id); ) {
       const block = await node.client.outline(id, { signal });
-      if (!block && blocks.length >= tipHeight) throw foreignChain(node.planned.name);
+      if (!block && blocks.length >= tipHeight) throw foreignChain(node, tipHeight);
       if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
       blocks.push(block);
       id = block.parent;
@@ -244,9 +244,15 @@ export function feedIntervalMs(slotMs: number, nodes: number): number {
   return Math.max(25, Math.min(400, slotMs / 5), nodes * 4);
 }
 
-function foreignChain(node: string): CodedError {
-  const message = `${node} continues the chain of another network, which has a different genesis`;
-  return new CodedError("NR-RUN-GENESIS", message, {
-    hint: "The node found stored state from that network. Delete that state, or let the run choose the node's state folder.",
+/** The run gives each node an empty folder, so only a patch can lead it to stored blocks. */
+function foreignChain({ planned: { name, configPatch } }: RunningNode, height: number): CodedError {
+  if (height > 0 && configPatch !== undefined) {
+    const message = `${name} continues the chain of another network, which has a different genesis`;
+    return new CodedError("NR-RUN-GENESIS", message, {
+      hint: "Its nodeConfigPatch may lead to stored state from that network. Delete that state, or let the run choose the node's state folder.",
+    });
+  }
+  return new CodedError("NR-RUN-GENESIS", `${name} started with another genesis block than that of this network`, {
+    hint: `Compare the genesis in nodes/${name} of the run folder with another node's: a wrapper script or a patch may have changed it. If they are equal, the program derives another block from it, and may be another version.`,
   });
 }
