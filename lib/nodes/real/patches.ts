@@ -1,0 +1,88 @@
+import { CodedError } from "../../core/errors.ts";
+import { plainLine } from "../../model/log-text.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
+import type { Json, PlannedNode } from "../../model/plan.ts";
+import type { Objection } from "../../model/workload.ts";
+import { isObject } from "../merge.ts";
+import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
+import { refusalOf } from "./program.ts";
+
+/** How to show a patch to the program of one node. */
+export interface PatchTrial {
+  /** The program's name, for messages. */
+  readonly program: string;
+  readonly ask: AskProgram;
+  /** The arguments that would start a node with the files. */
+  readonly args: readonly string[];
+  /** Renders a sample of the node's files with this patch. */
+  files(patch: Json): readonly RenderedFile[];
+}
+
+/** Returns the program's complaint about a patch; null if it has none. */
+type Complain = (patch: Json) => Promise<string | null>;
+
+/**
+ * Asks the nodes' programs to check the plan's configuration patches, and names the key that each refusal is about.
+ * @throws CodedError NR-NODE-PROGRAM if a program doesn't answer
+ */
+export async function patchObjections(
+  nodes: readonly PlannedNode[],
+  trialOf: (node: PlannedNode) => PatchTrial,
+  hint: string,
+): Promise<readonly Objection[]> {
+  const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
+  const objections: Objection[] = [];
+  // Large networks often give all nodes the same patch, and each question starts a process or a container.
+  for (const alike of Map.groupBy(patched, ({ role, configPatch }) => JSON.stringify([role, configPatch])).values()) {
+    const [first] = alike;
+    const defect = first && (await defectOf(first.configPatch ?? {}, trialOf(first)));
+    if (!defect) continue;
+    for (const { index, name } of alike) {
+      const message = `nodeConfigPatch(${index}, ...) for ${name}: ${defect}`;
+      objections.push({ code: "NR-PLAN-VALUE", path: `topology.configPatch.${index}`, message, hint });
+    }
+  }
+  return objections;
+}
+
+async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> {
+  const complain: Complain = (tried) => complaintOf(tried, trial);
+  const complaint = await complain(patch);
+  // What the program also says without any patch isn't the patch's fault.
+  if (complaint === null || complaint === (await complain({}))) return null;
+  const key = (await keyOf(patch, complaint, complain)).join(".");
+  return `${key === "" ? "" : `${key}: `}${trial.program} refuses it: ${complaint}`;
+}
+
+async function complaintOf(patch: Json, { program, ask, args, files }: PatchTrial): Promise<string | null> {
+  const answering: AskProgram = async (...question) => {
+    const answer = await ask(...question);
+    if (answer !== null) return answer;
+    throw new CodedError("NR-NODE-PROGRAM", `${program} didn't check a configuration within ${ANSWER_MS / 1_000} s`, {
+      hint: "Try again when the machine is less busy.",
+    });
+  };
+  const refusal = await refusalOf(answering, args, files(patch));
+  // Lines and columns are those of the sample, which the user never sees.
+  return refusal && plainLine(refusal).replace(/^Error: | at line \d+ column \d+/g, "");
+}
+
+/**
+ * Returns the path of the key that causes a complaint. The programs don't name the key of a wrong value, so this tries
+ * the patch's keys one at a time, and follows the one that gives the same complaint alone.
+ */
+async function keyOf(patch: Json, complaint: string, complain: Complain): Promise<readonly string[]> {
+  if (!isObject(patch)) return [];
+  const entries = Object.entries(patch);
+  for (const [key, value] of entries) {
+    const within: Complain = (inner) => complain({ [key]: inner });
+    if (entries.length > 1 && (await within(value)) !== complaint) continue;
+    // If the content makes no difference, the key itself is wrong, or something below it is missing.
+    if (!isObject(value) || (await within({})) === complaint) return [key];
+    return [key, ...(await keyOf(value, complaint, within))];
+  }
+  return [];
+}
+
+/** Stands for the run's receiver of metrics, so that a patch may change a part of that setting. */
+export const SAMPLE_METRICS_URL = "http://127.0.0.1:1";
