@@ -3,16 +3,19 @@ import { formatDuration } from "../core/duration.ts";
 import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
 import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../evidence/text.ts";
+import { slownessMs } from "../faults/slowness.ts";
 import type { Plan } from "../model/plan.ts";
 import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
+const USUAL_MS = 10_000;
+
 /** The time that nodes get to converge on one chain after a fault. */
 const schema = v.strictObject({
   /** Longest time from the end of a fault until all running nodes share one chain: at least two slots. */
-  withinMs: v.optional(positive, 10_000),
+  withinMs: v.optional(positive, USUAL_MS),
 });
 
 /** The time limit must be at least two slots: one for nodes to exchange blocks, and one to report them. */
@@ -29,6 +32,9 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   needsChain: true,
   dependsOnPace: true,
 
+  // Real nodes break ties this way. They find their peers more slowly, and may have fewer blocks to catch up by.
+  defaults: (plan, nodeKind) => (keepsTies(plan) ? { withinMs: USUAL_MS + slownessMs(plan, nodeKind) } : {}),
+
   figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
 
   margins: marginsOf([
@@ -39,21 +45,17 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   describe({ withinMs }, plan, forecast) {
     const { slotMs } = plan.consensus;
     const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs), slotMs);
+    const ties = keepsTies(plan) ? ", not counting the time in which their chains are equally long" : "";
     return [
       ...(makesFaults(plan)
-        ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended`]
+        ? [`all nodes share one chain again at most ${formatDuration(withinMs)} after each fault ended${ties}`]
         : []),
       `unless a fault affects it, no node is more than ${lag} behind the others`,
     ];
   },
 
   object({ withinMs }, plan) {
-    const { slotMs, tieBreak } = plan.consensus;
-    if (tieBreak !== "smaller-id" && makesFaults(plan)) {
-      const message = `nodes may disagree for a long time after a fault when ties break by ${tieBreak}: branches of equal height grow side by side until they merge by chance`;
-      const hint = "Break ties by the smaller id, or remove expectConvergence.";
-      return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint }];
-    }
+    const { slotMs } = plan.consensus;
     if (withinMs >= MIN_SLOTS * slotMs) return [];
     const message = `convergence within ${formatDuration(withinMs)} is less than ${MIN_SLOTS} slots of ${formatDuration(slotMs)}, which nodes need to exchange their blocks`;
     const hint = `Use at least ${formatDuration((MIN_SLOTS * slotMs) / plan.timeScale)}.`;
@@ -61,9 +63,9 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   },
 
   judge: inWindow((evidence, window, { withinMs }) => {
-    const all = foldConvergence(evidence.events, withinMs, window.closedSeq);
+    const all = foldConvergence(evidence.events, withinMs, window.closedSeq, keepsTies(evidence.plan));
     const own = all.filter(({ isOvertaken }) => !isOvertaken);
-    const late = own.filter((one) => took(one) > withinMs && window.closedAt >= one.endedAt + withinMs);
+    const late = own.filter((one) => took(one) > withinMs && window.closedAt >= one.endedAt + one.tiedMs + withinMs);
     const open = own.filter((one) => one.sharedAt === null && !late.includes(one));
     const shared = own.filter(({ sharedAt }) => sharedAt !== null);
     const slowest = Math.max(0, ...shared.map(took));
@@ -107,6 +109,11 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   }),
 };
 
+/** With first-seen ties, healthy nodes stay on different branches until one of them is longer. */
+function keepsTies({ consensus }: Plan): boolean {
+  return consensus.tieBreak === "first-seen";
+}
+
 function makesFaults({ workloads }: Plan): boolean {
   return workloads.some(({ kind, custom }) => custom || kind === "chaos");
 }
@@ -121,14 +128,15 @@ function staleText({ node, height, seenAt, reachedAt, lagMs }: Stale, inSlots: (
   return `${node} was ${inSlots(lagMs)} behind: the others reached height ${height} ${atTime(seenAt)}, ${then}`;
 }
 
-function took({ sharedAt, endedAt }: Convergence): number {
-  return (sharedAt ?? Number.POSITIVE_INFINITY) - endedAt;
+function took({ sharedAt, endedAt, tiedMs }: Convergence): number {
+  return Math.max(0, (sharedAt ?? Number.POSITIVE_INFINITY) - endedAt - tiedMs);
 }
 
 function convergenceText(one: Convergence): string {
-  const { fault, endedAt, sharedAt, apart } = one;
+  const { fault, endedAt, sharedAt, tiedMs, apart } = one;
   const what = `${fault.fault} (${fault.kind} of ${fault.target}), ended ${atTime(endedAt)}`;
-  if (sharedAt !== null) return `${what}: all nodes shared a chain ${duration(took(one))} later`;
+  const ties = tiedMs > 0 ? `, not counting ${duration(tiedMs)} of ties` : "";
+  if (sharedAt !== null) return `${what}: all nodes shared a chain ${duration(took(one))} later${ties}`;
   return `${what}: ${apart.length === 0 ? "nodes were not seen to share a chain" : apart.map(apartText).join(", ")}`;
 }
 

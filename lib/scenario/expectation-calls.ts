@@ -45,7 +45,7 @@ export class ExpectationCalls {
   /**
    * Expects all nodes to return to one chain after every fault, within a time limit. That chain must include the blocks
    * that the network had when the fault ended. Without faults, this applies to the whole run.
-   * @param limit `within`: at least two slots; `"10s"` by default
+   * @param limit `within`: at least two slots; `"10s"` by default, and more for real nodes
    * @example .expectConvergence({ within: "10s" })
    */
   expectConvergence(limit: ConvergenceLimit = {}): this {

@@ -11,6 +11,8 @@ export interface Convergence {
   readonly endedAt: number;
   /** Time when all nodes first shared a chain again; null if that was never seen. */
   readonly sharedAt: number | null;
+  /** The time until then in which only ties kept the nodes apart, in ms. It doesn't count against the limit. */
+  readonly tiedMs: number;
   /** True if another fault began within the time limit, before the nodes had converged. That one is judged instead. */
   readonly isOvertaken: boolean;
   /** Nodes that had not converged when they were last observed. */
@@ -25,7 +27,13 @@ export interface Apart {
 }
 
 /** Filtering by type first is faster, because most events of a run are irrelevant here. */
-const FOLLOWED: ReadonlySet<RunEvent["type"]> = new Set(["node.started", "node.ended", "block.seen", "chain.view"]);
+const FOLLOWED: ReadonlySet<RunEvent["type"]> = new Set([
+  "node.started",
+  "node.ended",
+  "block.seen",
+  "chain.view",
+  "window.closed",
+]);
 
 type View = EventOf<"chain.view">;
 
@@ -34,11 +42,13 @@ type View = EventOf<"chain.view">;
  * converged when every running node has reported a tip on the highest node's branch, at or above the height that the
  * network had when the fault ended.
  * @param withinMs the time limit; `apart` isn't updated after it
+ * @param keepsTies true if nodes rightly stay on different branches of equal height, as with first-seen ties
  */
 export function foldConvergence(
   events: readonly RunEvent[],
   withinMs: number,
   untilSeq: number,
+  keepsTies = false,
 ): readonly Convergence[] {
   const judged = events.filter((event) => event.seq <= untilSeq && (FOLLOWED.has(event.type) || isFaultEvent(event)));
   const faults = foldFaults(judged).filter(({ effectiveAt }) => effectiveAt !== null);
@@ -48,13 +58,13 @@ export function foldConvergence(
     const end = endOf(fault);
     if (end) ends.set(fault, end);
   }
-  const shared = firstShared(judged, new Set(ends.values()), withinMs);
+  const shared = firstShared(judged, new Set(ends.values()), withinMs, keepsTies);
   return [...ends].map(([fault, end]) => {
     const later = faults.filter((other) => other !== fault && (ends.get(other)?.t ?? Number.POSITIVE_INFINITY) > end.t);
-    const { sharedAt, apart } = shared.get(end) ?? { sharedAt: null, apart: [] };
-    const inTime = Math.min(sharedAt ?? Number.POSITIVE_INFINITY, end.t + withinMs);
+    const { sharedAt, tiedMs, apart } = shared.get(end) ?? { sharedAt: null, tiedMs: 0, apart: [] };
+    const inTime = Math.min(sharedAt ?? Number.POSITIVE_INFINITY, end.t + withinMs + tiedMs);
     const isOvertaken = later.some(({ startedAt }) => (startedAt ?? 0) < inTime);
-    return { fault, endedAt: end.t, sharedAt, apart, isOvertaken };
+    return { fault, endedAt: end.t, sharedAt, tiedMs, apart, isOvertaken };
   });
 }
 
@@ -77,6 +87,9 @@ interface Aftermath {
   /** Height of the network when the fault ended. */
   readonly least: number;
   sharedAt: number | null;
+  tiedMs: number;
+  /** True while every node that is off the highest branch is as high as that branch. */
+  isTied: boolean;
   apart: readonly Apart[];
 }
 
@@ -85,12 +98,19 @@ function firstShared(
   events: readonly RunEvent[],
   ends: ReadonlySet<RunEvent>,
   withinMs: number,
+  keepsTies: boolean,
 ): ReadonlyMap<RunEvent, Aftermath> {
   const ancestry = new Ancestry();
   const views = new Map<string, View | null>();
   const all = new Map<RunEvent, Aftermath>();
   const open = new Map<RunEvent, Aftermath>();
+  let before = 0;
+  /** The height that the network had last. It outlasts a time in which no node is up. */
+  let height = 0;
   for (const event of events) {
+    for (const after of open.values()) if (after.isTied) after.tiedMs += event.t - before;
+    before = event.t;
+    if (event.type === "node.ended" || ends.has(event)) height = highestOf(views.values())?.height ?? height;
     if (event.type === "block.seen") ancestry.learn(event);
     if (event.type === "node.started") views.set(event.node, null);
     if (event.type === "node.ended") views.delete(event.node);
@@ -100,12 +120,14 @@ function firstShared(
       const isElsewhere = (view: View | null) => !view || !highest || !ancestry.leadsTo(view.tip, highest.tip);
       const elsewhere = new Set([...views].flatMap(([node, view]) => (isElsewhere(view) ? [node] : [])));
       const lowest = smallest([...views.values()].map((view) => view?.height ?? 0));
+      const areTies = keepsTies && [...elsewhere].every((node) => views.get(node)?.height === highest?.height);
       for (const [end, after] of open) {
+        after.isTied = areTies && lowest >= after.least;
         if (elsewhere.size === 0 && lowest >= after.least) {
           after.sharedAt = event.t;
           after.apart = [];
           open.delete(end);
-        } else if (event.t <= end.t + withinMs || after.apart.length === 0) {
+        } else if (event.t <= end.t + withinMs + after.tiedMs || after.apart.length === 0) {
           after.apart = [...views]
             .filter(([node, view]) => elsewhere.has(node) || (view?.height ?? 0) < after.least)
             .map(([node, view]) => ({ node, tip: view?.tip ?? null, height: view?.height ?? 0 }));
@@ -113,7 +135,7 @@ function firstShared(
       }
     }
     if (ends.has(event)) {
-      const after: Aftermath = { least: highestOf(views.values())?.height ?? 0, sharedAt: null, apart: [] };
+      const after: Aftermath = { least: height, sharedAt: null, tiedMs: 0, isTied: false, apart: [] };
       all.set(event, after);
       open.set(event, after);
     }

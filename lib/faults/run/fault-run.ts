@@ -6,6 +6,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import { heldMs } from "../checks/faults.ts";
 import type { Act } from "../kind.ts";
 import type { PlannedFault } from "../schedule.ts";
+import { slownessMs } from "../slowness.ts";
 
 /** How long to wait for the effect of an instant fault, in ms. Five slots are added to this. */
 const EFFECT_TIMEOUT_MS = 10_000;
@@ -79,12 +80,12 @@ export class FaultRun {
 
   /** Keeps the fault active for its duration, and polls for its effect in the meantime. */
   async #hold(ctx: RunContext): Promise<void> {
-    const { clock, plan, signal } = ctx;
+    const { clock, signal } = ctx;
     const held = heldMs(this.planned.options);
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
     changes?.catch(() => undefined); // `await changes` rethrows the error below.
-    if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs);
+    if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || effectTimeoutMs(ctx));
     await clock.sleep(Math.max(0, until - clock.now()), signal);
     await changes;
   }
@@ -96,12 +97,10 @@ export class FaultRun {
   }
 
   async #verify(ctx: RunContext): Promise<void> {
-    const { plan, signal } = ctx;
+    const { signal } = ctx;
     if (this.#phase !== "ended" || !this.#recovery) return;
     try {
-      if (this.#act.showsAfterEnd && !this.#effective) {
-        await this.#awaitEffect(ctx, EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs);
-      }
+      if (this.#act.showsAfterEnd && !this.#effective) await this.#awaitEffect(ctx, effectTimeoutMs(ctx));
       if (this.#effective) await this.#awaitHealing(ctx, this.#recovery);
       else if (!this.#missed) ctx.events.emit("fault.ineffective", { fault: this.planned.fault, seen: NOT_IN_TIME });
       this.#phase = "over";
@@ -137,10 +136,10 @@ export class FaultRun {
 
   /** Waits until every affected node has recovered. The timeout restarts if another fault hits one of them. */
   async #awaitHealing(ctx: RunContext, recovery: Recovery): Promise<void> {
-    const { clock, events, signal } = ctx;
+    const { clock, events, nodeKind, plan, signal } = ctx;
     // A node that was never started has nothing to recover from. The fault that lets it join checks it.
     const affected = this.#act.affected(ctx).filter((name) => wasStarted(ctx, name));
-    const wait = recovery(affected, this.#act.backlogMs ?? 0, signal);
+    const wait = recovery(affected, (this.#act.backlogMs ?? 0) + slownessMs(plan, nodeKind), signal);
     for (;;) {
       let held = false;
       const look = () => {
@@ -172,6 +171,11 @@ export class FaultRun {
     events.emit(this.#effective ? "fault.unhealed" : "fault.ineffective", { fault, seen: why });
     this.#phase = "over";
   }
+}
+
+/** A kind whose nodes are slow to rejoin is also given that time to answer after a restart. */
+function effectTimeoutMs({ nodeKind, plan }: RunContext): number {
+  return EFFECT_TIMEOUT_MS + 5 * plan.consensus.slotMs + (nodeKind.chain?.unheardMs ?? 0);
 }
 
 function wasStarted({ cluster }: RunContext, name: string): boolean {

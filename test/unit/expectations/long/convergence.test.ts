@@ -97,15 +97,45 @@ test("the convergence check refuses a time limit that is too short for healthy n
   );
 });
 
-test("the convergence check refuses a plan that has faults and breaks ties by first-seen", () => {
-  const changed = (from: Plan) => ({ ...from, consensus: { ...from.consensus, tieBreak: "first-seen" as const } });
-  const piece = pieceOf("convergence");
-  assert.match(
-    convergence.object?.(optionsOf(convergence, piece.options), changed(faulty), {} as never)[0]?.message ?? "",
-    /ties break by first-seen/,
-  );
-  assert.deepEqual(convergence.object?.(optionsOf(convergence, piece.options), changed(plan), {} as never), []);
-  assert.deepEqual(convergence.object?.(optionsOf(convergence, piece.options), faulty, {} as never), []);
+const firstSeen: Plan = { ...faulty, consensus: { ...faulty.consensus, tieBreak: "first-seen" } };
+
+/** After its restart, validator-2 builds its own branch up to height 20. Each of its blocks comes `lag` slots late. */
+function sideBySide(lag: number): Recording {
+  const recording = restarted();
+  for (let height = 10; height <= 20; height++) {
+    const [slot, parent] = [2 * height - 7, height === 10 ? "b9" : `x${height - 1}`];
+    recording.block(height, { slot, on: others });
+    recording.block(height, { slot: slot + lag, branch: "x", parent, on: ["validator-2"] });
+  }
+  return recording;
+}
+
+test("with first-seen ties, the convergence check doesn't count the time in which branches are equally long", () => {
+  const merged = (lag: number) => sideBySide(lag).block(21, { slot: 35 }).closed(40, 21);
+  const judgement = judge(merged(0), 10_000, firstSeen);
+  assert.equal(judgement.outcome, "passed", judgement.summary);
+  assert.equal(judgement.figures.slowestMs, 2_500);
+  assert.equal(judge(merged(0), 10_000, faulty).outcome, "failed", "other nodes must break a tie at once");
+  const behind = judge(merged(1), 10_000, firstSeen);
+  assert.equal(behind.outcome, "failed");
+  assert.match(behind.findings[0] ?? "", /shared a chain 24.5s later, not counting 22s of ties/);
+});
+
+test("the convergence check is inconclusive if a first-seen tie lasts until the window closes", () => {
+  assert.equal(judge(sideBySide(0).closed(40, 20), 10_000, firstSeen).outcome, "inconclusive");
+});
+
+test("the convergence check passes in a run with first-seen ties and a kill", async () => {
+  const written = scenario("ties")
+    .topologyWith((t) => t.networkFull().validators(4).tieBreak("first-seen").securityParam(30))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ every: "30s", for: "6s" }))
+    .expectConvergence()
+    .withRunDuration("3m")
+    .build();
+  const { report } = await simulate(written, { seed: "ties" });
+  assert.equal(report.verdict, "passed", report.why);
+  assert.equal(report.expectations.find(({ kind }) => kind === "convergence")?.figures["converged"], 5);
 });
 
 /** Records 40 slots in which validator-2 shows each block from height 10 on `lag` slots late. */

@@ -1,0 +1,22 @@
+import type { NodeKind } from "../model/node-kind.ts";
+import type { Plan } from "../model/plan.ts";
+import { builtInKind, type Kinds } from "./pieces.ts";
+import type { Sources } from "./sources.ts";
+import type { WrittenDocument } from "./written.ts";
+
+/** Gives expectations the defaults that follow from the plan's chain. What a scenario or a flag has set stays. */
+export function withChainDefaults(
+  plan: Plan,
+  nodeKind: NodeKind,
+  { document, registry, sources }: { document: WrittenDocument; registry: Kinds; sources: Sources },
+): Plan {
+  const expectations = plan.expectations.map((piece) => {
+    const isSet = (option: string) =>
+      document.expectations.some(({ name, options }) => name === piece.name && option in options) ||
+      sources.overrideOf(`expectations.${piece.name}.options.${option}`) !== undefined;
+    const defaults = Object.entries(builtInKind(piece, registry.expectations)?.defaults?.(plan, nodeKind) ?? {});
+    const open = defaults.filter(([option]) => !isSet(option));
+    return open.length === 0 ? piece : { ...piece, options: { ...piece.options, ...Object.fromEntries(open) } };
+  });
+  return { ...plan, expectations };
+}
