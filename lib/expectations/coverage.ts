@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import { awayTimes, NOTICE_MS, type Span } from "../evidence/folds/away.ts";
-import { type FaultLife, foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
+import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
 import { connectedPeers, linkFaults } from "../evidence/folds/stake-alive.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted, seconds } from "../evidence/text.ts";
@@ -10,6 +10,7 @@ import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { faultTimes } from "./fault-times.ts";
 import { inWindow, listed } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
@@ -56,7 +57,8 @@ export const coverage: BuiltInExpectation<typeof schema> = {
     const faults = foldFaults(events);
     const skipped = faults.filter(({ state }) => state === "skipped" || state === "planned");
     const skippedPercent = faults.length === 0 ? 0 : (100 * skipped.length) / faults.length;
-    const outages = foldOutages(events, plan.topology.nodes, window);
+    const all = foldOutages(events, plan.topology.nodes, window);
+    const outages = all.filter(({ what }) => what !== "planned");
     const lengths = outages.map(({ from, to }) => to - from);
     const longestOutageMs = Math.round(largest([0, ...lengths]));
     const tooMany = skippedPercent > maxSkippedPercent;
@@ -67,7 +69,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
       ...(tooMany
         ? [`at most ${maxSkippedPercent} % may be skipped, unless ${optIn("maxSkippedPercent", percent)}`]
         : []),
-      outagesText(outages),
+      outagesText(outages.length > 0 ? outages : all),
       ...(tooLong ? [allowance(maxOutageMs, longestOutageMs)] : []),
     ];
     return {
@@ -130,8 +132,8 @@ function outagesText(outages: readonly Outage[]): string {
 }
 
 function whatText({ what, from, to }: Outage): string {
-  const who = what === "nobody" ? "no node was up" : "every node was cut off from all others";
-  return `${who} for ${seconds(to - from)}, from ${seconds(from)} on`;
+  const who = what === "apart" ? "every node was cut off from all others" : "no node was up";
+  return `${what === "planned" ? "as planned, " : ""}${who} for ${seconds(to - from)}, from ${seconds(from)} on`;
 }
 
 /** Describes an outage and the event that started it. */
@@ -152,8 +154,11 @@ function causeText(event: RunEvent, { what }: Outage): string | null {
 
 /** A period of the judged window in which the whole network was down. */
 interface Outage extends Span {
-  /** `nobody`: no node was responsive. `apart`: several nodes were up, but none could reach another. */
-  readonly what: "nobody" | "apart";
+  /**
+   * `nobody`: no node was responsive. `planned`: the same, during a fault that stops all nodes. `apart`: several nodes
+   * were up, but none could reach another.
+   */
+  readonly what: "nobody" | "planned" | "apart";
 }
 
 /**
@@ -161,7 +166,8 @@ interface Outage extends Span {
  * fault, such as restarting the hub of a star. An unresponsive node counts as down from the time that it was noticed.
  */
 function foldOutages(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): readonly Outage[] {
-  const disruptions: Disruption[] = [...linkFaults(events, window.closedSeq), ...faultTimes(events)];
+  const faults = faultTimes(events, nodes).map((fault) => ({ ...fault, isPlanned: true as const }));
+  const disruptions: Disruption[] = [...linkFaults(events, window.closedSeq), ...faults];
   for (const [down, absences] of awayTimes(events, nodes, window.closedSeq)) {
     for (const { cause, from, to } of absences) {
       if (cause !== "clock") disruptions.push({ from: cause === "silent" ? from + NOTICE_MS : from, to, down });
@@ -189,12 +195,17 @@ function foldOutages(events: readonly RunEvent[], nodes: readonly PlannedNode[],
 }
 
 /** A period in which a node was down, links were cut, or a planned fault was active. */
-type Disruption = Span & { readonly down?: string; readonly cut?: readonly string[]; readonly isPlanned?: true };
+type Disruption = Span & {
+  readonly down?: string;
+  readonly cut?: readonly string[];
+  readonly isPlanned?: true;
+  readonly stopsAll?: boolean;
+};
 
 function outageDuring(active: readonly Disruption[], nodes: readonly PlannedNode[]): Outage["what"] | null {
   const down = new Set(active.map((one) => one.down));
   const up = nodes.filter(({ name }) => !down.has(name));
-  if (up.length === 0) return "nobody";
+  if (up.length === 0) return active.some(({ stopsAll }) => stopsAll) ? "planned" : "nobody";
   if (up.length === 1 || active.some(({ isPlanned }) => isPlanned)) return null;
   const cut = new Set(active.flatMap((one) => one.cut ?? []));
   return up.some((node) => connectedPeers(node, cut).some((peer) => !down.has(peer))) ? null : "apart";
@@ -202,15 +213,3 @@ function outageDuring(active: readonly Disruption[], nodes: readonly PlannedNode
 
 /** Shorter outages are ignored: a node may have been up, but not polled yet. */
 const POLL_MS = 500;
-
-/** Returns the period from the start of each planned fault until the network recovered from it. */
-function faultTimes(events: readonly RunEvent[]): readonly Disruption[] {
-  const overAt = new Map<string, number>();
-  for (const { type, fault, t } of events.filter(isFaultEvent)) {
-    const isOver = type === "fault.healed" || type === "fault.unhealed" || type === "fault.ineffective";
-    if (isOver && !overAt.has(fault)) overAt.set(fault, t);
-  }
-  return events
-    .filter((event) => event.type === "fault.started")
-    .map(({ fault, t }) => ({ from: t, to: overAt.get(fault) ?? Number.POSITIVE_INFINITY, isPlanned: true }));
-}

@@ -20,6 +20,7 @@ import {
   shareFigures,
 } from "./blob-fate.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { marginsOf } from "./margins.ts";
@@ -85,7 +86,9 @@ export const dataAvailability: BuiltInExpectation<typeof schema> = {
 };
 
 function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
-  const { channels, blobs } = foldBlobs(evidence.events, window.closedSeq);
+  const { channels, blobs: all } = foldBlobs(evidence.events, window.closedSeq);
+  const planned = outsideOutages(evidence, all, ({ dispersed, block }) => dispersed !== null || block !== null);
+  const blobs = planned.judged;
   const inscribed = channels.filter(({ block }) => block !== null);
   const sent = blobs.filter(wasSent);
   const included = sent.filter(({ block }) => block !== null);
@@ -94,7 +97,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const inscribedPercent = percentOf(inscribed.length, channels.length);
   const includedPercent = percentOf(included.length, sent.length);
   const readPercent = percentOf(read.length, asked.length);
-  const unhealthy = unhealthyGenerators(blobs, window.slotMs, MAX_UNHEALTHY_PERCENT, evidence.events);
+  const unhealthy = unhealthyGenerators(planned.paced, window.slotMs, MAX_UNHEALTHY_PERCENT, evidence.events);
 
   const checked = withLatestRead(included, evidence);
   const excused = excusesOf(evidence, window);
@@ -127,7 +130,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const wipes = foldWipes(evidence.events);
   const doubt = whyInconclusive(channels.length, sent.length, included.length - asked.length, unhealthy.length);
   return {
-    ...conclude(failed, doubt, facts),
+    ...conclude(failed, doubt, [facts, ...planned.facts].join("; ")),
     figures: {
       channels: channels.length,
       inscribed: inscribed.length,

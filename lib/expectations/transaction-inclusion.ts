@@ -9,6 +9,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { percent, positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
+import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
 import { LATENCY_BOUNDS, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
@@ -93,7 +94,8 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
 
 function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const { minIncludedPercent, maxRefusedPercent, maxDroppedPercent, maxMissedOrLatePercent } = limits;
-  const all = foldTransactions(evidence.events, window.closedSeq);
+  const planned = outsideOutages(evidence, foldTransactions(evidence.events, window.closedSeq), isAccepted);
+  const all = planned.judged;
   const lives = all.filter(({ invalid }) => invalid === null);
   const started = lives.filter(({ startedAt }) => startedAt !== null);
   const accepted = started.filter(isAccepted);
@@ -102,7 +104,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const lost = accepted.filter(({ block }) => block === null);
   const includedPercent = percentOf(included.length, accepted.length);
   const refusedPercent = percentOf(refused.length, Math.max(1, started.length));
-  const unhealthy = unhealthyGenerators(all, window.slotMs, maxMissedOrLatePercent, evidence.events);
+  const unhealthy = unhealthyGenerators(planned.paced, window.slotMs, maxMissedOrLatePercent, evidence.events);
   const latencies = latencyFigures(included.map(latencyOf), limits.p95Ms ? [95] : []);
   const slow = slowness(included, latencies, limits);
   const forged = judgeInvalid(evidence, all, window);
@@ -113,6 +115,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const facts = [
     `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
     `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
+    ...planned.facts,
     ...slow.map(({ text }) => text),
     ...forged.facts,
     ...droppers.map(({ summary }) => summary),

@@ -4,7 +4,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Objection, WorkloadKind } from "../model/workload.ts";
 import { within } from "../plan/problem.ts";
-import { heldMs } from "./checks/faults.ts";
+import { heldMs, stopsAll } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
@@ -39,7 +39,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
   check(options, plan, nodeKind) {
     const found = checkChaos(options, plan.topology.nodes);
     const leaders = nodeKind.chain?.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
-    if (found.length + leaders.length > 0) return [...found, ...leaders];
+    const ofKind = [...leaders, ...checkStopsAll(options, plan, nodeKind)];
+    if (found.length + ofKind.length > 0) return [...found, ...ofKind];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
     return figures.length > 0 ? figures : checkFirstRestart(options, plan);
   },
@@ -80,6 +81,20 @@ function checkLeaders(options: ChaosOptions, { name }: NodeKind): readonly Objec
   const message = `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`;
   const hint = "Use one(), or name the nodes.";
   return leaderTargets(options).map((path) => ({ code: "NR-PLAN-NODE-KIND", path, message, hint }));
+}
+
+function checkStopsAll(
+  { faults }: ChaosOptions,
+  { topology }: Plan,
+  { name, program }: NodeKind,
+): readonly Objection[] {
+  if (!program.forgetsChain) return [];
+  return faults.flatMap((fault, i) => {
+    if (!stopsAll(fault, topology.nodes)) return [];
+    const message = `${fault.kind} of all nodes at once would lose the chain: ${name} nodes start again at the genesis, and fetch their blocks from a peer`;
+    const hint = "Use rollingRestart(), or choose fewer nodes, such as one().";
+    return [{ code: "NR-PLAN-NODE-KIND", path: `options.faults.${i}.targets`, message, hint }];
+  });
 }
 
 function describeRestarts({ minDelayMs, maxDelayMs, targetCooldownMs }: NonNullable<ChaosOptions["restart"]>): string {

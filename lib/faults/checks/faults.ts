@@ -76,13 +76,25 @@ function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): Objecti
   return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Choose from all nodes, or add nodes of that role." }];
 }
 
+/**
+ * Returns true if a fault stops every node at once and leaves their disks alone. That needs no quorum, because no node
+ * is left to build a chain of its own.
+ */
+export function stopsAll(fault: FaultOptions | undefined, nodes: readonly RosterEntry[]): boolean {
+  if (!fault) return false;
+  const { takesDown, inTurn, joins, needs } = kindOf(fault);
+  if (takesDown !== "stopped" || inTurn || joins || needs.includes("disk.wipe")) return false;
+  const { targets } = fault;
+  return (Array.isArray(targets) || targets.pick === "all") && candidates(targets, nodes).length === nodes.length;
+}
+
 function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
   const total = stakeOf(nodes);
   const { inTurn } = kindOf(fault);
   const gone = mostTargets(fault.targets, nodes);
   const groups = inTurn ? gone.map((node) => [node]) : [gone];
   const worst = groups.find((group) => !keepsQuorum(total - stakeOf(group), total));
-  if (worst) {
+  if (worst && !stopsAll(fault, nodes)) {
     const up = nodes.filter((node) => !worst.includes(node));
     const message =
       `${fault.kind} of ${worst.length === 1 ? worst[0]?.name : `${worst.length} nodes`} leaves ${stakePercent(up, nodes)} of the stake up, ` +
