@@ -1,6 +1,6 @@
 import { formatDuration } from "../core/duration.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
-import { foldSilences, type Silence } from "../evidence/folds/silence.ts";
+import { foldSilences, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -33,7 +33,8 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
     const ends = events.filter((event) => event.type === "node.ended");
     const unexpected = ends.filter(({ expected }) => !expected);
     const hangs = hangsIn(evidence);
-    const trouble = unexpected.length === 0 && hangs.length > 0 ? foldMachineTrouble(events) : [];
+    const isCertain = unexpected.length > 0 || hangs.some((hang) => unexplainedMs(events, hang) > HUNG_MS);
+    const trouble = isCertain || hangs.length === 0 ? [] : foldMachineTrouble(events);
     const result = resultWith({
       figures: { starts, ends: ends.length, unexpected: unexpected.length },
       limits: { unexpected: 0 },

@@ -1,6 +1,7 @@
 import type { RunEvent } from "../../model/events.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { awayTimes, isUnplannedSilence, NOTICE_MS, type Span } from "./away.ts";
+import { STARVED_PERCENT } from "./machine-trouble.ts";
 import type { Window } from "./window.ts";
 
 /** A period of the judged window in which a node didn't answer, although the run had neither stopped nor paused it. */
@@ -31,4 +32,17 @@ export function foldSilences(
       })),
   );
   return silences.sort((a, b) => b.to - b.from - (a.to - a.from));
+}
+
+/** Returns the part of a silence that the machine doesn't explain, in ms: it neither stood still nor starved the nodes. */
+export function unexplainedMs(events: readonly RunEvent[], { from, to }: Span): number {
+  let left = to - from;
+  for (const event of events) {
+    const isStarved = event.type === "machine.waits" && event.percent >= STARVED_PERCENT;
+    if (!isStarved && event.type !== "machine.stalled" && event.type !== "backend.away") continue;
+    const shared = Math.min(to, event.t) - Math.max(from - NOTICE_MS, event.t - event.ms);
+    // Nobody knows how long an API server needs to reach every node again.
+    if (shared > 0) left -= event.type === "backend.away" ? left : shared;
+  }
+  return Math.max(0, left);
 }

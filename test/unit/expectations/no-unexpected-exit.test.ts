@@ -65,3 +65,10 @@ test("the machine's trouble makes a silence inconclusive, but not an exit", () =
   const crashed = stalled().at(80_000, "node.ended", { node, start: 1, expected: false, why: "SIGSEGV, not by us" });
   assert.equal(judge(crashed.closed(90, 1)).outcome, "failed");
 });
+
+test("the machine's trouble doesn't excuse a silence that outlasts it by more than the limit", () => {
+  const judged = (ms: number) =>
+    judge(answers(silent(opened(), 20_000).at(100_000, "machine.waits", { ms, percent: 80 }), 110_000).closed(90, 1));
+  assert.equal(judged(70_000).outcome, "inconclusive");
+  assert.equal(judged(10_000).outcome, "failed");
+});
