@@ -51,7 +51,9 @@ async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> 
   // What the program also says without any patch isn't the patch's fault.
   if (complaint === null || complaint === (await complain({}))) return null;
   const key = (await keyOf(patch, complaint, complain)).join(".");
-  return `${key === "" ? "" : `${key}: `}${trial.program} refuses it: ${complaint}`;
+  const where = key === "" ? "" : `${key}: `;
+  // Some programs begin with the key themselves.
+  return `${where}${trial.program} refuses it: ${complaint.startsWith(where) ? complaint.slice(where.length) : complaint}`;
 }
 
 async function complaintOf(patch: Json, { program, ask, args, files }: PatchTrial): Promise<string | null> {
@@ -68,7 +70,7 @@ async function complaintOf(patch: Json, { program, ask, args, files }: PatchTria
 }
 
 /**
- * Returns the path of the key that causes a complaint. The programs don't name the key of a wrong value, so this tries
+ * Returns the path of the key that causes a complaint. Not every program names the key of a wrong value, so this tries
  * the patch's keys one at a time, and follows the one that gives the same complaint alone.
  */
 async function keyOf(patch: Json, complaint: string, complain: Complain): Promise<readonly string[]> {

@@ -45,7 +45,7 @@ test("a patch that the nomos program refuses is named for every node that has it
   const script = `#!/bin/sh
 [ "$1" = --version ] && echo nomos-node 0.1.0 && exit
 line=$(/bin/grep -n LOUD config.yaml) || exit 0
-echo "Error: invalid log level at line \${line%%:*} column 3" >&2
+echo "Error: tracing.level: invalid log level at line \${line%%:*} column 3" >&2
 exit 1
 `;
   writeFileSync(path, script, { mode: 0o755 });
