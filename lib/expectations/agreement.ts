@@ -12,11 +12,16 @@ import {
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { hasOwnPace } from "../model/node-kind.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, figure } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";
+
+/** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
+const MOST_FITTED_K = 40;
 
 /** Expects that no two nodes disagree at or below their LIB, and that no node reverts a final block. */
 export const agreement: BuiltInExpectation<typeof noOptions> = {
@@ -37,12 +42,13 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     if (forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
     const { k, tieBreak } = plan.consensus;
     const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
-    const other = tieBreak === "first-seen" ? ', or tieBreak("smaller-id") if the node kind supports it' : "";
+    const other = tieBreak === "first-seen" && !hasOwnPace(nodeKind) ? ', or tieBreak("smaller-id")' : "";
     const message =
       `healthy nodes of this network disagree about a final block in ${chance(forecast.naturalConflict)} of such runs ` +
       `(k ${figure(k)}, ties by ${tieBreak}), which fails agreement`;
+    const fitted = enough <= MOST_FITTED_K ? { fits: [deeperFinality(enough)] } : {};
     const advice = Number.isFinite(enough) ? `Use securityParam(${enough})` : "No security parameter is high enough";
-    return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.` }];
+    return [{ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint: `${advice}${other}.`, ...fitted }];
   },
 
   judge: inWindow((evidence, window) => {

@@ -1,6 +1,7 @@
 import type { PlannedNode } from "../model/plan.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
+import { stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";
 import type { PlannedFault } from "./schedule.ts";
 import { keepsQuorum } from "./targets.ts";
@@ -59,6 +60,7 @@ export function whyUnfit(
   if (down.size > 0 && new Set([...down, ...planned.targets]).size > maxUnavailable) {
     return `${[...down].join(" and ")} ${down.size === 1 ? "is" : "are"} down or still recovering, but at most ${maxUnavailable} may be unavailable`;
   }
+  if (down.size + toJoin.size === 0 && stopsAll(planned.options, nodes)) return null;
   const total = stakeOf(nodes);
   const missing = new Set([...down, ...toJoin, ...planned.targets]);
   const alive = stakeOf(nodes.filter(({ name }) => !missing.has(name)));

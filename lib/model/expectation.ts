@@ -63,6 +63,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   readonly countsSlots?: true;
   /** Returns the error probabilities that it guarantees, if it judges how fast the chain grows. */
   pacePromise?(options: Options): { readonly falseAlarm: number; readonly power: number };
+  /** Returns defaults that follow from the plan's chain, and replace those of the schema. The plan is not checked yet. */
+  defaults?(plan: Plan, nodeKind: NodeKind): Readonly<Record<string, Json>>;
   /** Values for options that are missing from older plans, where today's defaults would change their verdicts. */
   readonly formerly?: Readonly<Record<string, Json>>;
   /** Returns true if the option at this dotted path is a wall-clock duration, which profiles don't scale. */

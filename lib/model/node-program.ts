@@ -127,6 +127,8 @@ export interface NodeProgram {
   readonly restMs?: number;
   /** What the profile `fast` means for this program. Absent if it copes with slots of any length. */
   readonly fast?: FastProfile;
+  /** Set if a node starts at the genesis after every restart, so that only its peers keep the chain. */
+  readonly forgetsChain?: true;
   /** Set if the genesis contains the nodes' addresses, so that nothing can be rendered with placeholders. */
   readonly genesisHasAddresses?: true;
   /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */

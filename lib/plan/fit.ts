@@ -16,6 +16,11 @@ export function longerDrive(ms: number): Fit {
   return { path: "durationMs", fromRoot: true, to: Math.ceil(ms / 1_000) * 1_000 };
 }
 
+/** Returns the fit that raises the security parameter, if the scenario left it to the nodes' kind. */
+export function deeperFinality(k: number): Fit {
+  return { path: "consensus.k", fromRoot: true, to: k, onlyDefault: true };
+}
+
 /**
  * Returns the objections to fit next: the first whose changes are all allowed, and those like it that concern other
  * fields. The rest must be found again in the changed plan.

@@ -5,6 +5,7 @@ import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Forecast, Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
+import { withChainDefaults } from "./chain-defaults.ts";
 import { checkAll, type Findings } from "./checks/all.ts";
 import type { CapabilityRow } from "./checks/capabilities.ts";
 import type { CheckContext } from "./checks/context.ts";
@@ -122,7 +123,7 @@ function fitToNodes(
   writtenMs: ReadonlyMap<string, number>,
 ): { readonly plan: Plan; readonly found: Findings } {
   const { nodeKind, registry } = drafted;
-  let plan = withDerived(drafted.plan, nodeKind, registry);
+  let plan = withChainDefaults(withDerived(drafted.plan, nodeKind, registry), nodeKind, inputs);
   // Some problems show only once others are fitted, and a strict refusal lists them all.
   const fitted: Objection[] = [];
   for (let round = 1; ; round++) {

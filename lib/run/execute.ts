@@ -145,7 +145,7 @@ function endUnjudged(thrown: unknown, run: Run, report: Report): Pick<Conducted,
 async function tearDown(run: Run, verdict: Verdict, report: Report): Promise<boolean> {
   const { forecast, guardian, plan, stages, teardown } = run;
   const kept = guardian !== null && keeps(run, verdict) && (await leaveToGuardian(guardian, teardown, report));
-  const stepTimeoutMs = stageDeadlines(plan, forecast)["tear down"] / 2;
+  const stepTimeoutMs = stageDeadlines(plan, forecast, run.nodeKind)["tear down"] / 2;
   const work = async () => {
     for (const error of await teardown.run(stepTimeoutMs)) report(error);
   };

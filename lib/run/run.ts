@@ -131,7 +131,12 @@ export function beginRun(options: RunOptions): Run {
     program: () => found,
     recorder,
     redact,
-    stages: new StageRunner({ clock, events: recorder, deadlines: stageDeadlines(plan, forecast), signal }),
+    stages: new StageRunner({
+      clock,
+      events: recorder,
+      deadlines: stageDeadlines(plan, forecast, options.nodeKind),
+      signal,
+    }),
     teardown: new TeardownStack(clock),
     inventory: new InventoryBook(recorder),
     machine,

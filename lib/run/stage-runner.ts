@@ -1,7 +1,9 @@
 import type { Clock } from "../core/clock.ts";
 import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
+import { slownessMs } from "../faults/slowness.ts";
 import type { EventSink } from "../model/events.ts";
+import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Forecast } from "../model/workload.ts";
 import { asCoded, hasCode } from "./coded.ts";
@@ -109,7 +111,7 @@ const GENESIS_WALLETS_PER_SECOND = 10_000;
  * Returns the deadline of each stage, in ms. Deadlines are generous, because they are there to catch hangs, not slow
  * machines. They grow with the slot length and the number of nodes; the profile doesn't scale them.
  */
-export function stageDeadlines(plan: Plan, forecast: Forecast): Readonly<Record<Stage, number>> {
+export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKind): Readonly<Record<Stage, number>> {
   const nodes = plan.topology.nodes.length;
   const slot = plan.consensus.slotMs;
   // The whole genesis is written for each node, which then reads it.
@@ -125,7 +127,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast): Readonly<Record<
     ready: 60_000 + nodes * 500 + genesisMs,
     baseline: 30_000 + 60 * slot,
     drive: plan.durationMs + 60_000,
-    heal: podsMs + 60_000 + 60 * slot,
+    heal: podsMs + 60_000 + 60 * slot + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,
     judge: 60_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,

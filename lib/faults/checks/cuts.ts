@@ -2,7 +2,8 @@ import { formatDuration } from "../../core/duration.ts";
 import { longestSafePartition, partitionConflict } from "../../evidence/judgement/partition.ts";
 import { hasOwnPace, type NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
-import type { Fit, Objection } from "../../model/workload.ts";
+import type { Objection } from "../../model/workload.ts";
+import { deeperFinality } from "../../plan/fit.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import type { Apart } from "../kind.ts";
@@ -147,9 +148,4 @@ function checkFinality(fault: PlannedFault, sides: Sides, plan: Plan, nodeKind: 
   const deeper = Array.from({ length: k * (MOST_K_FACTOR - 1) }, (_, more) => k + more + 1);
   const to = hasOwnPace(nodeKind) ? deeper.find((k) => slots <= longestSafePartition({ ...split, k })) : undefined;
   return [to === undefined ? objection : { ...objection, fits: [deeperFinality(to)] }];
-}
-
-/** Returns the fit that raises the security parameter, if the scenario left it to the nodes' kind. */
-export function deeperFinality(k: number): Fit {
-  return { path: "consensus.k", fromRoot: true, to: k, onlyDefault: true };
 }

@@ -3,10 +3,10 @@ import { unheardFork } from "../../evidence/judgement/partition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
+import { deeperFinality } from "../../plan/fit.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
 import { type PlannedFault, stopsNodes } from "../schedule.ts";
-import { deeperFinality } from "./cuts.ts";
 
 /** The lowest probability of a fork that triggers a warning. */
 const LEAST_CHANCE = 0.005;

@@ -2,10 +2,11 @@ import { CodedError } from "../../core/errors.ts";
 import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import type { Variables } from "../real/ask-program.ts";
+import { askProgram, type Variables } from "../real/ask-program.ts";
 import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindLogos } from "./bind.ts";
+import { logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
 
 export function logosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
@@ -29,8 +30,10 @@ export async function prepareLogos(
   const image = source.type === "image" ? { name: source.name, runId, run } : undefined;
   const program = await findProgram({ path: path ?? nodeBinary, image, version }, env);
   const executable = { path: program.path, ...(program.image !== undefined && { image: program.image }) };
+  const ask = askProgram(program.path, image, env);
   return {
     found: { program: program.image ?? program.path, version: program.version },
+    objections: await logosPatchObjections(plan.topology.nodes, { program, ask, tracing }),
     executableOf: () => executable,
     bind: (binding, context) => bindLogos({ plan, program, executable, tracing }, binding, context),
   };

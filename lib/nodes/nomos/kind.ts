@@ -22,6 +22,7 @@ export function createNomosKind(env: Variables, path?: string): ChainKind {
       capabilities: ["node.restart", "node.stop", "node.kill", "node.pause", "disk.wipe", "node.join"],
       // Peers drop a connection after ten seconds of silence, and neither side reconnects.
       longestSilenceMs: 8_000,
+      forgetsChain: true,
       pushesMetrics: true,
       genesisHasAddresses: true,
       restMs: REST_MS,

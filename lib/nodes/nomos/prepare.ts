@@ -2,10 +2,11 @@ import { must } from "../../core/errors.ts";
 import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import type { Variables } from "../real/ask-program.ts";
+import { askProgram, type Variables } from "../real/ask-program.ts";
 import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindNomos } from "./bind.ts";
+import { nomosPatchObjections } from "./patches.ts";
 import { findInstallation, missingTasks, type NomosSettings } from "./program.ts";
 
 export function nomosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
@@ -25,10 +26,13 @@ export async function prepareNomos(
   const { plan } = request;
   const tracing = tracingOf(readEnvironment(env), plan);
   const roles = new Set(plan.topology.nodes.map(({ role }) => role));
-  const installation = await findInstallation(settingsOf(request, env, path), env, roles);
+  const settings = settingsOf(request, env, path);
+  const installation = await findInstallation(settings, env, roles);
   const executableOf = (node: PlannedNode) => must(installation.programs.get(node.role), `the program of ${node.name}`);
+  const askAt = (program: string) => askProgram(program, settings.image, env);
   return {
     found: installation.found,
+    objections: await nomosPatchObjections(plan.topology.nodes, { tracing, executableOf, askAt }),
     executableOf,
     bind: (binding, context) => bindNomos({ plan, installation, executableOf, tracing }, binding, context),
   };

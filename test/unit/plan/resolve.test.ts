@@ -359,7 +359,7 @@ test("planning warns about likely forks and about runs that are too short to jud
   assert.deepEqual(
     resolved(short).warnings.map(({ code, message, hint }) => `${code} ${message} | ${hint}`),
     [
-      'NR-PLAN-FORKS healthy nodes of this network disagree about a final block in 0.286 % of such runs (k 10, ties by first-seen), which fails agreement | Use securityParam(20), or tieBreak("smaller-id") if the node kind supports it.',
+      'NR-PLAN-FORKS healthy nodes of this network disagree about a final block in 0.286 % of such runs (k 10, ties by first-seen), which fails agreement | Use securityParam(20), or tieBreak("smaller-id").',
       "NR-PLAN-WINDOW the run may be inconclusive: its window of 31 slots detects a chain at half speed with a probability of 90 %; 95 % needs at least 38 slots | Use a run of 44s or more.",
     ],
   );
