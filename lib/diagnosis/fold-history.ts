@@ -2,6 +2,7 @@ import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
 import { foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
+import { foldLeaders } from "../evidence/folds/leaders.ts";
 import type { Start } from "../evidence/folds/start.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { findWindow, type Window } from "../evidence/folds/window.ts";
@@ -75,6 +76,7 @@ function blocksOf(
   untilSeq: number,
 ): readonly BlockHistory[] {
   const { finalAt } = foldFinality(events, untilSeq);
+  const made = foldLeaders(events);
   const holders = new Map<string, string>();
   const shared = new Set<string>();
   for (const event of events) {
@@ -86,12 +88,12 @@ function blocksOf(
       else shared.add(block.block);
     }
   }
-  return [...blocks.values()].map(({ block: id, parent, height, slot, leader = null, t, node, txs }) => ({
+  return [...blocks.values()].map(({ block: id, parent, height, slot, t, node, txs }) => ({
     id,
     parent,
     height,
     slot,
-    leader,
+    leader: made.get(id)?.leaders[0] ?? null,
     seenAt: t,
     seenBy: node,
     isShared: shared.has(id),

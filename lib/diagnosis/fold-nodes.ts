@@ -1,14 +1,14 @@
 import { awayTimes } from "../evidence/folds/away.ts";
 import type { ChainEvidence } from "../evidence/folds/chain.ts";
+import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { commonTimes, reachedTimes } from "../evidence/folds/staleness.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { duration } from "../evidence/text.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import type { NodeHistory } from "./history.ts";
 
 type Blocks = ChainEvidence["blocks"];
-type View = EventOf<"chain.view">;
 
 /** Builds the history of each node, up to the end of the window. */
 export function foldNodes(
@@ -21,6 +21,7 @@ export function foldNodes(
   const away = awayTimes(events, nodes, window.closedSeq);
   const reached = reachedTimes(events, nodes, window.closedSeq);
   const common = commonTimes(reached);
+  const switches = Map.groupBy(foldReorganisations(events, blocks, window.closedSeq), ({ node }) => node);
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
     const views = own.filter((event) => event.type === "chain.view").filter(({ seq }) => seq <= window.closedSeq);
@@ -38,10 +39,7 @@ export function foldNodes(
       heights: views
         .filter(({ height, libHeight }, i) => height !== views[i - 1]?.height || libHeight !== views[i - 1]?.libHeight)
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
-      reorganisations: views.flatMap((view, i) => {
-        const depth = blocksRolledBack(views[i - 1], view, blocks);
-        return depth === 0 ? [] : [[view.t, depth] as const];
-      }),
+      reorganisations: (switches.get(name) ?? []).map(({ t, depth }) => [t, depth] as const),
       lag: longestLag(reached.get(name) ?? [], common, window),
     };
   });
@@ -70,21 +68,6 @@ function stepOf(event: RunEvent): readonly string[] {
     default:
       return [];
   }
-}
-
-/** Returns the depth of a reorganisation. Losing blocks without switching branches, as after a wipe, doesn't count. */
-function blocksRolledBack(before: View | undefined, after: View, blocks: Blocks): number {
-  if (!before || after.height < before.height) return 0;
-  let [old, now] = [blocks.get(before.tip), blocks.get(after.tip)];
-  let depth = 0;
-  while (old && now && old !== now) {
-    if (now.height <= old.height) {
-      old = blocks.get(old.parent);
-      depth++;
-    }
-    now = blocks.get(now.parent);
-  }
-  return depth;
 }
 
 function longestLag(reached: readonly number[], common: readonly number[], window: Window): NodeHistory["lag"] {

@@ -136,7 +136,13 @@ function nodeLife(node: NodeHistory, history: History): Life {
     ...node.steps,
     ...deep.flatMap(([t, depth]) => step(t, `rolled back ${depth} blocks to switch to another branch`)),
   ];
-  return { kind: "node", id: node.name, fate: nodeFate(node, history), steps };
+  return { kind: "node", id: node.name, fate: nodeFate(node, history) + madeText(node, history), steps };
+}
+
+function madeText({ name }: NodeHistory, { blocks }: History): string {
+  const made = blocks.filter(({ leader }) => leader === name);
+  const kept = made.filter(({ isCanonical }) => isCanonical).length;
+  return made.length === 0 ? "" : `; the chain has ${kept} of its ${counted(made.length, "block")}`;
 }
 
 function faultLife(fault: FaultHistory): Life {

@@ -1,6 +1,7 @@
 import type { HeaderId } from "../chain/types.ts";
 import type { SeenEvent } from "../evidence/folds/chain.ts";
 import { foldWipes, type Wipe } from "../evidence/folds/faults.ts";
+import { foldLeaders } from "../evidence/folds/leaders.ts";
 import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import { noOptions } from "../plan/bounds.ts";
@@ -41,7 +42,10 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
       return { outcome: "failed", summary: facts.join("; "), figures, limits, findings };
     }
     if (reports === 0) return { ...undecided("no node reported its chain"), figures };
-    const summary = `${counted(signed.length, "signed block")} and ${counted(reports, "status report")} were checked, with no contradiction`;
+    const summary =
+      signed.length === 0
+        ? `no contradiction in ${counted(reports, "status report")}; no block was checked, because none has a known leader`
+        : `${counted(signed.length, "signed block")} and ${counted(reports, "status report")} were checked, with no contradiction`;
     return { outcome: "passed", summary, figures, limits, findings: [] };
   },
 };
@@ -76,18 +80,24 @@ interface Equivocation {
   readonly blocks: readonly SeenEvent[];
 }
 
-/** Returns the first sighting of each block whose header names its leader. */
+/** Returns the first sighting of each block whose leader is known. */
 function signedBlocks(events: readonly RunEvent[]): readonly SeenEvent[] {
   const blocks = new Map<HeaderId, SeenEvent>();
+  const made = foldLeaders(events);
   for (const event of events) {
-    if (event.type === "block.seen" && event.leader !== undefined && !blocks.has(event.block))
-      blocks.set(event.block, event);
+    if (event.type !== "block.seen" || blocks.has(event.block)) continue;
+    const leader = made.get(event.block)?.leaders[0];
+    if (leader !== undefined) blocks.set(event.block, { ...event, leader });
   }
   return [...blocks.values()];
 }
 
 function equivocationsAmong(signed: readonly SeenEvent[], events: readonly RunEvent[]): readonly Equivocation[] {
-  const wipes = foldWipes(events);
+  // Nodes that log their proposals don't store the slot of their last one, so a restart makes them forget it.
+  const ends = events.some(({ type }) => type === "block.proposed")
+    ? events.filter((event) => event.type === "node.ended")
+    : [];
+  const wipes = [...foldWipes(events), ...ends.map(({ node, t }) => ({ node, from: t, to: t }))];
   const offsets = events.filter((event) => event.type === "node.clock").filter(({ offsetMs }) => offsetMs !== 0);
   return [...Map.groupBy(signed, ({ slot, leader }) => `${slot}/${leader}`).values()].flatMap((blocks) => {
     const [first] = blocks;

@@ -34,6 +34,8 @@ export interface BlockFeed {
   head(): SeenBlock;
   block(id: HeaderId): SeenBlock | undefined;
   isCanonical(id: HeaderId): boolean;
+  /** Returns the node that made a block; null if neither its header nor a node's log has shown that so far. */
+  leaderOf(id: HeaderId): string | null;
   /** Calls `listener` after each change of the canonical chain. Returns a function that unsubscribes it. */
   subscribe(listener: (change: HeadChange) => void): () => void;
   /**

@@ -1,4 +1,4 @@
-import type { BlobId, Block, Genesis, NotePublicKey, Share } from "../chain/types.ts";
+import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
 import type { Plan } from "./plan.ts";
 
 export type Consensus = Readonly<Plan["consensus"]>;
@@ -54,4 +54,9 @@ export interface NodeChain {
   keptWallets?(plan: Plan): KeptWallets;
   /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;
+  /**
+   * Returns the block that a node announces as its own in this line of its log; null for all other lines. Absent if
+   * headers identify the leader.
+   */
+  readonly proposalIn?: (line: string) => HeaderId | null;
 }

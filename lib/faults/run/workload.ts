@@ -1,5 +1,5 @@
-import { errorText } from "../../core/errors.ts";
 import { TaskSet } from "../../core/task-set.ts";
+import { NO_LEADER } from "../../evidence/folds/leaders.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { spanMs } from "../checks/figures.ts";
@@ -75,7 +75,7 @@ export class ChaosWorkload implements Workload {
 
   /** Returns the reason why this fault can't run now; null if it can. */
   #whyNot({ clock, cluster, driveEnds, plan }: RunContext, planned: ForeseenFault): string | null {
-    if (planned.targets.length === 0) return "no node qualifies as a target";
+    if (planned.targets.length === 0) return `the leader of the newest block is unknown (${NO_LEADER})`;
     const { nodes } = plan.topology;
     const down = cluster.nodes().filter((node) => node.state === "stopped");
     const names = (some: typeof down) => new Set(some.map((node) => node.planned.name));
@@ -100,17 +100,17 @@ export class ChaosWorkload implements Workload {
   }
 }
 
+/** The log of a container or pod can be this far behind its node. */
+const LOG_DELAY_MS = 2_000;
+const LOG_LOOK_MS = 250;
+
 /** Returns the node that made the newest canonical block; null if unknown. */
-async function newestLeader({ cluster, events, feed, nodeKind, plan, signal }: RunContext): Promise<string | null> {
+async function newestLeader({ clock, feed, signal }: RunContext): Promise<string | null> {
   const { id } = feed.head();
-  for (const { client } of cluster.running()) {
-    try {
-      const block = await client.block(id, { signal });
-      if (block) return nodeKind.chain?.leaderOf?.(plan, block) ?? null;
-    } catch (thrown) {
-      signal.throwIfAborted();
-      events.emit("warning", { text: `can't determine the current leader: ${errorText(thrown)}` });
-    }
+  const deadline = clock.now() + LOG_DELAY_MS;
+  for (;;) {
+    const leader = feed.leaderOf(id);
+    if (leader !== null || clock.now() >= deadline) return leader;
+    await clock.sleep(LOG_LOOK_MS, signal);
   }
-  return null;
 }

@@ -16,6 +16,13 @@ export interface LogLine {
   readonly text: string;
 }
 
+/** Returns the timestamp of a line in ms since 1970; null if it has none. */
+export function timeOfLine(text: string): number | null {
+  const [, seconds, fraction = "0", zone = "Z"] = TIME.exec(text.slice(0, TIME_WITHIN)) ?? [];
+  const time = seconds === undefined ? Number.NaN : Date.parse(seconds + zone) + 1_000 * Number(fraction);
+  return Number.isNaN(time) ? null : time;
+}
+
 /** Returns the names of the nodes that have a log file. */
 export function logNames(runFolder: string): string[] {
   // The folder is missing if the run started no node or the logs were moved.
@@ -69,9 +76,7 @@ export class LogReader {
   }
 
   #line(text: string): LogLine {
-    const [, seconds, fraction = "0", zone = "Z"] = TIME.exec(text.slice(0, TIME_WITHIN)) ?? [];
-    const time = seconds === undefined ? Number.NaN : Date.parse(seconds + zone) + 1_000 * Number(fraction);
-    if (!Number.isNaN(time)) this.#time = time;
+    this.#time = timeOfLine(text) ?? this.#time;
     return { node: this.#node, time: this.#time, text };
   }
 

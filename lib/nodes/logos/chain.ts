@@ -1,6 +1,7 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
-import { referenceKind } from "../reference/kind.ts";
+import { occupancy } from "../real/lottery.ts";
+import { proposalIn } from "../real/proposals.ts";
 import { nodeKeys } from "./keys.ts";
 import { feeNotes, walletKeys } from "./wallets.ts";
 
@@ -11,8 +12,8 @@ export const logosChain: NodeChain = {
   unheardMs: 60_000,
   // With a higher f or a lower k, healthy nodes soon end up on different chains.
   consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
-  // The embedded node uses the same lottery.
-  occupancy: referenceKind.chain.occupancy,
+  occupancy,
+  proposalIn,
   da: () => null,
   genesis: () => NO_GENESIS,
   keptWallets: (plan) => ({

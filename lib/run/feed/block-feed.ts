@@ -6,6 +6,7 @@ import type { BlockFeed, BlockOutline, HeadChange, SeenBlock } from "../../model
 import { hasCode } from "../coded.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
+import { type ProposalOptions, Proposals } from "./proposals.ts";
 
 interface View {
   readonly node: string;
@@ -15,7 +16,7 @@ interface View {
   readonly lib: HeaderId;
 }
 
-export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped"> {
+export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
   readonly root: SeenBlock;
   /** Names of nodes by the leader key in their headers; empty if headers don't show the leader. */
@@ -37,6 +38,7 @@ export class ClusterFeed implements BlockFeed {
   /** The distinct tips that nodes report, and how many nodes report each. Even a large network has only a few. */
   readonly #tips = new Map<HeaderId, { readonly height: number; nodes: number }>();
   readonly #poller: NodePoller;
+  readonly #proposals: Proposals;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;
@@ -44,6 +46,7 @@ export class ClusterFeed implements BlockFeed {
   constructor(options: FeedOptions) {
     this.#options = options;
     this.#tree = new BlockTree(options.root);
+    this.#proposals = new Proposals(options);
     this.#poller = new NodePoller({
       ...options,
       request: (node, signal) => this.#read(node, signal),
@@ -53,7 +56,11 @@ export class ClusterFeed implements BlockFeed {
 
   /** Follows all nodes until the signal aborts. Never rejects: a node that doesn't answer causes an event. */
   async follow(signal: AbortSignal): Promise<void> {
-    await Promise.all([...this.#poller.startLoops(signal), this.#followBranches(signal)]);
+    await Promise.all([
+      ...this.#poller.startLoops(signal),
+      this.#followBranches(signal),
+      this.#proposals.follow(signal),
+    ]);
   }
 
   /**
@@ -87,6 +94,7 @@ export class ClusterFeed implements BlockFeed {
     const running = this.#options.cluster.running();
     await Promise.all(running.map(({ planned }) => this.#poller.poll(planned.name, signal)));
     for (const node of running.slice(0, FINAL_BRANCH_NODES)) await this.#learnBranches(node, signal);
+    this.#proposals.read();
   }
 
   /** @throws CodedError NR-RUN-GENESIS if a node has shown a chain with another genesis */
@@ -104,6 +112,10 @@ export class ClusterFeed implements BlockFeed {
 
   isCanonical(id: HeaderId): boolean {
     return this.#tree.isCanonical(id);
+  }
+
+  leaderOf(id: HeaderId): string | null {
+    return this.#proposals.leaderOf(id);
   }
 
   txDepth(tx: TxHash): number | undefined {
@@ -178,6 +190,7 @@ export class ClusterFeed implements BlockFeed {
       const seen = { ...shown, height: parent.height + 1 };
       this.#tree.add(seen);
       const leader = this.#options.leaders.get(leaderKey);
+      if (leader !== undefined) this.#proposals.signed(block.id, leader);
       const { id, parent: parentId, height, slot, txs, messages } = seen;
       this.#options.events.emit("block.seen", {
         node: name,

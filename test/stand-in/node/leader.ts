@@ -40,9 +40,9 @@ function propose(node: Node, slot: number, note: string): void {
   mempool.remove(removed);
   for (const { hash } of removed) log.debug("chain::service", `removed transaction ${hash}`);
   const block = buildBlock(chain.tip, slot, note, chosen);
+  const counts = `${chosen.length} transactions (${removed.length} removed)`;
+  log.info(TARGET, `proposed block HeaderId(${block.header.id}) with ${counts}`);
   const reason = chain.add(block);
   if (reason) return log.error(TARGET, `failed to add the own block: ${reason}`);
   node.peers.broadcast({ type: "block", block });
-  const counts = `${chosen.length} transactions (${removed.length} removed)`;
-  log.info(TARGET, `proposed block HeaderId(${block.header.id}) with ${counts}`);
 }

@@ -82,6 +82,10 @@ export class Chain {
       height: height + 1,
       txs,
     });
+    // The real node colours its log even in a file, and writes an id as a list of bytes.
+    const head = `\x1b[2m${new Date().toISOString()}\x1b[0m \x1b[32m INFO\x1b[0m \x1b[2mchain_leader\x1b[0m\x1b[2m:\x1b[0m`;
+    const id = `HeaderId([${[...fromHex(this.tip.id)].join(", ")}])`;
+    console.log(`${head} proposed block with id ${id} containing ${txs.length} transactions (0 removed)`);
   }
 }
 

@@ -110,6 +110,7 @@ test("a channel catches up from the feed after missing some blocks", () => {
     head: () => ({ ...tip, parent: first.id }),
     block: (id: string) => (id === first.id ? first : undefined),
     isCanonical: () => true,
+    leaderOf: () => null,
     subscribe: () => () => undefined,
     txDepth: () => undefined,
     messageDepth: () => undefined,

@@ -1,0 +1,17 @@
+import type { HeaderId } from "../../chain/types.ts";
+import { bytesToHex } from "../../core/bytes.ts";
+
+/** Colour codes stand around the time, the level and the target, but never inside the message. */
+const PROPOSAL = /proposed block (?:with id )?HeaderId\((?:([0-9a-f]{64})|\[(\d{1,3}(?:, \d{1,3}){31})\])\)/;
+/** The node names a block in the same words when it couldn't add it to its own chain. */
+const OTHER_MESSAGE = /own proposed block/;
+
+/**
+ * Returns the block that a real node announces as its own in this line of its log; null for all other lines. Logos nodes
+ * write the id in hexadecimal, and nomos nodes as a list of bytes.
+ */
+export function proposalIn(line: string): HeaderId | null {
+  const [, hex, bytes] = PROPOSAL.exec(line) ?? [];
+  if ((hex ?? bytes) === undefined || OTHER_MESSAGE.test(line)) return null;
+  return hex ?? bytesToHex(Uint8Array.from(bytes?.split(", ") ?? [], Number));
+}
