@@ -16,6 +16,7 @@ import { logs } from "./logs.ts";
 import { noContradiction } from "./no-contradiction.ts";
 import { noUnexpectedExit } from "./no-unexpected-exit.ts";
 import { promql } from "./promql.ts";
+import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
 import { sometimes } from "./sometimes.ts";
 import { createThresholds } from "./thresholds.ts";
@@ -43,6 +44,7 @@ const WITH_FIGURES = {
   "transaction-throughput": transactionThroughput,
   bench,
   promql,
+  propagation,
 } as const;
 
 const thresholds = createThresholds(
@@ -50,6 +52,7 @@ const thresholds = createThresholds(
   new Map([
     [transactionInclusion.kind, (evidence, window) => inclusionSamples(includedIn(evidence, window))],
     [dataAvailability.kind, blobLatencies],
+    [propagation.kind, arrivalSamples],
   ]),
 );
 

@@ -1,9 +1,11 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
+import { must } from "../core/errors.ts";
 import { getOrMake } from "../core/get-or-make.ts";
 import { CountDistribution } from "../core/statistics/count-distribution.ts";
 import { foldChain, type SeenEvent } from "../evidence/folds/chain.ts";
-import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+import { foldStakeAlive, fullOccupancy, stakeOf } from "../evidence/folds/stake-alive.ts";
 import { slotsOf, type Window } from "../evidence/folds/window.ts";
 import { counted, names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -13,6 +15,7 @@ import type { Forecast } from "../model/workload.ts";
 import { runMs } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, undecided } from "./findings.ts";
+import { AFTER_FAULT_MS } from "./propagation.ts";
 
 /** Options for checking that each leader's share of the blocks matches its stake. */
 const schema = v.strictObject({
@@ -46,12 +49,6 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
     ];
   },
 
-  object(_options, { consensus }) {
-    if (consensus.tieBreak === "smaller-id") return [];
-    const message = `fair shares can't be computed when ties break by ${consensus.tieBreak}: the winner then depends on which block arrives first`;
-    return [{ code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Break ties by the smaller id." }];
-  },
-
   warn({ falseAlarm }, plan, forecast, _nodeKind, asWritten) {
     const slots = fairShareSlots(plan, forecast, falseAlarm);
     if (forecast.windowSlots >= slots) return [];
@@ -67,12 +64,26 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
 function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Judgement {
   const { canonical } = foldChain(evidence.events, window.closedSeq);
   const blocks = canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot);
-  const anonymous = blocks.filter(({ leader }) => leader === undefined).length;
+  const made = foldLeaders(evidence.events);
+  const anonymous = blocks.filter(({ block }) => !made.has(block)).length;
   if (blocks.length === 0) return undecided("no block of the canonical chain was seen in the window");
-  if (anonymous > 0) return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't name their leader`);
 
-  const led = ledBy(evidence, window, blocks, falseAlarm);
-  const unfair = led.filter((one) => one.blocks < one.minimum || one.blocks > one.maximum);
+  const { consensus, topology } = evidence.plan;
+  const alpha = fairShareAlpha(evidence.plan, falseAlarm);
+  const ranges =
+    consensus.tieBreak === "smaller-id"
+      ? evenTieLimits(evidence, window, alpha)
+      : firstSeenLimits(evidence, window, blocks, alpha);
+  const led = topology.nodes.map(({ name }, i): Led => {
+    const own = blocks.filter(({ block }) => made.get(block)?.leaders.includes(name));
+    return { name, blocks: own.length, ...must(ranges[i], `the limits of ${name}`) };
+  });
+  // A block without a known leader may be any node's.
+  const unfair = led.filter((one) => one.blocks + anonymous < one.minimum || one.blocks > one.maximum);
+  const isOpen = ({ blocks: own, minimum, maximum }: Led) => own < minimum || own + anonymous > maximum;
+  if (anonymous === blocks.length || (unfair.length === 0 && led.some(isOpen))) {
+    return undecided(`${anonymous} of ${counted(blocks.length, "block")} don't name their leader (${NO_LEADER})`);
+  }
   const undecidable = led.filter(({ minimum }) => minimum === 0);
   const figures = {
     blocks: blocks.length,
@@ -98,23 +109,53 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   return { outcome: "passed", summary, figures, limits, findings: [] };
 }
 
-function ledBy(evidence: Evidence, window: Window, blocks: readonly SeenEvent[], falseAlarm: number): readonly Led[] {
+/** Returns each node's limits if the smaller id wins a tie, so that all who tie have the same chance. */
+function evenTieLimits(evidence: Evidence, window: Window, alpha: number): readonly ShareLimits[] {
   const { nodes } = evidence.plan.topology;
-  const total = stakeOf(nodes);
   const slots = slotsOf(window);
   const alive = foldStakeAlive(evidence.events, nodes, window);
   const together = slots.filter((slot) => alive.stakes(slot).length === nodes.length).length;
-  const wins = nodes.map(({ stake }) => evidence.occupancy([stake], total));
+  const wins = winsOf(evidence);
   const fair = shares(wins);
-  const alpha = fairShareAlpha(evidence.plan, falseAlarm);
   const known = new Map<number, ShareLimits>();
-  return nodes.map(({ name }, i) => {
-    const limits = getOrMake(known, wins[i] ?? 0, (win) => {
-      const certain = new Array<number>(together).fill(fair[i] ?? 0);
-      return shareLimits(certain, new Array<number>(slots.length - together).fill(win), alpha);
-    });
-    return { name, blocks: blocks.filter(({ leader }) => leader === name).length, ...limits };
-  });
+  return wins.map((own, i) =>
+    getOrMake(known, own, (win) => {
+      const certain = repeated(together, fair[i] ?? 0);
+      return shareLimits(certain, [...certain, ...repeated(slots.length - together, win)], alpha);
+    }),
+  );
+}
+
+/**
+ * Returns each node's limits if the first block to arrive wins a tie. A node may then lose all its ties, or win them
+ * all. The minimum is a share of the blocks and not of the slots, so that a slow chain doesn't count as an unfair one.
+ */
+function firstSeenLimits(evidence: Evidence, window: Window, blocks: readonly SeenEvent[], alpha: number) {
+  const { nodes } = evidence.plan.topology;
+  const alive = foldStakeAlive(evidence.events, nodes, window);
+  const disturbed = slotsOf(window).filter((slot) => nodes.some(({ name }) => !alive.counts(slot, name)));
+  const isAfterFault = ({ slot }: SeenEvent) =>
+    disturbed.some((other) => other <= slot && (slot - other) * window.slotMs <= AFTER_FAULT_MS);
+  const calm = blocks.filter((block) => !isAfterFault(block)).length;
+  const wins = winsOf(evidence);
+  const known = new Map<number, ShareLimits>();
+  return wins.map((own, i) =>
+    getOrMake(known, own, (win) => {
+      const alone = wins.toSpliced(i, 1).reduce((chance, other) => chance * (1 - other), win);
+      const share = Math.min(1, alone / fullOccupancy(evidence));
+      return shareLimits(repeated(calm, share), repeated(slotsOf(window).length, win), alpha);
+    }),
+  );
+}
+
+/** Returns each node's probability to win a slot. */
+function winsOf({ plan, occupancy }: Evidence): readonly number[] {
+  const total = stakeOf(plan.topology.nodes);
+  return plan.topology.nodes.map(({ stake }) => occupancy([stake], total));
+}
+
+function repeated(times: number, chance: number): readonly number[] {
+  return new Array<number>(times).fill(chance);
 }
 
 function ledText({ name, blocks, minimum, maximum, expected }: Led): string {
@@ -132,7 +173,9 @@ function fairShareAlpha({ topology }: Plan, falseAlarm: number): number {
  */
 function fairShareSlots(plan: Plan, { p }: Forecast, falseAlarm: number): number {
   const stakes = plan.topology.nodes.map(({ stake }) => stake);
-  const share = (p * Math.min(...stakes)) / stakeOf(plan.topology.nodes);
+  const part = Math.min(...stakes) / stakeOf(plan.topology.nodes);
+  // With first-seen ties, only the slots that it wins alone are certain to be its own.
+  const share = plan.consensus.tieBreak === "smaller-id" ? p * part : (1 - p) ** (1 - part) - (1 - p);
   return Math.ceil(Math.log(fairShareAlpha(plan, falseAlarm)) / Math.log1p(-share));
 }
 
@@ -170,12 +213,12 @@ function meanPart(win: readonly number[]): number {
 
 /**
  * Returns the bounds of a fair leader's block count. It crosses each bound with a probability of at most `alpha`.
- * @param certain its chance to make the canonical block, for each slot in which all leaders took part
- * @param possible its chance to win, for each other slot; such a block may or may not become canonical
+ * @param certain the least that its chance of a canonical block can be, for each opportunity
+ * @param possible the most that this chance can be, for each slot
  */
 function shareLimits(certain: readonly number[], possible: readonly number[], alpha: number): ShareLimits {
   const least = new CountDistribution(certain);
-  const most = new CountDistribution([...certain, ...possible]);
+  const most = new CountDistribution(possible);
   let maximum = Math.floor(most.mean);
   while (most.atLeast(maximum + 1) > alpha) maximum += 1;
   return { expected: least.mean, minimum: least.lowerQuantile(alpha), maximum };

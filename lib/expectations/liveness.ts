@@ -5,6 +5,7 @@ import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
 import { slotsOf } from "../evidence/folds/window.ts";
 import { judgeLiveness } from "../evidence/judgement/liveness.ts";
 import { LIVENESS_PROMISE } from "../evidence/judgement/liveness-limits.ts";
+import { shortfallOf } from "../evidence/judgement/shortfall.ts";
 import { counted } from "../evidence/text.ts";
 import { shortestRunMs } from "../plan/forecast.ts";
 import { chance } from "../plan/shown.ts";
@@ -33,7 +34,10 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   dependsOnPace: true,
   pacePromise: (options) => options,
 
-  figures: () => ["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
+  figures: () => [
+    ...["slots", "blocks", "blocksUnseen", "expectedBlocks", "longestGap", "powerAtHalfSpeed"],
+    ...["proposals", "expectedProposals"],
+  ],
 
   margins: marginsOf([
     ["longestGap", "at most", "longestGap", "gaps"],
@@ -61,7 +65,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
   judge: inWindow((evidence, window, promise) => {
     const { nodes } = evidence.plan.topology;
     const alive = foldStakeAlive(evidence.events, nodes, window);
-    const { canonical } = foldChain(evidence.events, window.closedSeq);
+    const chain = foldChain(evidence.events, window.closedSeq);
+    const { canonical } = chain;
     const lowest = canonical[0];
     if (lowest && lowest.height > window.fromHeight + 1) {
       return undecided(
@@ -83,6 +88,8 @@ export const liveness: BuiltInExpectation<typeof schema> = {
     const empty = slotsOf(window).filter((slot) => alive.stakes(slot).length === 0).length;
     const without = empty === 0 ? "" : `; in ${counted(empty, "slot")} no node could make a block`;
     const findings = listed([...judgement.findings, ...down]);
-    return { ...judgement, summary: judgement.summary + without, findings };
+    const shortfall = shortfallOf(evidence, chain, alive, window);
+    const summary = judgement.summary + without + (shortfall?.text ? `; ${shortfall.text}` : "");
+    return { ...judgement, summary, figures: { ...judgement.figures, ...shortfall?.figures }, findings };
   }),
 };

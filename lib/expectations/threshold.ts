@@ -53,7 +53,7 @@ export const COMPARISONS = ["<", "<=", ">", ">=", "=="] as const;
  * Matches the suffix `on NODE`. It applies only to functions and latencies, because other figures may have "on" in
  * their names.
  */
-const ON_NODE = /(?<=\)|\.inclusion\w+Ms) +on +(\S+)$/;
+const ON_NODE = /(?<=\)|\.(?:inclusion|arrival)\w+Ms) +on +(\S+)$/;
 
 /** Returns the node that a subject is restricted to, if any. */
 export function nodeOf(subject: string): string | undefined {
@@ -141,13 +141,13 @@ export function worstValue(values: readonly number[], op: ThresholdLimit["op"]):
  * maximum, and undefined for all other figures.
  */
 export function latencyPercent(figure: string): number | null | undefined {
-  if (figure === LONGEST) return null;
-  const [, whole, rest] = /^inclusionP(\d\d)(\d*)Ms$/.exec(figure) ?? [];
-  return whole === undefined ? undefined : Number(`${whole}.${rest}`);
+  const [, latency, whole, rest] = LATENCY.exec(figure) ?? [];
+  if (latency === undefined) return undefined;
+  return whole === undefined ? null : Number(`${whole}.${rest}`);
 }
 
-/** The figure that every expectation with latencies has. */
-const LONGEST = "inclusionMaxMs";
+/** Matches a percentile of a latency, or its maximum, which every expectation with that latency has as a figure. */
+const LATENCY = /^(inclusion|arrival)(?:Max|P(\d\d)(\d*))Ms$/;
 
 /** Expectations by kind, with their figures. */
 export type Known = ReadonlyMap<string, Pick<ExpectationKind, "options" | "figures" | "isMachineTime">>;
@@ -191,7 +191,7 @@ function whyNoFigure(
   const figures = factory?.figures(v.parse(factory.options, piece.options));
   if (!figures || figures.includes(figure)) return undefined;
   // An expectation with latencies can be limited at any percentile.
-  if (figures.includes(LONGEST) && latencyPercent(figure)) return undefined;
+  if (latencyPercent(figure) && figures.includes(figure.replace(LATENCY, "$1MaxMs"))) return undefined;
   return notFound(`can't be checked: ${expectation} has no figure ${figure}`, figure, figures);
 }
 

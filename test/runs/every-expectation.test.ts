@@ -149,6 +149,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.cutShort, says: /./ },
     tighter: "it has no limit",
   },
+  propagation: {
+    passes: { run: runs.partlyWithheld, says: /blocks reached the chain, and no node lost too many/ },
+    fails: { run: runs.withheld, says: /block ([0-9a-f]{64}) of (validator-3) in slot \d+ is not in the chain/ },
+    inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
+    tighter: { set: "maxLostPercent", value: "0", to: "failed" },
+  },
   resources: {
     passes: { run: runs.measured, says: /(validator-\d) used [\d.]+ MiB resident/ },
     fails: {

@@ -80,7 +80,7 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
   assert.deepEqual(plan.consensus, { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" });
   assert.deepEqual(
     plan.expectations.map(({ name }) => name),
-    ["agreement", "no-contradiction", "no-unexpected-exit"],
+    ["agreement", "no-contradiction", "no-unexpected-exit", "propagation"],
   );
   const full = bare
     .wallets(9)
@@ -121,6 +121,7 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
       ["agreement", {}],
       ["no-contradiction", {}],
       ["no-unexpected-exit", {}],
+      ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
       ["coverage", { maxSkippedPercent: 50, maxOutageMs: 3_000 }],
       [
         "transaction-inclusion",
@@ -150,6 +151,7 @@ test("a scenario can reconfigure or disable an expectation by name", () => {
     [
       ["no-contradiction", {}],
       ["no-unexpected-exit", {}],
+      ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
       [
         "transaction-inclusion",
         { minIncludedPercent: 99, maxRefusedPercent: 1, maxDroppedPercent: 1, ...noOtherLimit },
@@ -371,6 +373,7 @@ test("warns if a plan has no expectations", () => {
     .without("agreement")
     .without("no-contradiction")
     .without("no-unexpected-exit")
+    .without("propagation")
     .build();
   assert.deepEqual(
     resolved(unjudged).warnings.map(({ code, message, hint }) => `${code} ${message} | ${hint}`),

@@ -66,9 +66,33 @@ test("the fair-share check widens the limits for slots in which nodes were down"
   assert.equal(judge(recording.closed(200, 200)).outcome, "inconclusive");
 });
 
-test("the fair-share check refuses a plan that breaks ties by first-seen", () => {
-  const changed = { ...plan, consensus: { ...plan.consensus, tieBreak: "first-seen" as const } };
-  assert.match(fairShare.object?.(optionsOf(fairShare), changed, {} as never)[0]?.message ?? "", /first-seen/);
+/** Records real nodes: ties go to the block seen first, and only logs show leaders. */
+function logged(slots: number, leaders: (slot: number) => readonly number[]): Recording {
+  const recording = new Recording({ ...plan, consensus: { ...plan.consensus, tieBreak: "first-seen" } });
+  recording.boot().block(1).opened(2, 1);
+  for (let slot = 2; slot <= slots; slot++) {
+    recording.block(slot);
+    for (const i of leaders(slot))
+      recording.at(slot * 2_000 + 900, "block.proposed", { node: `validator-${i}`, block: `b${slot}` });
+  }
+  return recording.closed(slots, slots);
+}
+
+test("with first-seen ties, a node may lose all its ties, but not all its blocks", () => {
+  assert.equal(judge(logged(400, (slot) => [slot % 12 === 0 ? 3 : slot % 3])).outcome, "passed");
+  assert.match(judge(logged(400, (slot) => [slot % 3])).summary, /^validator-3 led 0 blocks/);
+});
+
+test("a block that several nodes proposed counts for each of them", () => {
+  const { outcome, figures } = judge(logged(401, (slot) => [slot % 2, 2 + (slot % 2)]));
+  assert.deepEqual([outcome, figures["fewest"]], ["passed", 200]);
+});
+
+test("blocks that no log names leave fair shares open only if they could change the result", () => {
+  assert.equal(judge(logged(400, (slot) => (slot === 400 ? [] : [slot % 4]))).outcome, "passed");
+  const { outcome, summary } = judge(logged(400, (slot) => (slot % 4 === 3 ? [] : [slot % 4])));
+  assert.equal(outcome, "inconclusive");
+  assert.match(summary, /^100 of 399 blocks don't name their leader/);
 });
 
 test("the fair-share check passes in a run of embedded nodes with unequal stakes", async () => {

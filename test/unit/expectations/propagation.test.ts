@@ -1,0 +1,170 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { lookUp } from "../../../lib/diagnosis/lives.ts";
+import { EXPECTATIONS } from "../../../lib/expectations/built-in.ts";
+import { optionsOf, planOf, Recording } from "../../support/recording.ts";
+
+const { liveness, propagation, thresholds } = EXPECTATIONS;
+const star = planOf({ validators: 4, executors: 0 });
+const NAMES = star.topology.nodes.map(({ name }) => name);
+const HEARD = NAMES.filter((name) => name !== "validator-2");
+const plan = { ...star, consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" as const } };
+const judge = (recording: Recording) => propagation.judge(recording.evidence(), optionsOf(propagation));
+
+interface Story {
+  readonly blocks?: number;
+  /** Slots from one block of the chain to the next. */
+  readonly every?: number;
+  /** validator-2 makes a rival to each block of the chain, this many slots earlier. */
+  readonly earlier?: number;
+  /** The nodes whose logs show their proposals. */
+  readonly logs?: readonly string[];
+  readonly before?: (recording: Recording, height: number) => void;
+}
+
+/** Records real nodes: three take turns, propose 0.1 s into their slot, and all show the block 0.4 s later. */
+function record({ blocks = 12, every = 5, earlier, logs = NAMES, before }: Story): Recording {
+  const recording = new Recording(plan).boot().opened(2, 0);
+  const propose = (node: string, block: string, slot: number) => {
+    if (logs.includes(node))
+      recording.at(slot * 1_000 + 900, "block.proposed", { node, block, at: slot * 1_000 + 100 });
+  };
+  for (let height = 1; height <= blocks; height++) {
+    const slot = 2 + every * height;
+    before?.(recording, height);
+    if (earlier !== undefined) {
+      recording.block(height, { slot: slot - earlier, branch: "x", parent: `b${height - 1}`, on: ["validator-2"] });
+      propose("validator-2", `x${height}`, slot - earlier);
+    }
+    recording.block(height, { slot, on: earlier !== undefined && height % 2 === 1 ? HEARD : NAMES });
+    propose(HEARD[height % 3] ?? "", `b${height}`, slot);
+  }
+  return recording.closed(2 + every * blocks, blocks);
+}
+
+test("a node whose blocks nobody builds on fails by name", () => {
+  const { outcome, summary, findings } = judge(record({ earlier: 3 }));
+  assert.equal(outcome, "failed");
+  assert.equal(
+    summary,
+    "only 0 of the 12 blocks of validator-2 reached the chain, and neither a tie nor a fault explains the loss of 12",
+  );
+  assert.equal(
+    findings[0],
+    "block x1 of validator-2 in slot 4 is not in the chain: the leader of slot 7 didn't build on it",
+  );
+});
+
+test("a node whose proposals no observer ever sees fails too", () => {
+  const before = (recording: Recording, height: number) =>
+    recording.at(5_000 * height, "block.proposed", { node: "validator-2", block: `x${height}`, at: 5_000 * height });
+  assert.match(judge(record({ before })).summary, /^only 0 of the 12 blocks of validator-2 /);
+});
+
+test("a node may lose every tie, and a few other blocks", () => {
+  for (const story of [
+    { earlier: 0, blocks: 100 },
+    { earlier: 1, blocks: 100 },
+    { earlier: 3, blocks: 6 },
+  ]) {
+    assert.equal(judge(record(story)).outcome, "passed", JSON.stringify(story));
+  }
+});
+
+test("blocks that are lost soon after a restart don't count, but later ones do", () => {
+  const before = (recording: Recording, height: number) => {
+    if (height !== 1) return;
+    recording.at(2_500, "node.ended", { node: "validator-2", start: 1, expected: true, why: "SIGTERM" });
+    recording.at(3_000, "node.answered", { node: "validator-2", start: 2 });
+  };
+  assert.equal(judge(record({ earlier: 3, blocks: 18, before })).outcome, "passed");
+  assert.equal(judge(record({ earlier: 3, blocks: 30, before })).outcome, "failed");
+});
+
+test("without proposals in the logs nothing fails, and the summaries say what went unchecked", () => {
+  const hidden = record({ earlier: 3, logs: [] });
+  assert.equal(judge(hidden).outcome, "passed");
+  assert.match(judge(hidden).summary, /^no node's blocks were checked, because no block's leader is known \(.* info\)/);
+  assert.match(
+    EXPECTATIONS["no-contradiction"].judge(hidden.evidence(), {}).summary,
+    /; no block was checked, because none has a known leader$/,
+  );
+  assert.match(
+    judge(record({ logs: ["validator-0"] })).summary,
+    /^4 of 4 .*; 8 blocks of unknown leaders went unchecked/,
+  );
+  assert.match(judge(record({ blocks: 0 })).summary, /^no block was made in the window, so none was checked; no block/);
+});
+
+test("the way of a block counts from its proposal, and thresholds can limit it on one node", () => {
+  const recording = new Recording(plan).boot().opened(2, 0);
+  for (let height = 1; height <= 20; height++) {
+    const [slot, tip] = [5 * height, `b${height}`];
+    recording.block(height, { slot, on: HEARD });
+    recording.at(slot * 1_000 + 800, "chain.view", { node: "validator-2", tip, height, slot, lib: "", libHeight: 0 });
+    recording.at(slot * 1_000 + 900, "block.proposed", { node: "validator-0", block: tip, at: slot * 1_000 + 400 });
+  }
+  const judged = judge(recording.closed(100, 20));
+  assert.deepEqual([judged.figures["arrivalP50Ms"], judged.figures["arrivalP95Ms"]], [100, 400]);
+  const limit = (subject: string) =>
+    thresholds.judge(
+      { ...recording.evidence(), judgementOf: () => judged },
+      optionsOf(thresholds, { limits: [{ subject, op: "<", limitMs: 300 }] }),
+    );
+  assert.equal(limit("propagation.arrivalP95Ms on validator-1").outcome, "passed");
+  assert.equal(limit("propagation.arrivalP90Ms on validator-2").outcome, "failed");
+  assert.match(
+    limit("propagation.arrivalP95Ms").findings.join("\n"),
+    /400ms for the block of slot 5 from validator-0 to validator-2/,
+  );
+});
+
+test("reorganisations are counted by depth", () => {
+  const recording = new Recording(plan).boot().opened(2, 0);
+  let [height, slot] = [1, 2];
+  recording.block(height, { slot });
+  for (const depth of [1, 1, 2, 4]) {
+    for (let up = 1; up <= depth; up++) {
+      const parent = up === 1 ? `b${height}` : `x${height + up - 1}`;
+      recording.block(height + up, { slot: ++slot, branch: "x", parent, on: ["validator-2"] });
+    }
+    for (let up = 0; up <= depth; up++) recording.block(++height, { slot: ++slot, on: up === depth ? NAMES : HEARD });
+  }
+  const { reorgsDepth1, reorgsDepth2, reorgsDeeper, deepestReorg } = judge(recording.closed(slot, height)).figures;
+  assert.deepEqual([reorgsDepth1, reorgsDepth2, reorgsDeeper, deepestReorg], [2, 1, 1, 4]);
+});
+
+test("why names the leader that a log shows, and counts a node's blocks", () => {
+  const history = foldHistory(record({ earlier: 3 }).evidence());
+  assert.match(
+    lookUp("slot 4", history)[0]?.fate ?? "",
+    /by validator-2\).* lost to block b1 \(slot 7, by validator-1\)/,
+  );
+  assert.match(lookUp("validator-2", history)[0]?.fate ?? "", /; the chain has 0 of its 12 blocks$/);
+});
+
+test("two proposals of one node for one slot are a contradiction, but one block of two nodes is not", () => {
+  const twice = record({ earlier: 0 });
+  const check = () => EXPECTATIONS["no-contradiction"].judge(twice.evidence(), {});
+  twice.at(70_000, "block.proposed", { node: "validator-0", block: "b1" });
+  assert.equal(check().outcome, "passed");
+  twice
+    .block(13, { slot: 62, branch: "y", parent: "b11" })
+    .at(70_000, "block.proposed", { node: "validator-2", block: "y13" });
+  assert.match(check().summary, /^validator-2 signed two blocks for one slot/);
+});
+
+test("liveness tells slots that nodes skipped from blocks that were lost", () => {
+  const summary = (story: Story) => liveness.judge(record(story).evidence(), optionsOf(liveness)).summary;
+  assert.doesNotMatch(summary({ blocks: 100 }), /unusually/);
+  assert.match(
+    summary({ blocks: 85, every: 7 }),
+    /below the 119 expected blocks: the nodes made 85 proposals where their stakes promise 129, so they probably skip slots, and 0 of/,
+  );
+  assert.match(
+    summary({ blocks: 85, every: 7, earlier: 3 }),
+    /promise 129, and 85 of the 170 slots with a proposal have/,
+  );
+  assert.doesNotMatch(summary({ blocks: 85, every: 7, logs: ["validator-0"] }), /proposals/);
+});
