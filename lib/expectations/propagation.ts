@@ -64,9 +64,7 @@ export const propagation: BuiltInExpectation<typeof schema> = {
     ...["reorgsDepth1", "reorgsDepth2", "reorgsDeeper", "deepestReorg"],
   ],
 
-  describe: ({ falseAlarm }) => [
-    `every node's blocks reach the chain, apart from ties and faults (false-alarm probability ${falseAlarm})`,
-  ],
+  describe: ({ falseAlarm }) => [`every node's blocks reach the chain (false-alarm probability ${falseAlarm})`],
 
   judge: inWindow(judge),
 };

@@ -6,10 +6,10 @@ import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../supp
 
 const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 
-/** Most slots have a block, and none becomes final, so that the run is short and no fork lasts. */
+/** Most slots have a block, and few make it final, so that the run is short. Such nodes may disagree by chance. */
 const SCENARIO = `import { leaders, scenario } from "nomos-run";
 export default scenario("leaders")
-  .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.8).securityParam(100))
+  .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.8).securityParam(6))
   .without("agreement")
   .enableNodeControl()
   .chaosWith((c) => c.kill({ at: "5s", for: "1s", targets: leaders() }))

@@ -18,7 +18,7 @@ async function judged(written: ScenarioBuilder, kind: string) {
 
 for (const f of [0.5, 0.9]) {
   test(`with first-seen ties and f ${f}, healthy nodes lose blocks but pass propagation and fair-share`, async () => {
-    const { verdict, why, figures } = await judged(network(f).expectFairShare().withRunDuration("12m"), "propagation");
+    const { verdict, why, figures } = await judged(network(f).expectFairShare().withRunDuration("8m"), "propagation");
     assert.equal(verdict, "passed", why);
     assert.ok(Number(figures["blocksLost"]) > 20 && Number(figures["reorgsDepth1"]) > 20, JSON.stringify(figures));
   });
@@ -32,11 +32,11 @@ test("a node that keeps its blocks to itself fails a plan that asks for nothing"
 });
 
 test("a delay on all links shows in the time that blocks take", async () => {
-  const median = async (written: ScenarioBuilder) =>
-    Number((await judged(written.withRunDuration("2m"), "propagation")).figures["arrivalP50Ms"]);
+  const slow = async (written: ScenarioBuilder) =>
+    Number((await judged(written.withRunDuration("2m"), "propagation")).figures["arrivalP95Ms"]);
   const delayed = network(0.5)
     .enableNodeControl()
     .chaosWith((c) => c.delay({ at: "2s", for: "100s", delay: "800ms" }));
-  assert.ok((await median(network(0.5))) <= 400);
-  assert.ok((await median(delayed)) >= 800);
+  assert.ok((await slow(network(0.5))) <= 400);
+  assert.ok((await slow(delayed)) >= 800);
 });

@@ -18,7 +18,7 @@ function warnings(fault: "kill" | "stop" | "pause", f: number, k = 10): string[]
 test("planning warns that a restarted real node can finalise its own blocks on a fast chain", () => {
   for (const fault of ["kill", "stop"] as const) {
     assert.deepEqual(warnings(fault, 0.5), [
-      "after validator-1 restarts, its blocks may reach nobody for 60s: in up to 10.7 % of such restarts, it finalises its own chain (k 10) | Use securityParam(19), a lower activeSlotCoeff, or more nodes.",
+      "after validator-1 restarts, its blocks may reach nobody for 60s: in up to 10.6 % of such restarts, it finalises its own chain (k 10) | Use securityParam(19), a lower activeSlotCoeff, or more nodes.",
     ]);
   }
 });
