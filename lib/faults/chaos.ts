@@ -38,8 +38,7 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   check(options, plan, nodeKind) {
     const found = checkChaos(options, plan.topology.nodes);
-    const leaders = nodeKind.chain?.leaderOf || nodeKind.service ? [] : checkLeaders(options, nodeKind);
-    const ofKind = [...leaders, ...checkStopsAll(options, plan, nodeKind)];
+    const ofKind = checkStopsAll(options, plan, nodeKind);
     if (found.length + ofKind.length > 0) return [...found, ...ofKind];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
     return figures.length > 0 ? figures : checkFirstRestart(options, plan);
@@ -75,12 +74,6 @@ function leaderTargets({ faults }: ChaosOptions): readonly string[] {
   return faults.flatMap(({ targets }, i) =>
     !Array.isArray(targets) && targets.pick === "leaders" ? [`options.faults.${i}.targets`] : [],
   );
-}
-
-function checkLeaders(options: ChaosOptions, { name }: NodeKind): readonly Objection[] {
-  const message = `leaders() can't find its targets: the blocks of ${name} nodes don't show who made them`;
-  const hint = "Use one(), or name the nodes.";
-  return leaderTargets(options).map((path) => ({ code: "NR-PLAN-NODE-KIND", path, message, hint }));
 }
 
 function checkStopsAll(

@@ -125,17 +125,16 @@ function fitToNodes(
   const { nodeKind, registry } = drafted;
   let plan = withChainDefaults(withDerived(drafted.plan, nodeKind, registry), nodeKind, inputs);
   // Some problems show only once others are fitted, and a strict refusal lists them all.
-  const fitted: Objection[] = [];
+  const unfitted: Objection[] = [];
   for (let round = 1; ; round++) {
     const context = { ...drafted, plan, wrong: drafted.wrong.copy() };
     const found = checkAll(context, inputs.document.nodeControl, writtenMs);
     const wanted = nextFits([...found.objections, ...found.suggestions, ...found.warnings], context, inputs);
+    const known = new Set(unfitted.map(({ path }) => path));
+    unfitted.push(...[...new Set([...found.objections, ...wanted])].filter(({ path }) => !known.has(path)));
     if (wanted.length === 0 || round === MOST_ROUNDS) {
-      const refused = inputs.settings.strict ? fitted : [];
-      const others = found.objections.filter(({ path }) => !refused.some((one) => one.path === path));
-      return { plan, found: { ...found, objections: [...others, ...refused] } };
+      return { plan, found: inputs.settings.strict ? { ...found, objections: unfitted } : found };
     }
-    fitted.push(...wanted.filter(({ path }) => !fitted.some((one) => one.path === path)));
     plan = withDerived(withFits(plan, wanted), nodeKind, registry);
   }
 }

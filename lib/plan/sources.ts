@@ -35,8 +35,8 @@ export class Sources {
     }
   }
 
-  locate({ path, fits: _, ...objection }: Objection): Problem {
+  locate({ path, code, message, hint }: Objection): Problem {
     const at = this.at(path);
-    return at === undefined ? objection : { ...objection, at };
+    return { code, message, hint, ...(at !== undefined && { at }) };
   }
 }

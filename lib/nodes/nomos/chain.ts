@@ -1,5 +1,7 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
+import { occupancy } from "../real/lottery.ts";
+import { proposalIn } from "../real/proposals.ts";
 import { nodeKeys, walletKeys } from "./keys.ts";
 import { identityOf } from "./network.ts";
 import { CHUNK } from "./shares.ts";
@@ -11,6 +13,7 @@ export const nomosChain: NodeChain = {
   blobStep: CHUNK,
   consensus: { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "first-seen" },
   occupancy,
+  proposalIn,
   da: () => null,
   genesis: () => NO_GENESIS,
   keptWallets: ({ seed, wallets }) => ({
@@ -20,14 +23,3 @@ export const nomosChain: NodeChain = {
     payerOf: (name) => nodeKeys(identityOf(seed, name)).leader.public,
   }),
 };
-
-/** Models the nodes' lottery, which approximates a note's chance of winning by the first two terms of its series. */
-function occupancy({ f }: { readonly f: number }, alive: readonly number[], total: number): number {
-  const nobody = alive.reduce((left, stake) => {
-    const x = (-Math.log(1 - f) * stake) / total;
-    const chance = x - x ** 2 / 2;
-    // The node computes in a finite field, so a negative threshold wraps around.
-    return left * (1 - (chance - Math.floor(chance)));
-  }, 1);
-  return 1 - nobody;
-}

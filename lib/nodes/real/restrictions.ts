@@ -34,7 +34,6 @@ export function* consensusObjections({ consensus }: Plan, kind: string, defaultF
 export function* expectationObjections(plan: Plan, kind: string, noConservation: string): Iterable<Objection> {
   const reasons: Readonly<Record<string, string>> = {
     conservation: noConservation,
-    "fair-share": "their blocks don't identify the proposer",
   };
   for (const expectation of plan.expectations) {
     const reason = reasons[expectation.kind];

@@ -37,7 +37,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
 const MOST_SIMULATED_PAUSE_MS = 2_000;
 
 function follow(
-  { clock, deployer, nodeKind, plan, recorder }: Run,
+  { clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
   root: SeenBlock,
   isFound: boolean,
@@ -50,6 +50,7 @@ function follow(
     clock,
     events: recorder,
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
+    logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes)),
   });
   const { service } = nodeKind;

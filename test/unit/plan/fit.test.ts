@@ -110,6 +110,7 @@ test("nomos nodes get fewer blobs, at a rate that follows from seconds as well a
   assert.deepEqual(changes(example(), NOMOS), {
     "transactions.users": [20, 30],
     "data-availability.blobRate": [2, 0.311],
+    "consensus.k": [10, 20],
   });
   const slower = example()
     .topologyWith((t) => t.slotDuration("5s"))
@@ -160,7 +161,7 @@ test("a short run is lengthened for real nodes, and only warned of for embedded 
 test("restarts of nomos nodes leave time for the node's rest", () => {
   const full = () =>
     star()
-      .topologyWith((t) => t.networkFull())
+      .topologyWith((t) => t.networkFull().securityParam(20))
       .enableNodeControl();
   const random = full().chaosWith((chaos) =>
     chaos.restart({ minDelay: "10s", maxDelay: "20s", targetCooldown: "30s" }),
@@ -192,7 +193,7 @@ test("a default is fitted only if the scenario didn't ask for it", () => {
     star(5)
       .enableNodeControl()
       .chaosWith((chaos) => chaos.restart({ at: "10s", targets: "validator-0" }));
-  assert.deepEqual(changes(hub(), NOMOS), { "consensus.k": [10, 12] });
+  assert.deepEqual(changes(hub(), NOMOS), { "consensus.k": [10, 22] });
   assert.deepEqual(
     refusedCodes(
       hub().topologyWith((t) => t.securityParam(10)),
@@ -207,7 +208,7 @@ test("1,000 wallets stay on nomos nodes, and shrink to the genesis of logos node
     star(2)
       .wallets(1_000)
       .transactionsWith((txs) => txs.rate(5).users(500));
-  assert.deepEqual(changes(many(), NOMOS), {});
+  assert.deepEqual(changes(many(), NOMOS), { "consensus.k": [10, 16] });
   assert.deepEqual(changes(many(), LOGOS), {
     "wallets.count": [1_000, 251],
     "wallets.totalFunds": [100_000, 25_100],

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { leaders } from "../../../../lib/faults/targets.ts";
 import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { type ScenarioBuilder, scenario } from "../../../../lib/scenario/scenario.ts";
 import { plannedForRealNodes } from "./planned.ts";
@@ -54,17 +53,9 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
     (r) => r.initializeWallet(1e11, 10),
     "NR-PLAN-NODE-KIND the wallets hold 100000000000 tokens in total, but the limit for logos nodes is 30000000000 | Use at most 30000000000 tokens.",
   ],
-  "a fault that targets the leader": [
-    (r) => r.enableNodeControl().chaosWith((chaos) => chaos.kill({ at: "10s", for: "10s", targets: leaders() })),
-    "NR-PLAN-NODE-KIND leaders() can't find its targets: the blocks of logos nodes don't show who made them | Use one(), or name the nodes.",
-  ],
   "an expectation about fees": [
     (r) => r.expectConservation(),
     "NR-PLAN-NODE-KIND the expectation conservation can't be checked on logos nodes: their blocks don't record the fees that transfers pay | Remove this expectation.",
-  ],
-  "an expectation about leaders": [
-    (r) => r.expectFairShare(),
-    "NR-PLAN-NODE-KIND the expectation fair-share can't be checked on logos nodes: their blocks don't identify the proposer | Remove this expectation.",
   ],
   blobs: [
     (r) => r.topologyWith((t) => t.validators(2).executors(1)).daWith((blobs) => blobs.blobRate(1)),
@@ -93,7 +84,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "too few wallets for a rate per second": [
     (r) => r.wallets(20).transactionsWith((txs) => txs.ratePerSecond(1)),
-    "NR-PLAN-TX-RATE 1 transaction per second needs 30 wallets, but only 20 take part: each waits until its last transaction is in a block | Use wallets(30), or at most 0.66 per second.",
+    "NR-PLAN-TX-RATE 1 transaction per second needs 31 wallets, but only 20 take part: each waits until its last transaction is in a block | Use wallets(31), or at most 0.66 per second.",
   ],
   "too few users": [
     (r) => r.wallets(15).transactionsWith((txs) => txs.rate(3).users(10)),
@@ -109,7 +100,7 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
   ],
   "a single inscription": [
     (r) => r.inscriptionsWith((messages) => messages.rate(0.01)),
-    "NR-PLAN-IMPOSSIBLE at 0.01 inscriptions per block, the second one is due after 500s, but the run duration is only 3m | Use a higher rate, or a run of at least 500s.",
+    "NR-PLAN-IMPOSSIBLE at 0.01 inscriptions per block, the second one is due after 500.44s, but the run duration is only 3m | Use a higher rate, or a run of at least 501s.",
   ],
 };
 
