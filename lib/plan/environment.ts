@@ -163,6 +163,13 @@ const VARIABLES = {
     "NOMOS_KZGRS_PARAMS_PATH",
     "file with KZG parameters, or its folder, for nomos nodes and the task build-image (the circuits')",
   ),
+  sdpTriggerDelayMs: {
+    name: "NOMOS_SDP_TRIGGER_DELAY_SECS",
+    meaning: "seconds that nomos nodes wait before they sample a new blob",
+    form: "a whole number of seconds of at least 0",
+    zeroCounts: true,
+    parse: (text: string) => (/^\d+$/.test(text) ? whole(Number(text) * 1_000) : undefined),
+  },
   composeHost: {
     name: "COMPOSE_RUNNER_HOST",
     meaning: "host of the ports that containers publish (127.0.0.1, or the host in DOCKER_HOST)",
@@ -302,7 +309,7 @@ export function valueInForce(
 }
 
 /** Returns false for an empty text, for `false` and, unless `zeroCounts`, for `0`. */
-function isOn(text: string | undefined, zeroCounts = false): boolean {
+export function isOn(text: string | undefined, zeroCounts = false): boolean {
   const trimmed = text?.trim() ?? "";
   return trimmed !== "" && trimmed !== "false" && (zeroCounts || trimmed !== "0");
 }

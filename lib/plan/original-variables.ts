@@ -30,7 +30,11 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
     'Use NOMOS_LOG_LEVEL for real nodes, and nodeConfigPatch(i, { logLevel: "DEBUG" }) for embedded ones.',
     "RUST_LOG",
   ),
-  ...all("dropped", "There is no tracing preset; events.ndjson has every event of a run.", "NOMOS_TESTS_TRACING"),
+  ...all(
+    "dropped",
+    "The run folder always has the logs of all nodes, and events.ndjson has every event.",
+    "NOMOS_TESTS_TRACING",
+  ),
   // the network
   ...all(
     "dropped",
@@ -42,7 +46,7 @@ export const ORIGINAL_VARIABLES: readonly OriginalVariable[] = [
   ...all(
     "refused",
     NODE_DURATION,
-    "NOMOS_DISPERSAL_TIMEOUT_SECS NOMOS_RETRY_COOLDOWN_SECS NOMOS_GRACE_PERIOD_SECS NOMOS_PRUNE_DURATION_SECS NOMOS_PRUNE_INTERVAL_SECS NOMOS_SHARE_DURATION_SECS NOMOS_COMMITMENTS_WAIT_SECS NOMOS_SDP_TRIGGER_DELAY_SECS",
+    "NOMOS_DISPERSAL_TIMEOUT_SECS NOMOS_RETRY_COOLDOWN_SECS NOMOS_GRACE_PERIOD_SECS NOMOS_PRUNE_DURATION_SECS NOMOS_PRUNE_INTERVAL_SECS NOMOS_SHARE_DURATION_SECS NOMOS_COMMITMENTS_WAIT_SECS",
   ),
   ...all("dropped", "No node read it; all nodes count slots by the machine's clock.", "NOMOS_TIME_BACKEND"),
   ...all("replaced", "Use NOMOS_DEMO_VALIDATORS and NOMOS_DEMO_EXECUTORS.", "NOMOS_DEMO_NODES"),

@@ -86,3 +86,9 @@ test("an invalid observability URL in the environment is refused", async () => {
     'NOMOS_GRAFANA_URL NR-PLAN-ENVIRONMENT NOMOS_GRAFANA_URL is "localhost:3000" | It must be an http or https URL; unset it for the default.',
   ]);
 });
+
+test("reads the delay before sampling in whole seconds, including none", async () => {
+  const read = (text: string) => readEnvironment({ NOMOS_SDP_TRIGGER_DELAY_SECS: text }).values;
+  assert.deepEqual([read("2"), read("0")], [{ sdpTriggerDelayMs: 2_000 }, { sdpTriggerDelayMs: 0 }]);
+  assert.match((await problemsOf("", () => read("1.5"))).join(), /It must be a whole number of seconds/);
+});
