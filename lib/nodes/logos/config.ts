@@ -4,7 +4,7 @@ import { type KeyPair, peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
-import type { Dialect } from "./dialect.ts";
+import type { Dialect, MetricsForm } from "./dialect.ts";
 import type { NodeKeys } from "./keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
@@ -70,8 +70,20 @@ export function userConfig(
   };
 }
 
+/** The forms in which a program takes its settings. */
+export interface ProgramForms {
+  readonly dialect: Dialect;
+  /** Null if the program can't push metrics over HTTP. */
+  readonly metricsForm: MetricsForm | null;
+}
+
 /** Returns the settings that depend on this machine and its environment variables. */
-export function machineConfig({ name, host, listen = host }: BoundNode, server: string | null, tracing: Tracing): Json {
+export function machineConfig(
+  { name, host, listen = host }: BoundNode,
+  server: string | null,
+  tracing: Tracing,
+  { dialect, metricsForm }: ProgramForms,
+): Json {
   const { level, filters, tracesUrl, metricsUrl } = tracing;
   return {
     ...(server !== null && { time: { backend: { server, client: { listening_interface: listen } } } }),
@@ -82,16 +94,17 @@ export function machineConfig({ name, host, listen = host }: BoundNode, server: 
         tracing: tagged("Otlp", {
           endpoint: tracesUrl,
           service_name: name,
-          protocol: "Grpc",
+          ...(dialect.choosesProtocol && { protocol: "Grpc" }),
           sample_ratio: SAMPLE_RATIO,
         }),
       }),
-      ...(metricsUrl && metricsConfig(metricsUrl, name)),
+      ...(metricsUrl && metricsForm && metricsConfig(metricsForm, metricsUrl, name)),
     },
   };
 }
 
 /** Returns the `tracing` setting that makes a node push its metrics. */
-export function metricsConfig(endpoint: string, node: string): { readonly metrics: Json } {
-  return { metrics: tagged("Otlp", { endpoint, service_name: node, protocol: "Http" }) };
+export function metricsConfig(form: MetricsForm, endpoint: string, node: string): { readonly metrics: Json } {
+  const otlp = { endpoint, service_name: node, protocol: "Http" };
+  return { metrics: form === "mapping" ? { otlp } : tagged("Otlp", otlp) };
 }

@@ -5,10 +5,6 @@ import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
 
 const BLEND_SCHEDULER = { cover: { message_frequency_per_round: 1 }, delayer: { maximum_release_delay_in_rounds: 1 } };
-const SERVICES = {
-  service_params: { BN: { inactivity_period: 2, epoch: 0 } },
-  min_stake: { threshold: 1, timestamp: 0 },
-};
 const BLEND_WORK = {
   base_difficulty: 19,
   target_transactions_per_block: 512,
@@ -38,78 +34,62 @@ const NO_REWARD = {
  * @param chain the chain's name, which also separates its messages from those of other networks
  */
 export function deploymentFile(dialect: Dialect, consensus: Consensus, chain: string, genesis: GenesisBlock): object {
-  if (dialect.deployment === "flat") return flatFile(dialect, consensus, chain, genesis);
-  return { eras: new Map([[0, firstEra(dialect, consensus)]]), genesis_block: genesis.document };
-}
-
-function flatFile(dialect: Dialect, consensus: Consensus, chain: string, genesis: GenesisBlock): object {
+  const blend = blendOf(dialect);
+  const cryptarchia = consensusOf(dialect, consensus);
+  const time = { slot_duration: slotOf(dialect, consensus) };
+  if (dialect.deployment === "eras") {
+    return { eras: new Map([[0, { blend, cryptarchia, time }]]), genesis_block: genesis.document };
+  }
   const protocol = (name: string) => `/${chain}/${name}/1.0.0`;
-  const isNewer = dialect.genesis.root === "body_root";
   return {
-    blend: {
-      common: {
-        num_blend_layers: 1,
-        minimum_network_size: BLEND_FROM,
-        protocol_name: protocol("blend"),
-        data_replication_factor: 0,
-      },
-      core: {
-        scheduler: BLEND_SCHEDULER,
-        minimum_messages_coefficient: 1,
-        normalization_constant: 1.03,
-        activity_threshold_sensitivity: 1,
-      },
-    },
+    blend: { ...blend, common: { ...blend.common, protocol_name: protocol("blend") } },
     network: {
       kademlia_protocol_name: protocol("kademlia"),
       identify_protocol_name: protocol("identify"),
       chain_sync_protocol_name: protocol("chain_sync"),
     },
-    cryptarchia: {
-      ...consensusOf(consensus),
-      ...(isNewer && { uncle_reference_window_in_block: 12, pow_config: { blend: BLEND_WORK } }),
-      gossipsub_protocol: protocol("cryptarchia"),
-      genesis_block: genesis.document,
-    },
-    time: { slot_duration: slotOf(dialect, consensus) },
+    cryptarchia: { ...cryptarchia, gossipsub_protocol: protocol("cryptarchia"), genesis_block: genesis.document },
+    time,
     mempool: { pubsub_topic: protocol("mempool") },
   };
 }
 
-function firstEra(dialect: Dialect, consensus: Consensus): object {
+const hasRewards = ({ deployment }: Dialect) => deployment === "rewards" || deployment === "eras";
+
+function blendOf(dialect: Dialect): { readonly common: object; readonly core: object } {
+  const common = { num_blend_layers: 1, minimum_network_size: BLEND_FROM };
+  const core = { scheduler: BLEND_SCHEDULER, activity_threshold_sensitivity: 1 };
+  if (!hasRewards(dialect)) {
+    return {
+      common: { ...common, data_replication_factor: 0 },
+      core: { ...core, minimum_messages_coefficient: 1, normalization_constant: 1.03 },
+    };
+  }
   return {
-    blend: {
-      common: {
-        num_blend_layers: 1,
-        minimum_network_size: BLEND_FROM,
-        network_absorption_in_rounds: 2,
-        data_replication_factor: 1,
-      },
-      core: {
-        scheduler: BLEND_SCHEDULER,
-        target_peering_degree: 4,
-        verification_rate_per_second: 156,
-        edge_node_send_deadline_in_rounds: 1,
-        core_handshake_deadline_in_rounds: 2,
-        activity_threshold_sensitivity: 1,
-      },
+    common: { ...common, network_absorption_in_rounds: 2, data_replication_factor: 1 },
+    core: {
+      ...core,
+      target_peering_degree: 4,
+      verification_rate_per_second: 156,
+      edge_node_send_deadline_in_rounds: 1,
+      core_handshake_deadline_in_rounds: 2,
     },
-    cryptarchia: {
-      ...consensusOf(consensus),
-      uncle_reference_window_in_block: 12,
-      pow_config: { blend: BLEND_WORK, reward: NO_REWARD },
-    },
-    time: { slot_duration: slotOf(dialect, consensus) },
   };
 }
 
-function consensusOf({ k, f }: Consensus): object {
+function consensusOf(dialect: Dialect, { k, f }: Consensus): object {
+  const { deployment } = dialect;
+  const service = { inactivity_period: 2, ...(deployment === "retention" && { retention_period: 1 }), epoch: 0 };
   return {
     epoch_config: EPOCH_CONFIG,
     security_param: k,
     slot_activation_coeff: fraction(f),
     learning_rate: 0.5,
-    sdp_config: SERVICES,
+    sdp_config: { service_params: { BN: service }, min_stake: { threshold: 1, timestamp: 0 } },
+    ...((deployment === "uncles" || hasRewards(dialect)) && {
+      uncle_reference_window_in_block: 12,
+      pow_config: { blend: BLEND_WORK, ...(hasRewards(dialect) && { reward: NO_REWARD }) },
+    }),
   };
 }
 

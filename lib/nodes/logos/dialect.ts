@@ -13,10 +13,17 @@ export interface GenesisForm {
 /** The configuration format that a node release expects. */
 export interface Dialect {
   readonly genesis: GenesisForm;
-  /** Whether the chain has one set of parameters, or one set per era. */
-  readonly deployment: "flat" | "eras";
+  /**
+   * The layout of the deployment file, oldest first. Services lost their retention period. Then came uncle blocks, then
+   * rewards for work with other Blend settings, and then one set of parameters per era.
+   */
+  readonly deployment: "retention" | "plain" | "uncles" | "rewards" | "eras";
   /** How the configuration files spell a duration of one second. */
   readonly second: "1.000000000" | "1s";
+  /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */
+  readonly choosesProtocol: boolean;
+  /** False if the node's wallet can't pay for a transaction that a client has made. */
+  readonly funds: boolean;
 }
 
 const V0_2_0: GenesisForm = { lengthBytes: 8, timeBytes: 8, root: "block_root", isVersioned: true };
@@ -24,22 +31,40 @@ const V0_2_1: GenesisForm = { ...V0_2_0, timeBytes: 4 };
 const V0_3_0: GenesisForm = { lengthBytes: 1, timeBytes: 4, root: "body_root", isVersioned: true };
 const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false };
 
-const flat = (genesis: GenesisForm): Dialect => ({ genesis, deployment: "flat", second: "1.000000000" });
+const PLAIN: Dialect = {
+  genesis: V0_2_1,
+  deployment: "plain",
+  second: "1.000000000",
+  choosesProtocol: true,
+  funds: true,
+};
+const FIRST: Dialect = { ...PLAIN, genesis: V0_2_0, deployment: "retention", choosesProtocol: false, funds: false };
+/** No release has this form: it is that of the sources in August 2026. */
+const UNCLES: Dialect = { ...PLAIN, genesis: V0_3_0, deployment: "uncles" };
+const REWARDS: Dialect = { ...UNCLES, deployment: "rewards" };
 /** The duration format changed between two releases. The node's `--check-config` shows which one it accepts. */
 const ERAS: readonly Dialect[] = [
-  { genesis: V0_3_1, deployment: "eras", second: "1.000000000" },
-  { genesis: V0_3_1, deployment: "eras", second: "1s" },
+  { ...PLAIN, genesis: V0_3_1, deployment: "eras" },
+  { ...PLAIN, genesis: V0_3_1, deployment: "eras", second: "1s" },
 ];
 
 /** The supported versions and their possible dialects, most likely first. */
 export const VERSIONS: ReadonlyMap<string, readonly Dialect[]> = new Map([
-  ["0.2.0", [flat(V0_2_0)]],
-  ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [flat(V0_2_1)]] as const),
-  ["0.3.0", [flat(V0_3_0)]],
+  ["0.2.0", [FIRST]],
+  ...["0.2.1", "0.2.2", "0.2.3", "0.2.4"].map((version) => [version, [PLAIN]] as const),
+  // Early candidates of this release may still have the older form.
+  ["0.3.0", [REWARDS, UNCLES]],
   ...["0.3.1", "0.3.2", "0.3.3", "0.3.4", "0.3.5", "0.3.6"].map((version) => [version, ERAS] as const),
   // Builds from source report this version.
-  ["0.0.0", [flat(V0_3_0), ...ERAS]],
+  ["0.0.0", [UNCLES, REWARDS, ...ERAS]],
 ]);
+
+/**
+ * The forms of the setting that makes a node push metrics: a mapping since 0.3.2, and a tagged variant before. The
+ * mapping is tried first, because old nodes are sure to refuse it, whereas new ones might only ignore the variant.
+ */
+export const METRICS_FORMS = ["mapping", "variant"] as const;
+export type MetricsForm = (typeof METRICS_FORMS)[number];
 
 /** Returns the dialects of a version, ignoring a suffix such as `-rc.1`; undefined if it isn't supported. */
 export function dialectsOf(version: string): readonly Dialect[] | undefined {

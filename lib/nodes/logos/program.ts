@@ -9,8 +9,8 @@ import type { Json } from "../../model/plan.ts";
 import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
 import { refusalOf, versionOf } from "../real/program.ts";
-import { metricsConfig } from "./config.ts";
-import { type Dialect, dialectsOf, VERSIONS } from "./dialect.ts";
+import { metricsConfig, type ProgramForms } from "./config.ts";
+import { dialectsOf, METRICS_FORMS, type MetricsForm, VERSIONS } from "./dialect.ts";
 import { filesOf, START } from "./files.ts";
 
 export const PROGRAM = "logos-blockchain-node";
@@ -25,14 +25,11 @@ export interface ProgramSettings {
   readonly version: string | undefined;
 }
 
-export interface LogosProgram {
+export interface LogosProgram extends ProgramForms {
   readonly path: string;
   /** The image that contains `path`; absent for a local program. */
   readonly image?: string;
   readonly version: string;
-  readonly dialect: Dialect;
-  /** False if the program rejects our metrics setting. It then runs without metrics. */
-  readonly acceptsMetrics: boolean;
 }
 
 /** The program's path in the official images. */
@@ -58,19 +55,28 @@ export async function findProgram(
   const version = await versionOf(path, ask, { name: PROGRAM, givePath: GIVE_PATH });
   const dialects = dialectsOf(settings.version ?? version);
   if (!dialects) throw unknownVersion(path, settings.version, version);
-  let refusal: string | null = null;
+  const refusals = new Set<string>();
   for (const dialect of dialects) {
     const check = (patch?: Json) =>
       refusalOf(ask, START, filesOf(SAMPLE.plan, SAMPLE.binding, dialect, "validator-0", patch));
-    refusal = await check();
+    const refusal = await check();
     if (refusal === null) {
-      const acceptsMetrics = (await check({ tracing: metricsConfig("http://127.0.0.1:1", "validator-0") })) === null;
-      return { path, version, dialect, acceptsMetrics, ...(image && { image: image.name }) };
+      return { path, version, dialect, metricsForm: await metricsFormOf(check), ...(image && { image: image.name }) };
     }
+    refusals.add(refusal);
   }
-  throw new CodedError("NR-NODE-VERSION", `${path} (${version}) rejects the generated configuration: ${refusal}`, {
+  const message = `${path} (${version}) rejects the generated configuration: ${[...refusals].join("; in another form: ")}`;
+  throw new CodedError("NR-NODE-VERSION", message, {
     hint: `The supported releases are ${releases()}. This build may use a different configuration format.`,
   });
+}
+
+/** @param check returns the program's refusal of a patch, or null */
+async function metricsFormOf(check: (patch: Json) => Promise<string | null>): Promise<MetricsForm | null> {
+  for (const form of METRICS_FORMS) {
+    if ((await check({ tracing: metricsConfig(form, "http://127.0.0.1:1", "validator-0") })) === null) return form;
+  }
+  return null;
 }
 
 /**

@@ -1,8 +1,15 @@
+/** The version that builds from source report. The recordings are of such a build. */
+const FROM_SOURCE = "0.0.0";
+
 /** Tests set STAND_IN_VERSION to imitate old, new and unknown releases. */
-export const version = (): string => process.env["STAND_IN_VERSION"] || "0.3.0";
+export const version = (): string => process.env["STAND_IN_VERSION"] || FROM_SOURCE;
+
+/** The place of the recorded build among the releases: after all of 0.2, and before 0.3.0. */
+export const RECORDED = "0.2.99";
 
 /** Returns true if the stand-in imitates this release or a later one. */
-export const isSince = (release: string): boolean => version().localeCompare(release, "en", { numeric: true }) >= 0;
+export const isSince = (release: string): boolean =>
+  (version() === FROM_SOURCE ? RECORDED : version()).localeCompare(release, "en", { numeric: true }) >= 0;
 
 export const versionText = (): string => `logos-blockchain-node ${version()}
 commit:  unknown

@@ -1,6 +1,6 @@
 import { bodyRoot, headerId } from "../chain/hashes.ts";
 import type { Block, Header } from "../chain/types.ts";
-import { isSince } from "../command/version.ts";
+import { isSince, RECORDED } from "../command/version.ts";
 import { hex, nanoseconds, nanosecondsWithUnit } from "./common.ts";
 import {
   any,
@@ -45,10 +45,14 @@ const slotDuration: Decoder<number> = (value, place) => {
   throw new DecodeError(`Minimal duration is 1s but got ${Number(length) / Number(size)}${unit}`, place.path);
 };
 
+const faucetKey = parsed((text) => {
+  if (text.length !== 64) throw new Error(`Bytes length is not 32, got: ${text.length / 2}`);
+  return text;
+});
+
 const header = {
   parent_block: hex(),
   slot: u64,
-  body_root: hex(),
   proof_of_leadership: struct({
     proof: hex(256),
     entropy_contribution: hex(),
@@ -56,27 +60,34 @@ const header = {
     voucher_cm: hex(),
   }),
 };
+const body = { signature: hex(128), transactions: list(transaction) };
+
+function genesisOf(own: Omit<Header, "id">, transactions: Block["transactions"], root: string | undefined): Block {
+  const { parent_block, slot, body_root, proof_of_leadership } = own;
+  if (transactions.length !== 1) throw new DecodeError("genesis block must contain exactly one transaction");
+  if (slot !== 0) throw new DecodeError("expected genesis slot");
+  if (body_root !== root) throw new DecodeError("Body root mismatch: calculated body does not match header");
+  const rest = { parent_block, slot, body_root, proof_of_leadership };
+  return { header: { id: headerId(rest), ...rest }, transactions };
+}
 
 /** Decodes a genesis block, using the given struct for its header. */
 const genesisWith =
   (decodeHeader: Decoder<Omit<Header, "id">>): Decoder<Block> =>
   (value, place) => {
-    const parts = {
-      header: decodeHeader,
-      signature: hex(128),
-      uncle_headers: list(any),
-      transactions: list(transaction),
-    };
-    const { header: own, transactions } = struct(parts)(value, place);
-    const { parent_block, slot, body_root, proof_of_leadership } = own;
-    if (transactions.length !== 1) throw new DecodeError("genesis block must contain exactly one transaction");
-    if (slot !== 0) throw new DecodeError("expected genesis slot");
-    if (body_root !== bodyRoot(transactions)) {
-      throw new DecodeError("Body root mismatch: calculated body does not match header");
-    }
-    const rest = { parent_block, slot, body_root, proof_of_leadership };
-    return { header: { id: headerId(rest), ...rest }, transactions };
+    const block = struct({ header: decodeHeader, uncle_headers: list(any), ...body })(value, place);
+    return genesisOf(block.header, block.transactions, bodyRoot(block.transactions));
   };
+
+/** Decodes the genesis block of releases 0.2. They have no uncles, so the root is that of the transactions alone. */
+const genesisWithoutUncles: Decoder<Block> = (value, place) => {
+  const block = struct({ header: struct({ version: string, block_root: hex(), ...header }), ...body })(value, place);
+  const { header: own, transactions } = block;
+  return genesisOf({ ...own, body_root: own.block_root }, transactions, transactions[0]?.hash);
+};
+
+const service: Decoder<object> = (value, place) =>
+  struct({ inactivity_period: u64, epoch: u64, ...(!isSince("0.2.1") && { retention_period: u64 }) })(value, place);
 
 const consensus = {
   epoch_config: struct({
@@ -88,10 +99,10 @@ const consensus = {
   slot_activation_coeff: struct({ numerator: u64, denominator: u64 }, "NonNegativeRatio"),
   learning_rate: float,
   sdp_config: struct({
-    service_params: record(struct({ inactivity_period: u64, epoch: u64 })),
+    service_params: record(service),
     min_stake: struct({ threshold: u64, timestamp: u64 }),
   }),
-  faucet_pk: or(optional(string), null),
+  faucet_pk: or(optional(faucetKey), null),
 };
 const blendWork = struct({
   base_difficulty: u64,
@@ -105,77 +116,85 @@ const scheduler = struct({
   delayer: struct({ maximum_release_delay_in_rounds: u64 }),
 });
 
-/** The deployment file of releases up to 0.3.0. */
-const flat = struct({
-  blend: struct({
-    common: struct({
-      num_blend_layers: u64,
-      minimum_network_size: minimumNetworkSize,
-      protocol_name: protocol,
-      data_replication_factor: u64,
-    }),
-    core: struct({
-      scheduler,
-      minimum_messages_coefficient: u64,
-      normalization_constant: float,
-      activity_threshold_sensitivity: u64,
-    }),
-  }),
-  network: struct({
-    kademlia_protocol_name: protocol,
-    identify_protocol_name: protocol,
-    chain_sync_protocol_name: protocol,
-  }),
-  cryptarchia: struct({
-    ...consensus,
-    uncle_reference_window_in_block: u64,
-    pow_config: struct({ blend: blendWork }),
-    gossipsub_protocol: protocol,
-    genesis_block: genesisWith(struct({ version: string, ...header })),
-  }),
-  time: struct({ slot_duration: slotDuration }),
-  mempool: struct({ pubsub_topic: string }),
+const reward = struct({
+  reward_pool_genesis: u64,
+  epoch_reward_genesis: u64,
+  minimum_difficulty: u64,
+  ema_smoothing_factor: u64,
+  ema_smoothing_precision: nonzero64,
+  target_claims_per_block: nonzero64,
+  rate_num: u64,
+  rate_den: nonzero64,
+  target_claim_per_block: nonzero64,
+  pow_share: u64,
+  share_den: nonzero64,
+  slot_window: nonzero64,
 });
+const time = struct({ slot_duration: slotDuration });
+
+/** The parts of the deployment file that came with 0.3.0. */
+const newCommon = {
+  num_blend_layers: nonzero64,
+  minimum_network_size: minimumNetworkSize,
+  network_absorption_in_rounds: nonzero64,
+  data_replication_factor: u64,
+};
+const newCore = struct({
+  scheduler,
+  target_peering_degree: nonzero32,
+  verification_rate_per_second: nonzero32,
+  edge_node_send_deadline_in_rounds: nonzero64,
+  core_handshake_deadline_in_rounds: nonzero64,
+  activity_threshold_sensitivity: u64,
+});
+const withRewards = { uncle_reference_window_in_block: nonzero32, pow_config: struct({ blend: blendWork, reward }) };
+
+const oldBlend = struct({
+  common: struct({
+    num_blend_layers: u64,
+    minimum_network_size: minimumNetworkSize,
+    protocol_name: protocol,
+    data_replication_factor: u64,
+  }),
+  core: struct({
+    scheduler,
+    minimum_messages_coefficient: u64,
+    normalization_constant: float,
+    activity_threshold_sensitivity: u64,
+  }),
+});
+const withUncles = { uncle_reference_window_in_block: u64, pow_config: struct({ blend: blendWork }) };
+
+/** The deployment file of releases up to 0.3.0. */
+const flat = (value: unknown, place: Place) => {
+  const hasRewards = isSince("0.3.0");
+  const hasUncles = isSince(RECORDED);
+  const newBlend = struct({ common: struct({ ...newCommon, protocol_name: protocol }), core: newCore });
+  const newGenesis = genesisWith(struct({ version: string, body_root: hex(), ...header }));
+  const added: object = hasRewards ? withRewards : hasUncles ? withUncles : {};
+  const blend: Decoder<{ common: { minimum_network_size: number } }> = hasRewards ? newBlend : oldBlend;
+  return struct({
+    blend,
+    network: struct({
+      kademlia_protocol_name: protocol,
+      identify_protocol_name: protocol,
+      chain_sync_protocol_name: protocol,
+    }),
+    cryptarchia: struct({
+      ...consensus,
+      ...added,
+      gossipsub_protocol: protocol,
+      genesis_block: hasUncles ? newGenesis : genesisWithoutUncles,
+    }),
+    time,
+    mempool: struct({ pubsub_topic: string, ...(hasRewards && { tx_ttl: or(optional(nanoseconds), null) }) }),
+  })(value, place);
+};
 
 const era = struct({
-  blend: struct({
-    common: struct({
-      num_blend_layers: nonzero64,
-      minimum_network_size: minimumNetworkSize,
-      network_absorption_in_rounds: nonzero64,
-      data_replication_factor: u64,
-    }),
-    core: struct({
-      scheduler,
-      target_peering_degree: nonzero32,
-      verification_rate_per_second: nonzero32,
-      edge_node_send_deadline_in_rounds: nonzero64,
-      core_handshake_deadline_in_rounds: nonzero64,
-      activity_threshold_sensitivity: u64,
-    }),
-  }),
-  cryptarchia: struct({
-    ...consensus,
-    uncle_reference_window_in_block: nonzero32,
-    pow_config: struct({
-      blend: blendWork,
-      reward: struct({
-        reward_pool_genesis: u64,
-        epoch_reward_genesis: u64,
-        minimum_difficulty: u64,
-        ema_smoothing_factor: u64,
-        ema_smoothing_precision: nonzero64,
-        target_claims_per_block: nonzero64,
-        rate_num: u64,
-        rate_den: nonzero64,
-        target_claim_per_block: nonzero64,
-        pow_share: u64,
-        share_den: nonzero64,
-        slot_window: nonzero64,
-      }),
-    }),
-  }),
-  time: struct({ slot_duration: slotDuration }),
+  blend: struct({ common: struct(newCommon), core: newCore }),
+  cryptarchia: struct({ ...consensus, ...withRewards }),
+  time,
 });
 
 /** Decodes the map of eras, keyed by their first epoch. So far, releases support only one era. */
@@ -188,7 +207,7 @@ const onlyEra: Decoder<Decoded<typeof era>> = (value, place) => {
   if (!others.length) return parameters;
   throw new DecodeError(`schedules of more than one era are not supported yet, got ${others.length + 1} eras`);
 };
-const inEras = struct({ eras: onlyEra, genesis_block: genesisWith(struct(header)) });
+const inEras = struct({ eras: onlyEra, genesis_block: genesisWith(struct({ body_root: hex(), ...header })) });
 
 /** Decodes the deployment file of releases since 0.3.1, and converts it to the older layout. */
 const sinceEras = (value: unknown, place: Place) => {
@@ -204,7 +223,8 @@ export const decodeDeployment = (value: unknown): Deployment =>
 export function genesisTime(block: Block): number {
   const inscription = block.transactions[0]?.ops.find((op) => op.opcode === 17);
   const bytes = Buffer.from(inscription?.payload.inscription ?? "", "hex");
-  const start = 1 + (bytes[0] ?? 0);
-  if (bytes.length < start + 4) throw new DecodeError("genesis block must name its time");
+  // The length of the chain's name had eight bytes in releases 0.2, and so had the time in the first of them.
+  const start = (isSince(RECORDED) ? 1 : 8) + (bytes[0] ?? 0);
+  if (bytes.length < start + (isSince("0.2.1") ? 4 : 8)) throw new DecodeError("genesis block must name its time");
   return bytes.readUInt32LE(start) * 1_000;
 }

@@ -19,6 +19,7 @@ import {
   u64,
   wrongType,
 } from "./decode.ts";
+import { metrics, traces } from "./telemetry.ts";
 
 const ed25519Secret = parsed((text) => {
   if (/^[0-9a-fA-F]{64}$/.test(text)) return text.toLowerCase();
@@ -203,9 +204,9 @@ const user = struct({
   tracing: or(
     struct({
       logger: or(logger, { stdout: true, stderr: false }),
-      tracing: or(any, null),
+      tracing: or(traces, null),
       filter: or(tagged, null),
-      metrics: or(any, null),
+      metrics: or(metrics, null),
       console: or(any, null),
       level: or(logLevel, "INFO"),
     }),

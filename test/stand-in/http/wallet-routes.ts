@@ -1,5 +1,6 @@
 import type { Entry } from "../chain/chain.ts";
 import { type Operation, ZERO_PROOF } from "../chain/types.ts";
+import { isSince, RECORDED } from "../command/version.ts";
 import { fieldElement, hex } from "../config/common.ts";
 import { any, list, optional, or, struct, u64 } from "../config/decode.ts";
 import { operations, output } from "../config/transaction.ts";
@@ -23,6 +24,7 @@ const FUND = struct({
   }),
   max_tx_fee: or(u64, 2 ** 64),
   priority_fee_percent: or(u64, 0),
+  priority_fee: or(u64, 0),
 });
 
 function stateAt({ chain }: Node, id: string | null, words: string): Entry {
@@ -46,7 +48,7 @@ function transfer(node: Node, request: Request) {
   const at = ledgerAt(node, body.tip);
   const outputs = [{ value: body.amount, pk: body.recipient_public_key }];
   const payment = { ops: [], outputs, change: body.change_public_key, from: body.funding_public_keys };
-  const { ops, hash } = pay(node, { ...payment, maxFee: 2 ** 64, priorityPercent: 0 }, at);
+  const { ops, hash } = pay(node, { ...payment, maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 }, at);
   if (body.amount === 0) {
     const payload = "Preverification should not fail.: TransferVerificationError(Outputs(ZeroValueNote))";
     node.log.panic(payload, "services/wallet/src/lib.rs:974:14");
@@ -67,7 +69,8 @@ function fund(node: Node, request: Request) {
       change: body.change_public_key,
       from: body.funding_public_keys,
       maxFee: body.max_tx_fee,
-      priorityPercent: body.priority_fee_percent,
+      priorityPercent: isSince(RECORDED) ? body.priority_fee_percent : 0,
+      priorityUnits: isSince(RECORDED) ? 0 : body.priority_fee,
     },
     at,
   );
@@ -87,7 +90,7 @@ function balance(node: Node, request: Request) {
 export const walletRoutes: Routes = {
   "GET /wallet/:id/balance": balance,
   "POST /wallet/transactions/transfer-funds": transfer,
-  "POST /wallet/fund": fund,
+  ...(isSince("0.2.1") && { "POST /wallet/fund": fund }),
   "POST /wallet/sign/ed25519": ({ user }, request) => {
     const { tx_hash, pk } = readBody(request, struct({ tx_hash: hex(), pk: hex() }));
     const key = user.kms.backend.keys[pk];

@@ -13,7 +13,9 @@ interface Payment {
   change: string;
   from: string[];
   maxFee: number;
+  /** What to pay beyond the least fee: a share of it, and a number of units. */
   priorityPercent: number;
+  priorityUnits: number;
 }
 
 /** Selects notes owned by this node's keys and pays with them. */
@@ -65,7 +67,8 @@ export class Wallet {
         { opcode: 0, payload: { inputs: [...inputs], outputs: [...payment.outputs, ...change] } },
       ];
     };
-    const fee = Math.ceil((leastFee(withChange(1), at.storagePrice) * (100 + payment.priorityPercent)) / 100);
+    const least = leastFee(withChange(1), at.storagePrice);
+    const fee = Math.ceil((least * (100 + payment.priorityPercent)) / 100) + payment.priorityUnits;
     if (fee > payment.maxFee) {
       throw new WalletError(`Transaction fee ${fee} exceeds the maximum of ${payment.maxFee}`);
     }

@@ -165,10 +165,17 @@ describe("findProgram", { concurrency: 2 }, () => {
     assert.deepEqual([await secondOf("0.3.1"), await secondOf("0.3.6")], ["1.000000000", "1s"]);
   });
 
+  it("findProgram detects in which form the program takes the setting for metrics", async (t) => {
+    const forms = { "0.2.0": null, "0.3.1": "variant", "0.3.6": "mapping" };
+    for (const [version, form] of Object.entries(forms)) {
+      assert.equal((await find(program(t, reporting(version)))).metricsForm, form, version);
+    }
+  });
+
   it("findProgram fails if the program rejects the sample configuration", async (t) => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
-      find(path, { version: "0.3.0" }),
+      find(path, { version: "0.2.2" }),
       `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | The supported releases are 0.2.0 to 0.3.6. This build may use a different configuration format.`,
     );
   });

@@ -1,0 +1,55 @@
+import * as v from "valibot";
+import { readSubject } from "../../expectations/threshold.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { Objection } from "../../model/workload.ts";
+import { unsupported } from "../real/restrictions.ts";
+import type { Tracing } from "../real/tracing.ts";
+import { type LogosProgram, PROGRAM } from "./program.ts";
+
+/** What a plan asks for and this program lacks, although other releases have it. */
+export interface ReleaseLimits {
+  readonly objections: readonly Objection[];
+  readonly warnings: readonly Objection[];
+}
+
+const NEWER = "use a release from 0.2.1 to 0.3.6";
+
+/** Finds the parts of a plan that this release of the program can't run, and warns of evidence that will be missing. */
+export function releaseLimits(plan: Plan, program: LogosProgram, { metricsUrl }: Tracing): ReleaseLimits {
+  const release = `${PROGRAM} ${program.version}`;
+  const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
+  if (program.metricsForm !== null) return { objections: unpaid, warnings: [] };
+  const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
+  const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];
+  const warning = unsupported("nodeKind", `${lack}, so the run records none`, `To get the nodes' metrics, ${NEWER}.`);
+  return { objections: [...unpaid, ...needs], warnings: needs.length === 0 ? [warning] : [] };
+}
+
+function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {
+  const message = `${release} can't write inscriptions, because its wallet has no route that pays for them`;
+  return workloads
+    .filter(({ kind, custom }) => kind === "inscriptions" && !custom)
+    .map(({ name }) => unsupported(`workloads.${name}`, message, `Remove the workload, or ${NEWER}.`));
+}
+
+const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string() })) });
+
+function thresholdObjections({ expectations }: Plan, lack: string): Objection[] {
+  return expectations.flatMap(({ kind, name, options, custom }) => {
+    if (kind !== "thresholds" || custom || !v.is(thresholdsSchema, options)) return [];
+    return options.limits.flatMap(({ subject }, i) => {
+      const read = readSubject(subject);
+      if (!("kind" in read) || read.kind !== "metric") return [];
+      const message = `the threshold on ${subject} needs the nodes' metrics, but ${lack}`;
+      return unsupported(`expectations.${name}.options.limits.${i}`, message, `Remove the threshold, or ${NEWER}.`);
+    });
+  });
+}
+
+function urlObjections({ observability }: Plan, url: string | undefined, lack: string): Objection[] {
+  if (url === undefined) return [];
+  const message = `the nodes should push their metrics to ${url}, but ${lack}`;
+  return url === observability?.metricsOtlpIngestUrl
+    ? [unsupported("observability.metricsOtlpIngestUrl", message, `Remove the URL, or ${NEWER}.`)]
+    : [unsupported("nodeKind", message, `Unset NOMOS_OTLP_METRICS_ENDPOINT, or ${NEWER}.`)];
+}

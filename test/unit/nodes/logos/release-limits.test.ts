@@ -1,0 +1,57 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../../../lib/core/errors.ts";
+import type { Objection } from "../../../../lib/model/workload.ts";
+import { dialectsOf, type MetricsForm } from "../../../../lib/nodes/logos/dialect.ts";
+import { releaseLimits } from "../../../../lib/nodes/logos/release-limits.ts";
+import { tracingOf } from "../../../../lib/nodes/real/tracing.ts";
+import { readEnvironment } from "../../../../lib/plan/environment.ts";
+import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { plannedForRealNodes } from "./planned.ts";
+
+const URL = "http://127.0.0.1:4318/v1/metrics";
+const LACK = "logos-blockchain-node 0.2.0 accepts no known setting for pushing metrics over HTTP";
+const plain = () =>
+  scenario("limits")
+    .topologyWith((t) => t.networkFull().validators(1))
+    .withRunDuration("3m");
+const demanding = () =>
+  plain()
+    .inscriptionsWith((messages) => messages.rate(1))
+    .expectThreshold("max(resources.residentMiB) < 900")
+    .expectThreshold("max(mempool_transactions_pending) <= 100")
+    .withMetricsOtlpIngestUrl(URL);
+
+function limitsOf(written: ReturnType<typeof plain>, version: string, metricsForm: MetricsForm | null, env = {}) {
+  const plan = plannedForRealNodes(written.build());
+  const program = { path: "/node", version, dialect: must(dialectsOf(version)?.[0], "a dialect"), metricsForm };
+  const { objections, warnings } = releaseLimits(plan, program, tracingOf(readEnvironment(env), plan));
+  const shown = ({ path, message, hint }: Objection) => `${path}: ${message} | ${hint}`;
+  return { objections: objections.map(shown), warnings: warnings.map(shown) };
+}
+
+test("a program that pushes metrics and pays for inscriptions can run a plan that needs both", () => {
+  assert.deepEqual(limitsOf(demanding(), "0.3.6", "mapping"), { objections: [], warnings: [] });
+});
+
+test("a program that can't push metrics causes only a warning if the plan needs none", () => {
+  assert.deepEqual(limitsOf(plain(), "0.2.0", null), {
+    objections: [],
+    warnings: [
+      `nodeKind: ${LACK}, so the run records none | To get the nodes' metrics, use a release from 0.2.1 to 0.3.6.`,
+    ],
+  });
+});
+
+test("each part of a plan that needs what the release lacks is refused", () => {
+  assert.deepEqual(limitsOf(demanding(), "0.2.0", null), {
+    objections: [
+      "workloads.inscriptions: logos-blockchain-node 0.2.0 can't write inscriptions, because its wallet has no route that pays for them | Remove the workload, or use a release from 0.2.1 to 0.3.6.",
+      `expectations.thresholds.options.limits.1: the threshold on max(mempool_transactions_pending) needs the nodes' metrics, but ${LACK} | Remove the threshold, or use a release from 0.2.1 to 0.3.6.`,
+      `observability.metricsOtlpIngestUrl: the nodes should push their metrics to ${URL}, but ${LACK} | Remove the URL, or use a release from 0.2.1 to 0.3.6.`,
+    ],
+    warnings: [],
+  });
+  const { objections } = limitsOf(plain(), "0.2.0", null, { NOMOS_OTLP_METRICS_ENDPOINT: URL });
+  assert.match(objections.join(), /\| Unset NOMOS_OTLP_METRICS_ENDPOINT, or /);
+});
