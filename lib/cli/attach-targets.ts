@@ -26,13 +26,15 @@ export function readTargets(nodes: readonly string[], testing: readonly string[]
     }
   }
   const bound = [...urls].map(([name, written]): BoundNode => {
-    const { host, port } = readUrl(name, written);
+    const { port, ...place } = readUrl(name, written);
     const testingPort = ports.get(name);
     // Without a testing port, fall back to the API port, which simply rejects testing requests.
-    return { name, host, apiPort: port, testingPort: readPort(name, testingPort) ?? port, peerPort: port };
+    return { name, ...place, apiPort: port, testingPort: readPort(name, testingPort) ?? port, peerPort: port };
   });
   for (const node of bound) {
-    const first = bound.find(({ host, apiPort }) => host === node.host && apiPort === node.apiPort);
+    const first = bound.find(
+      ({ host, apiPort, apiUrl }) => host === node.host && apiPort === node.apiPort && apiUrl === node.apiUrl,
+    );
     if (first === node) continue;
     const hint = "Each node needs its own address: a node compared with itself always agrees.";
     throw optionError(`--node ${node.name} has the address of ${first?.name}`, hint);
@@ -73,20 +75,22 @@ function pairs(flag: string, written: readonly string[], example: string): Reado
   return found;
 }
 
-function readUrl(name: string, written: string): { host: string; port: number } {
+function readUrl(name: string, written: string): { host: string; port: number; apiUrl?: string } {
   const example = `Write --node ${name}=http://HOST:PORT.`;
   if (!URL.canParse(written)) throw valueError(`the address of ${name} is not a URL`, example);
   const url = new URL(written);
   if (url.username !== "" || url.password !== "")
     throw valueError(`the address of ${name} must not contain a user name or password`, example);
-  const isPlain = url.protocol === "http:" && url.pathname === "/" && url.search === "" && url.hash === "";
-  if (!isPlain || url.hostname === "")
-    throw valueError(
-      `the address of ${name} must be an http URL with only a host and a port, but is ${written}`,
-      example,
-    );
-  // URLs put IPv6 addresses in brackets, which aren't part of the address.
-  return { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port === "" ? 80 : Number(url.port) };
+  if (!/^https?:$/.test(url.protocol) || url.search !== "" || url.hash !== "")
+    throw valueError(`the address of ${name} must be an http or https URL without a query or fragment`, example);
+  const isSecure = url.protocol === "https:";
+  const prefix = url.pathname.replace(/\/+$/, "");
+  return {
+    // URLs put IPv6 addresses in brackets, which aren't part of the address.
+    host: url.hostname.replace(/^\[|\]$/g, ""),
+    port: url.port === "" ? (isSecure ? 443 : 80) : Number(url.port),
+    ...((isSecure || prefix !== "") && { apiUrl: url.origin + prefix }),
+  };
 }
 
 function readPort(name: string, written: string | undefined): number | undefined {

@@ -1,6 +1,7 @@
 import type { Clock } from "../core/clock.ts";
 import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
+import { ATTACHED } from "../deployers/attached/attached.ts";
 import { slownessMs } from "../faults/slowness.ts";
 import type { EventSink } from "../model/events.ts";
 import type { NodeKind } from "../model/node-kind.ts";
@@ -106,6 +107,10 @@ export class StageRunner {
 
 /** Number of genesis wallets that a busy machine can write and read per second, for one node. */
 const GENESIS_WALLETS_PER_SECOND = 10_000;
+/** Time to fetch one block from a node on another continent, in ms. */
+const FAR_BLOCK_MS = 400;
+/** A healthy chain makes no block in this many block intervals once in 160,000 times. */
+const LONGEST_GAP = 12;
 
 /**
  * Returns the deadline of each stage, in ms. Deadlines are generous, because they are there to catch hangs, not slow
@@ -118,16 +123,19 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
   // A cluster may have to pull images and add machines, for the nodes and for two rounds of helpers before them.
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
+  // An attached run first reads the k blocks that aren't final.
+  const recentMs = plan.deployer === ATTACHED ? plan.consensus.k * FAR_BLOCK_MS : 0;
+  const nextBlockMs = Math.max(60 * slot, 1_000 * Math.floor((LONGEST_GAP * forecast.blockIntervalMs) / 1_000));
   return {
     preflight: 30_000,
     // Each task has its own deadline; a build can take an hour.
     tasks: 6 * 3_600_000,
-    reserve: 30_000 + 20 * slot + 2 * podsMs,
+    reserve: 30_000 + 20 * slot + 2 * podsMs + recentMs,
     deploy: podsMs + 60_000 + nodes * 500 + genesisMs,
     ready: 60_000 + nodes * 500 + genesisMs,
-    baseline: 30_000 + 60 * slot,
+    baseline: 30_000 + nextBlockMs,
     drive: plan.durationMs + 60_000,
-    heal: podsMs + 60_000 + 60 * slot + slownessMs(plan, nodeKind),
+    heal: podsMs + 60_000 + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,
     judge: 60_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,

@@ -15,6 +15,7 @@ import type { Arguments } from "../arguments.ts";
 import { readKeys } from "../attach-keys.ts";
 import { checkSameNetwork, readUpRun, type UpRun } from "../attach-run.ts";
 import { checkTargets, readTargets, type Targets } from "../attach-targets.ts";
+import { checkWatch, suggestWatch, withoutFinality } from "../attach-watch.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { loadPlan } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
@@ -28,13 +29,17 @@ import type { World } from "../world.ts";
 /** Runs a scenario's workloads and expectations against nodes that it didn't start. */
 export const attachCommand: CommandDetail = {
   options: [
-    { flags: "--node <name=url>", summary: "Address of a node's HTTP API; once for each node", repeatable: true },
+    { flags: "--node <name=url>", summary: "URL of a node's API, http or https; once for each node", repeatable: true },
     {
       flags: "--testing <name=port>",
       summary: "Port of a node's testing API, which is needed to send blobs",
       repeatable: true,
     },
     { flags: "--run <run>", summary: "Attach to a network that up or --keep left running on this machine" },
+    {
+      flags: "--watch",
+      summary: "End after the drive, without waiting until its blocks are final; for plans without workloads",
+    },
     { flags: "--allow-writes", summary: "Let workloads send transactions and blobs; otherwise the run only reads" },
     {
       flags: "--keys <file>",
@@ -67,7 +72,9 @@ export const attachCommand: CommandDetail = {
         openTransport: (node) => createUndiciTransport(node, systemClock),
       });
     const deployers = new Map([[ATTACHED, deployerFor(keys)]]);
-    const registry = { ...parts.registry, deployers };
+    const isWatch = args.has("watch");
+    const expectations = isWatch ? withoutFinality(parts.registry.expectations) : parts.registry.expectations;
+    const registry = { ...parts.registry, deployers, expectations };
     const loaded = await loadPlan(args.positionals[0] ?? "", world);
     const { scenario, plan: written, digest } = loaded;
     const resolved = resolve(written, { ...settings, ...givenBy(up), deployer: ATTACHED }, registry);
@@ -78,6 +85,7 @@ export const attachCommand: CommandDetail = {
         "Use nomos-run run, which starts a network for the scenario.",
       );
     }
+    if (isWatch) checkWatch(plan);
     checkTargets(targets.nodes, plan);
     if (up) checkSameNetwork(plan, up);
     const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
@@ -97,6 +105,7 @@ export const attachCommand: CommandDetail = {
     );
     if (problems.length > 0) throw new RefusedPlan(`the plan ${JSON.stringify(plan.name)}`, problems);
     deployers.set(ATTACHED, deployerFor(wallets));
+    suggestWatch(plan, forecast);
 
     const secrets = keys.map(({ secret }) => secret);
     const again = ["attach", ...args.positionals, ...decidingWords(args, attachCommand.options, plan.seed)];

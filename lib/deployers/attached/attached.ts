@@ -64,7 +64,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
 
     async reserve(_nodes, signal) {
       await checkNodes(nodes, nodeKind.name, signal);
-      const root = await findRoot(found, signal);
+      const blocks = await findRoot(found, signal);
       const first = must(found[0], "a node");
       const chainStartMs =
         options.own?.chainStartMs ?? (await findChainStart(first, plan.consensus.slotMs, clock, wallNow, signal));
@@ -72,7 +72,7 @@ function open(context: DeployContext, options: AttachOptions): Deployment {
         options.own && options.allowWrites && !nodeKind.chain?.keptWallets
           ? await unspentOf(options.wallets, genesis, first.client, signal)
           : options.wallets;
-      chain = { root, wallets };
+      chain = { ...blocks, wallets };
       return { runId, chainStartMs, nodes: nodes.map(({ bound }) => bound) };
     },
 

@@ -60,7 +60,7 @@ export class AttachedCluster extends BackendCluster<Member> {
     this.control = { ...controlOf(this, events), release: async () => undefined };
     for (const { planned, bound, client } of nodes) {
       const pid = this.#process(bound.name)?.pid;
-      const handle = pid === undefined ? `http://${bound.host}:${bound.apiPort}` : `pid ${pid}`;
+      const handle = pid === undefined ? (bound.apiUrl ?? `http://${bound.host}:${bound.apiPort}`) : `pid ${pid}`;
       const state = { start: 1, downReason: null, answeredAt: clock.now() };
       const node: Member = { planned, bound, client, handle, ...state, view: () => viewOf(node) };
       this.add(planned.name, node);

@@ -1,13 +1,15 @@
 import { genesisNotes } from "../../chain/genesis.ts";
 import { outputNotes } from "../../chain/ledger.ts";
-import type { Genesis, HeaderId, NoteId } from "../../chain/types.ts";
+import type { ChainInfo, Genesis, HeaderId, NoteId } from "../../chain/types.ts";
 import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
+import type { FoundChain } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
+import { RecentBlocks } from "./recent-blocks.ts";
 
 export interface FoundNode {
   readonly name: string;
@@ -18,11 +20,18 @@ export interface FoundNode {
 const MAX_STEPS = 10_000;
 
 /**
- * Finds the newest block that is final for every node, with its height.
+ * Finds the newest block that is final for every node, with its height, and the blocks that are not final yet.
  * @throws CodedError NR-ATTACH-CHAIN if the nodes have different chains
  */
-export async function findRoot(nodes: readonly FoundNode[], signal: AbortSignal): Promise<SeenBlock> {
-  const chains = await Promise.all(nodes.map((node) => finalBlock(node, signal)));
+export async function findRoot(
+  nodes: readonly FoundNode[],
+  signal: AbortSignal,
+): Promise<Pick<FoundChain, "root" | "recent">> {
+  const recent = new RecentBlocks(signal);
+  const tips = await Promise.all(nodes.map(async (node) => ({ node, info: await node.client.info({ signal }) })));
+  const chains: { node: FoundNode; root: SeenBlock }[] = [];
+  // One node after the other, because the first one's blocks are also most of the others'.
+  for (const { node, info } of tips) chains.push({ node, root: await finalBlock(node, info, recent, signal) });
   const lowest = must(chains.toSorted((a, b) => a.root.height - b.root.height)[0], "a node to attach to");
   const { root } = lowest;
   for (const { node, root: own } of chains) {
@@ -32,14 +41,18 @@ export async function findRoot(nodes: readonly FoundNode[], signal: AbortSignal)
       hint: "Pass only addresses of nodes that belong to the same network.",
     });
   }
-  return root;
+  return { root, recent: recent.blocks };
 }
 
-async function finalBlock(node: FoundNode, signal: AbortSignal): Promise<{ node: FoundNode; root: SeenBlock }> {
-  const { tip, lib, height } = await node.client.info({ signal });
+async function finalBlock(
+  node: FoundNode,
+  { tip, lib, height }: ChainInfo,
+  recent: RecentBlocks,
+  signal: AbortSignal,
+): Promise<SeenBlock> {
   let steps = 0;
   for (let id = tip; id !== lib; steps++) {
-    const block = await node.client.outline(id, { signal });
+    const block = await recent.read(node.client, id, lib);
     if (!block || steps > MAX_STEPS) {
       const message = `the chain of ${node.name} is broken between its tip ${tip} and its final block ${lib}: after ${steps} blocks, block ${id} is missing`;
       throw new CodedError("NR-ATTACH-CHAIN", message);
@@ -49,7 +62,7 @@ async function finalBlock(node: FoundNode, signal: AbortSignal): Promise<{ node:
   // Nodes don't store the genesis as a block.
   const block = await node.client.outline(lib, { signal });
   const place = { parent: block?.parent ?? "0".repeat(64), slot: block?.slot ?? 0 };
-  return { node, root: { id: lib, ...place, height: height - steps, txs: [], messages: [] } };
+  return { id: lib, ...place, height: height - steps, txs: [], messages: [] };
 }
 
 /** Returns true if `root` is the node's final block or one of its ancestors. */

@@ -27,6 +27,8 @@ class UndiciTransport implements Transport, ExchangeOwner {
   readonly #deadlines: Deadlines;
   readonly #interruptions = new Interruptions();
   readonly #origins: Readonly<Record<NodeRequest["server"], string>>;
+  /** What each path begins with, if a proxy serves the node below a path. */
+  readonly #prefixes: Readonly<Record<NodeRequest["server"], string>>;
   readonly #pools: Readonly<Record<NodeRequest["server"], Pool>>;
   /** The latest response, which error messages mention. */
   #last: { status: number; method: string; path: string; at: number } | null = null;
@@ -37,7 +39,10 @@ class UndiciTransport implements Transport, ExchangeOwner {
     this.#deadlines = new Deadlines(clock);
     const place = node.reach ?? node;
     const host = place.host.includes(":") ? `[${place.host}]` : place.host;
-    this.#origins = { api: `http://${host}:${place.apiPort}`, testing: `http://${host}:${place.testingPort}` };
+    const url = node.apiUrl === undefined ? undefined : new URL(node.apiUrl);
+    const api = url?.origin ?? `http://${host}:${place.apiPort}`;
+    this.#origins = { api, testing: `http://${host}:${place.testingPort}` };
+    this.#prefixes = { api: url?.pathname.replace(/\/$/, "") ?? "", testing: "" };
     // Each request's own deadline replaces undici's timeouts.
     const options = { connections: CONNECTIONS, keepAliveTimeout: KEEP_ALIVE_MS, headersTimeout: 0, bodyTimeout: 0 };
     this.#pools = { api: new Pool(this.#origins.api, options), testing: new Pool(this.#origins.testing, options) };
@@ -86,7 +91,8 @@ class UndiciTransport implements Transport, ExchangeOwner {
   }
 
   #dispatch(exchange: Exchange): void {
-    const { server, method, path, body } = exchange.request;
+    const { server, method, body } = exchange.request;
+    const path = this.#prefixes[server] + exchange.request.path;
     const request = body === undefined ? { method, path } : { method, path, body, headers: JSON_BODY };
     this.#pools[server].dispatch(request, exchange);
   }
@@ -115,7 +121,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   }
 
   #address({ server, path }: Pick<NodeRequest, "server" | "path">): string {
-    return `${this.#node.name} at ${this.#origins[server]}${path}`;
+    return `${this.#node.name} at ${this.#origins[server]}${this.#prefixes[server]}${path}`;
   }
 
   #lastAnswer(): string {

@@ -221,8 +221,8 @@ export default scenario("logs").topologyWith((t) => t.networkStar().validators(1
       ["attach watch.scenario.ts --node validator-0", /NR-CLI-VALUE: --node validator-0 must have the form/],
       ["attach watch.scenario.ts --node validator-0=nowhere", /NR-CLI-VALUE: the address of validator-0 is not a URL/],
       [
-        "attach watch.scenario.ts --node validator-0=https://h:1",
-        /NR-CLI-VALUE: the address of validator-0 must be an http URL with only a host and a port, but is https:\/\/h:1/,
+        "attach watch.scenario.ts --node validator-0=http://h:1/?key=hunter2",
+        /NR-CLI-VALUE: the address of validator-0 must be an http or https URL without a query or fragment/,
       ],
       [
         "attach watch.scenario.ts --node validator-0=http://me:hunter2@h:1",
