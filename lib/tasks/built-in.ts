@@ -11,6 +11,7 @@ import { loadImageTask } from "./image/load-image.ts";
 import { k8sRbac } from "./kubernetes/k8s-rbac.ts";
 import { setupNode } from "./node/setup-node.ts";
 import { setupObservability } from "./observability/setup-observability.ts";
+import { writeDashboards } from "./observability/write-dashboards.ts";
 import { oneOf, yesOrNo } from "./option-checks.ts";
 
 /** Runs `nomos-run doctor` as a task, so that a scenario can check the machine before it deploys. */
@@ -85,6 +86,7 @@ export const BUILT_IN_TASKS: ReadonlyMap<string, Task> = new Map(
     loadImageTask,
     k8sRbac,
     setupObservability,
+    writeDashboards,
     doctor,
     clean,
   ].map((task) => [task.name, task]),

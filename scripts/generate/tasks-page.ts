@@ -10,6 +10,7 @@ const SHOWN = [
   "load-image",
   "k8s-rbac",
   "setup-observability",
+  "write-dashboards",
 ];
 
 /** Returns `docs/tasks.md` with the options of the built-in tasks. */

@@ -29,7 +29,7 @@ export async function beginObservability(engine: Engine, context: Context): Prom
   const { clock, signal, options, folder, note, progress } = context;
   const port = Number(options["prometheus-port"]);
   const grafanaPort = Number(options["grafana-port"]);
-  const run = options.run === undefined ? null : await bindingOf(join(resolve(folder, options.run), "binding.json"));
+  const run = options.run === undefined ? null : await scrapedRun(resolve(folder, options.run), context);
   const named = (options.targets ?? "").split(",").filter((address) => address !== "");
   const ports = options.grafana === "none" ? [port] : [port, grafanaPort];
   const { place, listen, targets, ...ends } = await reachOf(engine, { run, named, ports });
@@ -88,9 +88,22 @@ async function versionOf(engine: Engine, image: string, { clock, progress }: Con
   return /version (\d+\.\d+)/.exec(said)?.[1] ?? "unknown";
 }
 
-async function bindingOf(path: string): Promise<Binding> {
+const lockSchema = v.object({ plan: v.object({ nodeKind: v.string() }) });
+
+/** Returns the addresses of a run's nodes, or null if they have nothing to scrape and would only seem to be down. */
+async function scrapedRun(folder: string, { note }: Context): Promise<Binding | null> {
+  const binding = await readRecord(join(folder, "binding.json"), BindingSchema);
+  const { nodeKind } = (await readRecord(join(folder, "plan.lock.json"), lockSchema)).plan;
+  if (nodeKind !== "logos" && nodeKind !== "nomos") return binding;
+  note(
+    `${nodeKind} nodes aren't scraped: they push their metrics if they start with NOMOS_METRICS_OTLP_INGEST_URL as below`,
+  );
+  return null;
+}
+
+async function readRecord<T>(path: string, schema: v.GenericSchema<unknown, T>): Promise<T> {
   try {
-    return v.parse(BindingSchema, JSON.parse(await readFile(path, "utf8")));
+    return v.parse(schema, JSON.parse(await readFile(path, "utf8")));
   } catch (cause) {
     throw new CodedError("NR-TASK-INPUT", `${path} is not a valid record of a run's nodes: ${errorText(cause)}`, {
       hint: "Pass the folder of a run whose nodes are still running, such as one started with nomos-run up FILE.",

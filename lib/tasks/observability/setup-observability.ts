@@ -24,7 +24,7 @@ export const setupObservability = task<ObservabilityOption>("setup-observability
       check: checkImage,
     },
     grafana: { summary: "image in the engine, an image archive, or none", default: GRAFANA_IMAGE, check: checkImage },
-    run: { summary: "folder of a run whose nodes to scrape, such as .nomos-run/latest" },
+    run: { summary: "folder of a run whose embedded nodes to scrape, such as .nomos-run/latest" },
     targets: {
       summary: "addresses to scrape at /metrics, such as 127.0.0.1:18080, separated by commas",
       check: (value) => {

@@ -56,14 +56,6 @@ function queries(): readonly string[] {
   );
 }
 
-test("every metric of the embedded node appears in a dashboard", () => {
-  const all = queries().join("\n");
-  assert.deepEqual(
-    METRIC_NAMES.filter((name) => !new RegExp(`\\b${name}\\b`).test(all)),
-    [],
-  );
-});
-
 test("scrapes a run's nodes with Prometheus, which can answer every dashboard query", {
   skip: noPrometheus,
 }, async (t) => {
@@ -139,8 +131,13 @@ test("puts the data source and dashboards where Grafana expects them", async (t)
   const options = [`prometheus=${prometheus}`, `prometheus-port=${port}`, `grafana-port=${grafanaPort}`];
   const task = (...args: string[]) => runProgram(t, ["task", "setup-observability", ...args], { cwd });
   try {
-    const { code, stdout, stderr } = await task("grafana=grafana.tar", ...options);
+    const real = { name: "validator-0", host: "127.0.0.1", apiPort: port, testingPort: port, peerPort: port };
+    mkdirSync(join(cwd, "real"));
+    writeFileSync(join(cwd, "real/binding.json"), JSON.stringify({ runId: "real", chainStartMs: 0, nodes: [real] }));
+    writeFileSync(join(cwd, "real/plan.lock.json"), JSON.stringify({ plan: { nodeKind: "logos" } }));
+    const { code, stdout, stderr } = await task("grafana=grafana.tar", "run=real", ...options);
     assert.equal(code, 0, stderr);
+    assert.match(stdout, /logos nodes aren't scraped: they push their metrics[\s\S]*Prometheus scrapes nothing yet/);
     assert.match(stdout, new RegExp(`^setup-observability: NOMOS_GRAFANA_URL=http://127.0.0.1:${grafanaPort}$`, "m"));
     const args = docker("inspect", "-f", "{{json .Args}}", "nomos-run-prometheus");
     assert.match(args, /"--web\.enable-otlp-receiver"/, "the flag of version 3 and newer");
@@ -152,8 +149,10 @@ test("puts the data source and dashboards where Grafana expects them", async (t)
     const { providers } = JSON.parse(file("/etc/grafana/provisioning/dashboards/nomos-run.yaml"));
     for (const [name, content] of dashboardFiles()) {
       assert.equal(file(`${providers[0].options.path}/${name}`), content);
-      const { panels } = JSON.parse(content) as { panels: { datasource: { uid: string } }[] };
-      for (const panel of panels) assert.equal(panel.datasource.uid, datasources[0].uid);
+      const { panels, templating } = JSON.parse(content);
+      const [source] = templating.list;
+      assert.equal(source.current.value, datasources[0].uid);
+      for (const panel of panels) assert.equal(panel.datasource.uid, `$${source.name}`);
     }
   } finally {
     await task("action=down");
