@@ -6,6 +6,7 @@ import { createInterface } from "node:readline";
 import { CodedError } from "../core/errors.ts";
 import { selfCommand } from "../host/runtime/self.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { IS_CHILD } from "./notes.ts";
 import type { Call, Outcome } from "./run-all.ts";
 
 const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };
@@ -23,7 +24,7 @@ export async function runAsJob(words: readonly string[], { settings, interrupts,
   // The child gets a separate session, so it receives only the signals that this process forwards.
   const job = spawn(command, args, {
     cwd: world.folder,
-    env: world.env,
+    env: { ...world.env, [IS_CHILD]: "1" },
     detached: true,
     stdio: ["ignore", "pipe", "inherit"],
   });
