@@ -10,7 +10,12 @@ const LONG_SETTLE_MS = 10 * 60_000;
 
 /** Returns the expectations for `--watch`. They judge what is final when the drive ends, instead of waiting for more. */
 export function withoutFinality(expectations: Registry["expectations"]): Registry["expectations"] {
-  return new Map([...expectations].map(([name, { awaitsFinality: _, ...kind }]) => [name, kind]));
+  return new Map(
+    [...expectations].map(([name, kind]) => {
+      const { awaitsFinality: _, ...rest } = kind;
+      return [name, rest];
+    }),
+  );
 }
 
 /** @throws CodedError NR-CLI-OPTION if the plan has workloads, whose results count only once they are final */

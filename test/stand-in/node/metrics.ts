@@ -37,5 +37,5 @@ export function pushMetrics({ user, chain, mempool }: Node): void {
     await answer.arrayBuffer();
   };
   // The real node carries on if nobody receives them.
-  setInterval(() => push().catch(() => undefined), Number(process.env["OTEL_METRIC_EXPORT_INTERVAL"] ?? 60_000));
+  setInterval(() => void push().catch(() => undefined), Number(process.env["OTEL_METRIC_EXPORT_INTERVAL"] ?? 60_000));
 }
