@@ -15,8 +15,16 @@ export function quoteLog({ log }: Pick<Cluster, "log">, node: string, intro: str
   for (const written of log?.(node) ?? []) {
     const line = plainLine(written);
     if (!matching.test(line)) continue;
-    last.push(line.length > MOST_CHARACTERS ? `${line.slice(0, MOST_CHARACTERS)}...` : line);
+    const shown = line.length > MOST_CHARACTERS ? `${line.slice(0, MOST_CHARACTERS)}...` : line;
+    // A real node without peers logs the same error for each of its blocks, which would push out the cause.
+    const earlier = last.findIndex((other) => withoutTime(other) === withoutTime(shown));
+    if (earlier >= 0) last.splice(earlier, 1);
+    last.push(shown);
     if (last.length > MOST_LINES) last.shift();
   }
   return last.length === 0 ? "" : [`${intro}:`, ...last].join("\n    ");
+}
+
+function withoutTime(line: string): string {
+  return line.replace(/^\d{4}-\d\d-\d\dT\S+/, "");
 }
