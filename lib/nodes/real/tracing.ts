@@ -22,7 +22,7 @@ export interface Tracing {
   readonly tracesUrl: string | undefined;
   /** Receives metrics by OTLP over HTTP. */
   readonly metricsUrl: string | undefined;
-  /** Variables that the node's OpenTelemetry library reads. */
+  /** Variables that the node's libraries for logs and OpenTelemetry read. */
   readonly env: Readonly<Record<string, string>>;
 }
 
@@ -50,7 +50,8 @@ export function tracingOf({ values, from }: Environment, { observability }: Pick
     filters,
     tracesUrl: read("tracesUrl", httpUrl, url),
     metricsUrl: read("metricsUrl", httpUrl, url) ?? observability?.metricsOtlpIngestUrl,
-    env: { OTEL_METRIC_EXPORT_INTERVAL: interval ?? INTERVAL_MS },
+    // Nodes write colour codes even to a file, where they get in the way of every search.
+    env: { OTEL_METRIC_EXPORT_INTERVAL: interval ?? INTERVAL_MS, NO_COLOR: "1" },
   };
 }
 

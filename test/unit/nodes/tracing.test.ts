@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import test from "node:test";
+import { must } from "../../../lib/core/errors.ts";
 import { machineConfig as logosConfig } from "../../../lib/nodes/logos/config.ts";
+import { dialectsOf } from "../../../lib/nodes/logos/dialect.ts";
 import { machineConfig as nomosConfig } from "../../../lib/nodes/nomos/config.ts";
 import { tracingOf } from "../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
@@ -23,7 +25,8 @@ test("writes log filters and OTLP endpoints in the format of each node generatio
       metrics: { "!Otlp": { endpoint: METRICS, host_identifier: NODE.name } },
     },
   });
-  assert.deepEqual(logosConfig(NODE, null, tracing), {
+  const dialect = must(dialectsOf("0.3.1")?.[0], "a dialect");
+  assert.deepEqual(logosConfig(NODE, null, tracing, { dialect, metricsForm: "variant" }), {
     tracing: {
       level: "DEBUG",
       filter: { "!Env": { filters } },
@@ -40,7 +43,7 @@ test("environment variables override the defaults and the plan", () => {
     NOMOS_OTLP_METRICS_ENDPOINT: TRACES,
     OTEL_METRIC_EXPORT_INTERVAL: "2000",
   });
-  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "2000" }]);
+  assert.deepEqual([level, metricsUrl, env], ["WARN", TRACES, { OTEL_METRIC_EXPORT_INTERVAL: "2000", NO_COLOR: "1" }]);
 });
 
 for (const [name, value] of Object.entries({
