@@ -4,11 +4,11 @@ import { join, resolve } from "node:path";
 import { it } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { cleanRun } from "../../../lib/host/processes/runs.ts";
+import { LOGOS_NODE } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readEvents, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { markedProcesses } from "../../support/world.ts";
 
-const PROGRAM = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 /** A single node makes no forks, so its blocks may come quickly and soon be final. */
 const env = { CONSENSUS_SECURITY_PARAM: "2", CONSENSUS_ACTIVE_SLOT_COEFF: "0.9" };
 
@@ -33,7 +33,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     scenario("load", ".transactionsWith((txs) => txs.rate(1)).inscriptionsWith((messages) => messages.rate(1))");
     const run = (...args: string[]) => nomosRun(t, args, { cwd, env });
 
-    const up = await run("up", "load.scenario.ts", "--node-bin", PROGRAM, "--json");
+    const up = await run("up", "load.scenario.ts", "--node-bin", LOGOS_NODE, "--json");
     assert.equal(up.code, 0, up.stderr);
     const network = JSON.parse(up.stdout) as { run: string; nodes: { name: string; api: string; testing: null }[] };
     assert.equal(network.nodes[0]?.testing, null);

@@ -1,31 +1,33 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { describe, it } from "node:test";
 import type { RunEvent } from "../../../lib/model/events.ts";
+import { LOGOS_NODE, REAL_NODE } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readEvents, readReport, scenario, scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-
-const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 
 /** Writes a program that runs these lines as a node, and otherwise answers as the newest release does. */
 function program(folder: string, asNode: string): string {
   const path = join(folder, "node");
-  const questions = `case "$*" in *--version*|*--check-config*) exec ${STAND_IN} "$@";; esac`;
+  const questions = `case "$*" in *--version*|*--check-config*) exec ${LOGOS_NODE} "$@";; esac`;
   writeFileSync(path, `#!/bin/sh\nexport STAND_IN_VERSION=0.3.6\n${questions}\n${asNode}\n`, { mode: 0o755 });
   return path;
 }
 
 /** Shortens the minute of silence after a restart, which is too long for this run. */
-const QUICK = `STAND_IN_PAUSE_FACTOR=0.05 exec ${STAND_IN} "$@"`;
+const QUICK = `STAND_IN_PAUSE_FACTOR=0.05 exec ${LOGOS_NODE} "$@"`;
+/** Nothing shortens that minute on real nodes, so finality must take longer. */
+const K = REAL_NODE === undefined ? 9 : 40;
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("real")
-  .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.5).securityParam(9))
+  .topologyWith((t) => t.networkFull().validators(3).activeSlotCoeff(0.5).securityParam(${K}))
   .wallets(12)
   .transactionsWith((txs) => txs.rate(1))
   .inscriptionsWith((messages) => messages.rate(1))
   .enableNodeControl()
   .chaosWith((c) => c.restart({ at: "2s", targets: "validator-0" }).kill({ at: "14s", for: "2s", targets: "validator-1" }))
+  .expectThreshold("increase(consensus_tip_height) > 0")
   .withRunDuration("24s")
   .build();
 `;
@@ -72,7 +74,7 @@ describe("real nodes", { concurrency: 3 }, () => {
 
   it("a scenario with blobs is refused, and the hint names an alternative", async (t) => {
     const cwd = scratch(t);
-    const env = { LOGOS_BLOCKCHAIN_NODE_BIN: STAND_IN };
+    const env = { LOGOS_BLOCKCHAIN_NODE_BIN: LOGOS_NODE };
     const { code, stderr } = await nomosRun(t, [scenario("data-availability")], { cwd, env });
     assert.equal(code, 64);
     const texts = stderr.split("\n").filter((line) => line.startsWith("    "));

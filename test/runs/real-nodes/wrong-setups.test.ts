@@ -1,10 +1,9 @@
 import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
+import { LOGOS_NODE } from "../../support/logos-node.ts";
 import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
-
-const STAND_IN = resolve(import.meta.dirname, "../../stand-in/logos-blockchain-node");
 
 /** Runs a scenario with one node, and returns why the verdict is what it is. */
 async function whyOf(t: TestContext, cwd: string, program: string, state = "./state"): Promise<string> {
@@ -23,10 +22,10 @@ export default scenario("alone")
   return readReport(latestRun(cwd)).why;
 }
 
-/** Writes a program that answers questions as the stand-in does, and runs these lines as a node. */
+/** Writes a program that answers questions as the node does, and runs these lines as a node. */
 function program(folder: string, asNode: string): string {
   const path = join(folder, "node");
-  const questions = `case "$*" in *--version*|*--check-config*) exec ${STAND_IN} "$@";; esac`;
+  const questions = `case "$*" in *--version*|*--check-config*) exec ${LOGOS_NODE} "$@";; esac`;
   writeFileSync(path, `#!/bin/sh\n${questions}\n${asNode}\n`, { mode: 0o755 });
   return path;
 }
@@ -42,14 +41,14 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     const cwd = scratch(t);
     const state = join(cwd, "kept");
     mkdirSync(state);
-    assert.doesNotMatch(await whyOf(t, cwd, STAND_IN, state), /validator-0/);
-    assert.match(await whyOf(t, cwd, STAND_IN, state), /^validator-0 continues the chain of another network/);
+    assert.doesNotMatch(await whyOf(t, cwd, LOGOS_NODE, state), /validator-0/);
+    assert.match(await whyOf(t, cwd, LOGOS_NODE, state), /^validator-0 continues the chain of another network/);
   });
 
   it("reports that another program has taken a node's API port", async (t) => {
     const cwd = scratch(t);
     writeFileSync(join(cwd, "take-port.cjs"), TAKE_PORT);
-    const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & sleep 1; exec ${STAND_IN} "$@"`;
+    const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & sleep 1; exec ${LOGOS_NODE} "$@"`;
     const why = await whyOf(t, cwd, program(cwd, quicker));
     assert.match(why, /gave up waiting for validator-0 to be ready/);
     assert.match(why, /the last errors in its log:\n.*Failed to bind to address \S+: Address already in use/);

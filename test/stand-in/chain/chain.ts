@@ -106,6 +106,14 @@ export class Chain extends EventEmitter<Events> {
     return at === this.final;
   }
 
+  /** Returns a block, unless it is on a fork that finality has ruled out: the real node deletes those. */
+  stored(id: string): Entry | undefined {
+    const entry = this.entries.get(id);
+    return entry && (this.descendsFromFinal(entry) || this.ancestor(this.final, entry.height) === entry)
+      ? entry
+      : undefined;
+  }
+
   private follow(entry: Entry): void {
     const lost: Transaction[] = [];
     let common = this.tip;

@@ -129,13 +129,13 @@ export const chainRoutes: Routes = {
   "GET /cryptarchia/blocks": finalBlocks,
   "GET /cryptarchia/blocks_range": range,
   "GET /cryptarchia/blocks/:id": ({ chain }, request) => {
-    const entry = chain.entries.get(readId(request, hex()));
+    const entry = chain.stored(readId(request, hex()));
     // The real node doesn't return the genesis block.
     if (!entry?.parent) throw failure(404, "Not found");
     return json(showEntry(entry));
   },
   "GET /cryptarchia/blocks/:id/events": ({ chain }, request) => {
-    if (!chain.entries.has(readId(request, hex()))) throw failure(404, "Block not found");
+    if (!chain.stored(readId(request, hex()))) throw failure(404, "Block not found");
     return json([]);
   },
   "GET /cryptarchia/transaction/:id": transaction,

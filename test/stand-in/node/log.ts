@@ -2,6 +2,12 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import { LEVELS, type UserConfig } from "../config/user.ts";
 
+const DIM = 2;
+const COLOURS = [31, 33, 32, 34, 35];
+
+/** The real node uses colours even if it doesn't write to a terminal. */
+const paint = (style: number, text: string) => (process.env["NO_COLOR"] ? text : `\x1b[${style}m${text}\x1b[0m`);
+
 /** Writes log lines in the real node's format to the configured destination. */
 export class Log {
   private readonly level: number;
@@ -23,7 +29,8 @@ export class Log {
     if (level > this.level) return;
     const time = new Date().toISOString().replace("Z", "000Z");
     const name = (LEVELS[level] as string).toUpperCase().padStart(5);
-    for (const output of this.outputs) output(`${time} ${name} ${target}: ${message}\n`);
+    const head = `${paint(DIM, time)} ${paint(COLOURS[level] as number, name)} ${paint(DIM, target)}${paint(DIM, ":")}`;
+    for (const output of this.outputs) output(`${head} ${message}\n`);
   }
 
   error(target: string, message: string): void {

@@ -51,6 +51,12 @@ export class Node {
       for (const { hash } of gained) this.seen.add(hash);
       this.mempool.remove(gained);
     });
+    // Without peers, every new block is the node's own.
+    chain.on("block", () => {
+      if (peers.connected.size > 0) return;
+      const target = "logos_blockchain::network_service::backends::libp2p::gossipsub";
+      log.error(target, "failed to broadcast message to topic: /cryptarchia/1.0.0 NoPeersSubscribedToTopic");
+    });
   }
 
   enter(phase: Phase): void {

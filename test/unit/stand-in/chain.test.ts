@@ -64,6 +64,18 @@ test("a block is final after k more blocks, and forks below it are then ignored"
   assert.equal(chain.add(buildBlock(blocks[2] as Entry, 9, NOTE, [])), "ForkBelowFinalBlock");
 });
 
+test("a fork is stored until a block beside it is final", () => {
+  const chain = chainWith(1, [1, 2]);
+  const first = extend(chain, chain.genesis, 1);
+  const fork = extend(chain, chain.genesis, 2);
+  assert.equal(chain.stored(fork.id), fork);
+  const third = extend(chain, extend(chain, first, 3), 4);
+  assert.deepEqual(
+    [fork, first, third].map(({ id }) => chain.stored(id)?.id),
+    [undefined, first.id, third.id],
+  );
+});
+
 test("a leader skips transactions with too low a fee or the wrong parent", () => {
   const chain = chainWith(10, [1, 2]);
   const inscription = (parent: string): Operation => ({

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { begin } from "../../stand-in/command/begin.ts";
+import { REAL_NODE } from "../../support/logos-node.ts";
 import { scratch } from "../../support/program.ts";
 import recorded from "./recorded/check-config.json" with { type: "json" };
 import { deploymentFile, type FileValue, genesisBlock, notesFor, toYaml, userFile, zkKey } from "./support/files.ts";
@@ -52,8 +54,8 @@ const SPECIAL: Record<string, (files: Files) => void> = {
   "missing file": withArgs((args) => args.map((arg) => arg.replace("user.yaml", "absent.yaml"))),
   "missing deployment": withArgs((args) => args.map((arg) => arg.replace("deployment.yaml", "absent.yaml"))),
   "no arguments": withArgs(() => []),
-  "unknown flag": withArgs((args) => [...args, "--nope"]),
-  "--show-config": withArgs((args) => [...args, "--show-config"]),
+  "unknown flag": withArgs(() => ["--nope"]),
+  "--show-config": withArgs(() => ["user.yaml", "--show-config"]),
 };
 
 function applyChange(files: Files, { file, path, value, removed }: NonNullable<Variant["change"]>): void {
@@ -67,6 +69,17 @@ function applyChange(files: Files, { file, path, value, removed }: NonNullable<V
 
 /** The thread number differs from run to run. */
 const stable = (output: string) => output.replace(/'main' \(\d+\)/, "'main'").trim();
+
+/** The stand-in answers in this process, which is much quicker than starting it for each variant. */
+function answerTo(args: string[]): { code: number | null; output: string } {
+  if (REAL_NODE === undefined) {
+    const end = begin(args, {});
+    assert.ok("code" in end);
+    return end;
+  }
+  const { status, stdout, stderr } = spawnSync(REAL_NODE, args, { encoding: "utf8", env: {}, timeout: 60_000 });
+  return { code: status, output: stdout + stderr };
+}
 
 test("--check-config gives the recorded result for each variant of the configuration", async (t) => {
   const folder = scratch(t);
@@ -86,8 +99,7 @@ test("--check-config gives the recorded result for each variant of the configura
         const value = files[file];
         writeFileSync(paths[file], typeof value === "string" ? value : toYaml(value));
       }
-      const end = begin(files.args, {});
-      assert.ok("code" in end);
+      const end = answerTo(files.args);
       assert.equal(end.code, variant.code, end.output);
       assert.equal(stable(end.output), stable(variant.output));
     });

@@ -67,7 +67,6 @@ async function valuesFor([node, peer]: RunningNode[]): Promise<Record<string, st
     signing: signing.public,
     foreign: zkKey("foreign").public,
     otherSigning: signingKey("other").public,
-    tip: info.tip,
     final: info.lib,
     genesisTransaction: "cd".repeat(32),
     unfunded,
@@ -110,8 +109,10 @@ test("the API responds to each recorded request like the real node", async (t) =
   const values = await valuesFor(nodes);
   const [node] = nodes as [RunningNode];
   const text = JSON.stringify(recorded.answers).replace(/\{(\w+)\}/g, (whole, name: string) => values[name] ?? whole);
-  for (const entry of JSON.parse(text) as Recorded[]) {
-    await t.test(`${entry.name}: ${entry.method} ${entry.path.slice(0, 60)}`, async () => {
+  for (const written of JSON.parse(text) as Recorded[]) {
+    await t.test(`${written.name}: ${written.method} ${written.path.slice(0, 60)}`, async () => {
+      // Seconds later, a node has deleted a tip that was abandoned, and the ledger of any older block.
+      const entry: Recorded = JSON.parse(JSON.stringify(written).replaceAll("{tip}", (await node.info()).tip));
       if (entry.error) await assert.rejects(ask(node, entry));
       else compare(await ask(node, entry), entry);
     });

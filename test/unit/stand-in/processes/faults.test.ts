@@ -93,13 +93,18 @@ test("some configurations pass --check-config but fail at startup", async (t) =>
 
 test("a killed node resumes its stored chain, even with a different genesis", async (t) => {
   const node = await alone(t);
+  // Its chain begins at the same time, because the real node drops stored blocks that lie in the future.
+  const [other] = (await network(t, scratch(t), { names: ["b"], k: 2, chance: [9, 10] })) as [RunningNode];
   await node.start().ready();
-  const before = await until("a final block", async () => {
-    const info = await node.info();
-    return info.lib_slot > 0 && info;
-  });
+  const finalAfter = (slot: number) =>
+    until("a final block", async () => {
+      const info = await node.info();
+      return info.lib_slot > slot && info;
+    });
+  const before = await finalAfter(0);
+  // The real node saves its tip a little later than its blocks.
+  await finalAfter(before.lib_slot + 3);
   await node.end("SIGKILL");
-  const other = await alone(t);
   copyFileSync(join(other.folder, "deployment.yaml"), join(node.folder, "deployment.yaml"));
   await node.start().ready();
   const after = await node.info();

@@ -47,6 +47,32 @@ const peersOf = async (node: RunningNode): Promise<number> => (await node.get("/
 const waits = async (node: RunningNode, hash: string): Promise<boolean> =>
   (await node.get("/mempool/view")).includes(hash);
 
+let notes = 0;
+
+/** Submits an inscription that pays nothing. It needs no wallet, and waits in the mempool until a node leads. */
+async function note(node: RunningNode): Promise<string> {
+  const author = signingKey("author");
+  const inscription = Buffer.from(`note ${notes++}`).toString("hex");
+  const ops = [
+    { opcode: 17 as const, payload: { channel_id: CHANNEL, inscription, parent: ZERO, signer: author.public } },
+  ];
+  const hash = transactionHash(ops);
+  await node.post("/mempool/add/tx", {
+    mantle_tx: { ops },
+    ops_proofs: [{ Ed25519Sig: ed25519Sign(author.secret, hash) }],
+  });
+  return hash;
+}
+
+/** Waits until messages get from one node to the other. Real nodes lose those that they send right after connecting. */
+async function isHeard(from: RunningNode, to: RunningNode): Promise<void> {
+  const sent: string[] = [];
+  await until(`a message from ${from.name} to ${to.name}`, async () => {
+    sent.push(await note(from));
+    return (await to.get("/mempool/view")).some((hash: string) => sent.includes(hash));
+  });
+}
+
 async function finalTransactions(node: RunningNode): Promise<string[]> {
   const blocks: FileValue[] = await node.get("/cryptarchia/blocks?slot_from=0&slot_to=9999");
   return blocks.flatMap(({ transactions }) => transactions.map((item: FileValue) => item.mantle_tx.hash));
@@ -93,19 +119,19 @@ test("peers ignore a restarted node's messages for a while", async (t) => {
   const [staying, restarting] = nodes.map((node) => node.start(quick)) as [RunningNode, RunningNode];
   await Promise.all(nodes.map((node) => node.ready()));
   await until("a connection", async () => (await peersOf(staying)) === 1);
-  const before = await transfer(restarting, 1);
-  await until("the first transfer", () => waits(staying, before));
+  await isHeard(restarting, staying);
   await restarting.end("SIGKILL");
   await restarting.start(quick).ready();
   await until("a new connection", async () => (await peersOf(restarting)) === 1);
-  const lost = await transfer(restarting, 2);
-  const forth = await transfer(staying, 3);
-  await until("the transfer to the restarted node", () => waits(restarting, forth));
-  // The longest delay is 9 s.
-  await sleep(9_500);
-  const heard = await transfer(restarting, 4);
-  await until("the transfer after the pause", () => waits(staying, heard));
+  const lost = await note(restarting);
+  await isHeard(staying, restarting);
+  await sleep(1_000);
+  // With only one peer, a real node may stay unheard for minutes. It helps to stay down until the old connection ends.
+  await restarting.end("SIGKILL");
+  await until("the end of the connection", async () => (await peersOf(staying)) === 0);
   assert.equal(await waits(staying, lost), false);
+  await restarting.start(quick).ready();
+  await isHeard(restarting, staying);
 });
 
 test("no node reconnects to the hub of a star after it restarts", async (t) => {

@@ -1,13 +1,14 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { type IncomingMessage, request } from "node:http";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import type { TestContext } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { freePort } from "../../../support/free-port.ts";
+import { LOGOS_NODE } from "../../../support/logos-node.ts";
 import { type Started, start } from "../../../support/program.ts";
 import { deploymentFile, type FileValue, genesisBlock, notesFor, type Ports, toYaml, userFile } from "./files.ts";
 
-export const STAND_IN = resolve(import.meta.dirname, "../../../stand-in/logos-blockchain-node");
+export { STAND_IN } from "../../../support/logos-node.ts";
 
 export interface Reply {
   status: number;
@@ -42,7 +43,7 @@ export function send(port: number, path: string, { method = "GET", headers, body
   return promise;
 }
 
-/** A stand-in node that a test has started and may restart. */
+/** A node that a test has started and may restart. */
 export class RunningNode {
   readonly name: string;
   readonly ports: Ports;
@@ -60,7 +61,7 @@ export class RunningNode {
   start(env: Record<string, string> = {}): this {
     this.started = start(this.t, ["user.yaml", "--deployment", "deployment.yaml"], {
       cwd: this.folder,
-      program: [STAND_IN],
+      program: [LOGOS_NODE],
       env: { NODE_BINARY: process.execPath, ...env },
     });
     return this;
