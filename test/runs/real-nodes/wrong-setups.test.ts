@@ -51,7 +51,7 @@ describe("real nodes with a wrong setup", { concurrency: 3 }, () => {
     const quicker = `"${process.execPath}" ${cwd}/take-port.cjs & sleep 1; exec ${LOGOS_NODE} "$@"`;
     const why = await whyOf(t, cwd, program(cwd, quicker));
     assert.match(why, /gave up waiting for validator-0 to be ready/);
-    assert.match(why, /the last errors in its log:\n.*Failed to bind to address \S+: Address already in use/);
+    assert.match(why, /the last errors in its log:(\n.*)+Failed to bind to address \S+: Address already in use/);
   });
 
   it("reports a node that never answers", async (t) => {
