@@ -39,7 +39,7 @@ function answerTo({ pathname, searchParams }: URL, startMs: number, hasLists: bo
 /** Serves that node by TLS below a path, and records which blocks are requested, and how many at a time. */
 async function farNode(t: TestContext, cwd: string, hasLists: boolean) {
   const certificate = "req -x509 -newkey ed25519 -nodes -keyout key.pem -out cert.pem -subj /CN=node".split(" ");
-  execFileSync("openssl", [...certificate, "-addext", "subjectAltName=IP:127.0.0.1"], { cwd, stdio: "pipe" });
+  execFileSync("/usr/bin/openssl", [...certificate, "-addext", "subjectAltName=IP:127.0.0.1"], { cwd, stdio: "pipe" });
   const tls = { key: readFileSync(join(cwd, "key.pem")), cert: readFileSync(join(cwd, "cert.pem")) };
   const startMs = Date.now() - 100_000_000;
   const seen = { blocks: [] as string[], open: 0, mostOpen: 0 };
