@@ -22,7 +22,7 @@ import { type EndSignal, verdictExit } from "./exit-codes.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import { type FailedRun, writeLastFailed } from "./last-call.ts";
-import { notes } from "./notes.ts";
+import { notes, warnOfIdleVariables } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
 import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
@@ -81,6 +81,10 @@ export async function runAll(
   batch?: Rounds,
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
+  warnOfIdleVariables(
+    world.env,
+    prepared.map(({ resolved }) => resolved.plan),
+  );
   const rounds = batch ?? ONCE;
   if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
   const planned = prepared.length * rounds.times;

@@ -11,6 +11,8 @@ const boundNodeSchema = v.object({
   /** Address to listen on, if `host` belongs to a Kubernetes Service instead of the node itself. */
   listen: v.optional(v.string()),
   apiPort: port,
+  /** The base URL of an attached node's API, without a final slash, if it has TLS or a path. */
+  apiUrl: v.optional(v.string()),
   testingPort: port,
   /** Port for connections between nodes. */
   peerPort: port,

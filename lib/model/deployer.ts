@@ -5,7 +5,7 @@ import type { Binding } from "./binding.ts";
 import type { Capability } from "./capability.ts";
 import type { Cluster } from "./cluster.ts";
 import type { EventSink } from "./events.ts";
-import type { SeenBlock } from "./feed.ts";
+import type { BlockOutline, SeenBlock } from "./feed.ts";
 import type { Inventory } from "./inventory.ts";
 import type { NodeKind } from "./node-kind.ts";
 import type { BindContext, BoundNodes, PreparedNodes } from "./node-program.ts";
@@ -41,6 +41,8 @@ export interface Leftover {
 export interface FoundChain {
   /** A final block that all nodes have in their chains. */
   readonly root: SeenBlock;
+  /** Blocks above the root that have been read already. */
+  readonly recent: ReadonlyMap<string, BlockOutline>;
   /** Wallets that the run may use, each with an unspent note. */
   readonly wallets: readonly Wallet[];
 }

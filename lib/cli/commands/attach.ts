@@ -6,9 +6,10 @@ import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
 import { genesisOf } from "../../model/node-kind.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachObjections } from "../../plan/checks/expectations.ts";
-import type { Settings } from "../../plan/choose.ts";
+import type { SetField, Settings } from "../../plan/choose.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
+import type { WrittenPlan } from "../../plan/written.ts";
 import { walletsOf } from "../../run/wallets.ts";
 import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
@@ -77,7 +78,8 @@ export const attachCommand: CommandDetail = {
     const registry = { ...parts.registry, deployers, expectations };
     const loaded = await loadPlan(args.positionals[0] ?? "", world);
     const { scenario, plan: written, digest } = loaded;
-    const resolved = resolve(written, { ...settings, ...givenBy(up), deployer: ATTACHED }, registry);
+    const sets = [...fittedChain(up, written), ...(settings.sets ?? [])];
+    const resolved = resolve(written, { ...settings, ...givenBy(up), sets, deployer: ATTACHED }, registry);
     const { plan, forecast } = resolved;
     if (resolved.customs.nodeKind) {
       throw attachError(
@@ -157,4 +159,11 @@ function givenBy(up: UpRun | null): Pick<Settings, "seed" | "profile" | "nodeKin
   if (!up) return {};
   const { seed, profile, nodeKind } = up.lock.plan;
   return { seed, profile, nodeKind };
+}
+
+/** Takes over the security parameter that a network was fitted to, unless the scenario names another. */
+function fittedChain(up: UpRun | null, { document }: WrittenPlan): SetField[] {
+  const fitted = up?.lock.plan.fitted?.find(({ path }) => path === "consensus.k");
+  if (!fitted || document.consensus.k !== undefined) return [];
+  return [{ path: fitted.path, value: JSON.stringify(fitted.to), at: "--run" }];
 }

@@ -24,14 +24,14 @@ interface Prepared {
 export async function bindLogos(prepared: Prepared, binding: Binding, context: BindContext): Promise<BoundNodes> {
   const { plan, program, executable, tracing } = prepared;
   const timeServer = await timeServerFor(context);
-  const receiver = tracing.metricsUrl === undefined && program.acceptsMetrics ? await context.receiveMetrics() : null;
+  const receiver = tracing.metricsUrl === undefined && program.metricsForm ? await context.receiveMetrics() : null;
   return {
     binding,
     genesisId: networkOf(plan, binding, program.dialect).genesis.id,
 
     render({ name, configPatch }) {
       const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(name) }) };
-      const patch = merge(machineConfig(boundNode(binding, name), timeServer, pushed), configPatch);
+      const patch = merge(machineConfig(boundNode(binding, name), timeServer, pushed, program), configPatch);
       return {
         files: filesOf(plan, binding, program.dialect, name, patch),
         program: executable,

@@ -13,6 +13,8 @@ import { type InscribeOp, transactionHash } from "./transaction.ts";
 const MAX_FEE = 100_000_000;
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
+/** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
+const PRIORITY_UNITS = 500;
 /** The node proves that it owns the notes before it responds, which takes up to a second. */
 const WALLET_TIMEOUT_MS = 15_000;
 
@@ -89,7 +91,9 @@ function walletOf(caller: Caller): NodeWallet {
         change_public_key: from,
         funding_public_keys: [from],
         max_tx_fee: MAX_FEE,
+        // Each release reads one of these two, and ignores the other.
         priority_fee_percent: PRIORITY_PERCENT,
+        priority_fee: PRIORITY_UNITS + inscription.length,
       };
       const funded = await caller.tryCall(LOGOS_ROUTES.fund, fund, { timeoutMs: WALLET_TIMEOUT_MS, ...options });
       if ("refused" in funded) return refused(funded.refused);

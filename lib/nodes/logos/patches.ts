@@ -22,8 +22,8 @@ export function logosPatchObjections(
   { program, ask, tracing }: { readonly program: LogosProgram; readonly ask: AskProgram; readonly tracing: Tracing },
 ): Promise<readonly Objection[]> {
   const { plan, binding } = SAMPLE;
-  const pushed = { ...tracing, ...(program.acceptsMetrics && { metricsUrl: SAMPLE_METRICS_URL }) };
-  const machine = machineConfig(boundNode(binding, NAME), null, pushed);
+  const pushed = { ...tracing, ...(program.metricsForm && { metricsUrl: SAMPLE_METRICS_URL }) };
+  const machine = machineConfig(boundNode(binding, NAME), null, pushed, program);
   const files = (patch: Json) => filesOf(plan, binding, program.dialect, NAME, merge(machine, patch));
   return patchObjections(nodes, () => ({ program: PROGRAM, ask, args: START, files }), HINT);
 }

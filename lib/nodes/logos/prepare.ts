@@ -8,6 +8,7 @@ import { tracingOf } from "../real/tracing.ts";
 import { bindLogos } from "./bind.ts";
 import { logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
+import { releaseLimits } from "./release-limits.ts";
 
 export function logosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
   const { nodeBinary, nodeImage } = readEnvironment(env).values;
@@ -31,9 +32,12 @@ export async function prepareLogos(
   const program = await findProgram({ path: path ?? nodeBinary, image, version }, env);
   const executable = { path: program.path, ...(program.image !== undefined && { image: program.image }) };
   const ask = askProgram(program.path, image, env);
+  const patches = await logosPatchObjections(plan.topology.nodes, { program, ask, tracing });
+  const limits = releaseLimits(plan, program, tracing);
   return {
     found: { program: program.image ?? program.path, version: program.version },
-    objections: await logosPatchObjections(plan.topology.nodes, { program, ask, tracing }),
+    objections: [...limits.objections, ...patches],
+    warnings: limits.warnings,
     executableOf: () => executable,
     bind: (binding, context) => bindLogos({ plan, program, executable, tracing }, binding, context),
   };

@@ -7,7 +7,7 @@ import { peerId } from "../real/keys.ts";
 import { timeServerFor } from "../real/time.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { type Common, createNomosClient } from "./client.ts";
-import { machineConfig } from "./config.ts";
+import { machineConfig, samplingDelayConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
 import { walletKeys } from "./keys.ts";
 import { networkOf } from "./network.ts";
@@ -22,12 +22,14 @@ interface Prepared {
   readonly plan: Plan;
   readonly installation: Installation;
   readonly tracing: Tracing;
+  /** Undefined for the default delay. */
+  readonly samplingDelayMs: number | undefined;
   executableOf(node: PlannedNode): Executable;
 }
 
 /** Signs the genesis, which contains the nodes' addresses, and returns the nodes at these addresses. */
 export async function bindNomos(prepared: Prepared, binding: Binding, context: BindContext): Promise<BoundNodes> {
-  const { plan, installation, executableOf, tracing } = prepared;
+  const { plan, installation, executableOf, tracing, samplingDelayMs } = prepared;
   const timeServer = await timeServerFor(context);
   const receiver = tracing.metricsUrl === undefined ? await context.receiveMetrics() : null;
   const { genesis, nodes } = networkOf(plan, binding);
@@ -44,6 +46,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
     prove: (tx, owners) => zkSign(installation.circuits, tx, owners),
   };
   const { circuits, kzgFile } = plan.deployer === "local" ? installation : IN_IMAGES;
+  const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
   return {
     binding,
     genesisId: genesis.id,
@@ -51,7 +54,8 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
 
     render(node) {
       const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(node.name) }) };
-      const patch = merge(machineConfig(boundNode(binding, node.name), timeServer, pushed), node.configPatch);
+      const ofMachine = merge(machineConfig(boundNode(binding, node.name), timeServer, pushed), sampling);
+      const patch = merge(ofMachine, node.configPatch);
       const options = { name: node.name, kzgFile, patch, proofs };
       return {
         files: filesOf(plan, binding, options),

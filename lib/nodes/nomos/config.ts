@@ -154,6 +154,11 @@ export function machineConfig(bound: BoundNode, ntp_server: string | null, traci
   };
 }
 
+/** Returns the setting for the time between a blob's arrival and its sampling. */
+export function samplingDelayConfig(ms: number): Json {
+  return { da_sampling: { sdp_blob_trigger_sampling_delay: asNumbers(ms / 1_000) } };
+}
+
 function server(host: string, port: number): Json {
   return {
     backend_settings: {

@@ -24,7 +24,9 @@ export async function prepareNomos(
   path: string | undefined,
 ): Promise<PreparedNodes> {
   const { plan } = request;
-  const tracing = tracingOf(readEnvironment(env), plan);
+  const environment = readEnvironment(env);
+  const tracing = tracingOf(environment, plan);
+  const samplingDelayMs = environment.values.sdpTriggerDelayMs;
   const roles = new Set(plan.topology.nodes.map(({ role }) => role));
   const settings = settingsOf(request, env, path);
   const installation = await findInstallation(settings, env, roles);
@@ -34,7 +36,8 @@ export async function prepareNomos(
     found: installation.found,
     objections: await nomosPatchObjections(plan.topology.nodes, { tracing, executableOf, askAt }),
     executableOf,
-    bind: (binding, context) => bindNomos({ plan, installation, executableOf, tracing }, binding, context),
+    bind: (binding, context) =>
+      bindNomos({ plan, installation, executableOf, tracing, samplingDelayMs }, binding, context),
   };
 }
 

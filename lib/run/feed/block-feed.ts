@@ -19,6 +19,8 @@ interface View {
 export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
   readonly root: SeenBlock;
+  /** Blocks that needn't be fetched again. */
+  readonly recent?: ReadonlyMap<HeaderId, BlockOutline> | undefined;
   /** Names of nodes by the leader key in their headers; empty if headers don't show the leader. */
   readonly leaders: ReadonlyMap<string, string>;
 }
@@ -209,7 +211,7 @@ export class ClusterFeed implements BlockFeed {
   async #walkBack(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight = Number.POSITIVE_INFINITY) {
     const blocks: BlockOutline[] = [];
     for (let id = tip; !this.#tree.has(id); ) {
-      const block = await node.client.outline(id, { signal });
+      const block = this.#options.recent?.get(id) ?? (await node.client.outline(id, { signal }));
       if (!block && blocks.length >= tipHeight) throw foreignChain(node, tipHeight);
       if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
       blocks.push(block);

@@ -2,7 +2,7 @@ import type { Genesis } from "../../chain/types.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import type { Capability } from "../../model/capability.ts";
 import type { Cluster } from "../../model/cluster.ts";
-import type { Deployment } from "../../model/deployer.ts";
+import type { Deployment, FoundChain } from "../../model/deployer.ts";
 import type { SeenBlock } from "../../model/feed.ts";
 import { genesisOf } from "../../model/node-kind.ts";
 import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node-program.ts";
@@ -24,7 +24,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
     if (!end.expected) dead.add(end.node);
   });
   const found = deployment.found?.();
-  const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found !== undefined);
+  const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found);
   teardown.background("the block feed", (over) => followed.health.follow(over));
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   return { access: nodes, cluster, dead, chainStart, ...followed, wallets: found?.wallets ?? ownWallets() };
@@ -40,13 +40,14 @@ function follow(
   { clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
   root: SeenBlock,
-  isFound: boolean,
+  found: FoundChain | undefined,
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
   const most = deployer.simulate ? MOST_SIMULATED_PAUSE_MS : Number.POSITIVE_INFINITY;
   const feed = new ClusterFeed({
     cluster,
     root,
+    recent: found?.recent,
     clock,
     events: recorder,
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
@@ -55,6 +56,7 @@ function follow(
   });
   const { service } = nodeKind;
   if (service) return { feed, health: new ServiceHealth(service, { cluster, clock, events: recorder }) };
+  const isFound = found !== undefined;
   const lookMs = Math.min(most, Math.max(20, nodes * 3));
   return { feed, health: new ChainHealth({ plan, cluster, feed, clock, events: recorder.events, isFound, lookMs }) };
 }

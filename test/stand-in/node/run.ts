@@ -6,6 +6,7 @@ import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import { serve } from "../http/server.ts";
 import { Peers } from "../network/peers.ts";
 import { Log } from "./log.ts";
+import { pushMetrics } from "./metrics.ts";
 import { Node } from "./node.ts";
 import { passPhases } from "./phases.ts";
 import { Storage, StorageError } from "./storage.ts";
@@ -36,6 +37,7 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
   await peers.open(swarm.host, swarm.port, (content, peer) => node.receive(content, peer)).catch(() => process.exit(1));
   log.info("logos_blockchain::libp2p", `libp2p peer_id:${name}`);
   await serve(node);
+  pushMetrics(node);
   log.info(
     "chain::service",
     `recovering Cryptarchia tip=HeaderId(${chain.tip.id}) lib=HeaderId(${chain.final.id}) lib_height=${chain.final.height} genesis=HeaderId(${chain.genesis.id})`,

@@ -245,3 +245,11 @@ test("the profile fast quickens the chain of logos nodes, and shortens only long
     [120_000, 120_000, 90_000],
   );
 });
+
+test("the chain and the duration of an attached run stay as written", () => {
+  const attached = { name: "attached", attaches: true, capabilities: () => [], needsNodes: [] } as const;
+  const written = star().expectConsensusLiveness().withRunDuration("20s").build();
+  const settings = { drawnSeed: "1", deployer: attached.name, ...NOMOS };
+  const { plan } = resolve(written, settings, { ...registry, deployers: new Map([[attached.name, attached]]) });
+  assert.deepEqual([plan.consensus.k, plan.durationMs, plan.fitted], [10, 20_000, undefined]);
+});
