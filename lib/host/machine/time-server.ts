@@ -1,3 +1,4 @@
+import type { Socket } from "node:dgram";
 import { once } from "node:events";
 import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
@@ -7,7 +8,8 @@ import { wallNow } from "./system-clock.ts";
 const MESSAGE_BYTES = 48;
 /** Seconds from the NTP epoch (1900) to the Unix epoch (1970). */
 const SECONDS_TO_1970 = 2_208_988_800;
-/** The value of the mode field in a server's reply. */
+/** The values of the mode field in a client's request and a server's reply. */
+const CLIENT = 3;
 const SERVER = 4;
 
 const opened = new Map<string, Promise<string>>();
@@ -31,9 +33,7 @@ async function open(host: string, listenPort: number): Promise<string> {
   // Imported lazily, because `plan` loads this file too and doesn't need sockets.
   const { createSocket } = await import("node:dgram");
   const socket = createSocket("udp4");
-  socket.on("message", (request, { address, port }) => {
-    if (request.length >= MESSAGE_BYTES) socket.send(answerTo(request), port, address, () => undefined);
-  });
+  serveTime(socket, () => 0);
   socket.bind(listenPort, host);
   await once(socket, "listening").catch((error: unknown) => {
     socket.close();
@@ -43,7 +43,16 @@ async function open(host: string, listenPort: number): Promise<string> {
   return `${host}:${socket.address().port}`;
 }
 
-function answerTo(request: Buffer): Buffer {
+/** Answers the SNTP requests that arrive at a socket. @param offsetMs returns what to add to this machine's time */
+export function serveTime(socket: Socket, offsetMs: () => number): void {
+  socket.on("message", (request, { address, port }) => {
+    // Two servers that answered each other's replies would never stop.
+    if (request.length < MESSAGE_BYTES || ((request[0] ?? 0) & 7) !== CLIENT) return;
+    socket.send(answerTo(request, offsetMs()), port, address, () => undefined);
+  });
+}
+
+function answerTo(request: Buffer, offsetMs: number): Buffer {
   const answer = Buffer.alloc(MESSAGE_BYTES);
   const version = ((request[0] ?? 0) >> 3) & 7;
   answer[0] = (version << 3) | SERVER;
@@ -51,7 +60,7 @@ function answerTo(request: Buffer): Buffer {
   answer.write("LOCL", 12, "latin1");
   request.copy(answer, 24, 40, 48); // Echo the client's timestamp, which it uses to match the reply.
   // Round up: a node that receives a time behind its own clock can miss slots until the next reply.
-  const ms = wallNow() + 1;
+  const ms = wallNow() + offsetMs + 1;
   for (const at of [16, 32, 40]) {
     answer.writeUInt32BE((Math.floor(ms / 1_000) + SECONDS_TO_1970) % 2 ** 32, at);
     answer.writeUInt32BE(Math.floor(((ms % 1_000) / 1_000) * 2 ** 32), at + 4);
