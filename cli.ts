@@ -45,6 +45,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       await leanHeap();
       return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
     }
+    case "relay-links": {
+      const { runLinkRelay } = await import("./lib/host/relay/main.ts");
+      return runLinkRelay(process.cwd(), process.env, termination(), print);
+    }
     case "keep-cluster": {
       const { runRelay } = await import("./lib/deployers/kubernetes/relay.ts");
       await runRelay(rest, process.env, termination(), print);

@@ -84,6 +84,7 @@ export const ERROR_CODES = {
   "NR-HOST-OPEN-FILES": { class: "error", title: "Too many files are open" },
   "NR-HOST-PAGE": { class: "error", title: "The script for the HTML report is missing" },
   "NR-HOST-PERMISSION": { class: "error", title: "Deno denied a permission that the program needs" },
+  "NR-HOST-RELAY": { class: "error", title: "The relay between the nodes didn't start, or ended" },
   "NR-HOST-REPLACED": { class: "error", title: "The program's file was replaced during a run" },
   "NR-HOST-SCENARIO-COMPILE": { class: "error", title: "A scenario file can't be compiled on this machine" },
   "NR-HOST-SCENARIO-EXIT": { class: "error", title: "The scenario's code exited the program" },

@@ -3,6 +3,9 @@ import { must } from "../core/errors.ts";
 
 const port = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(65535));
 
+const addressSchema = v.object({ host: v.string(), port });
+export type Address = v.InferOutput<typeof addressSchema>;
+
 /** A node's addresses. They stay the same when it restarts. */
 const boundNodeSchema = v.object({
   name: v.string(),
@@ -21,6 +24,10 @@ const boundNodeSchema = v.object({
    * interfaces.
    */
   reach: v.optional(v.object({ host: v.string(), apiPort: port, testingPort: port })),
+  /** Set if relays carry the node's links: the host that it must send from, and the address for each neighbour. */
+  relay: v.optional(v.object({ from: v.string(), to: v.record(v.string(), addressSchema) })),
+  /** The node's own time server, as `HOST:PORT`. Set if faults shift its clock. */
+  timeServer: v.optional(v.string()),
 });
 export type BoundNode = v.InferOutput<typeof boundNodeSchema>;
 
@@ -34,7 +41,7 @@ export const BindingSchema = v.object({
 export type Binding = v.InferOutput<typeof BindingSchema>;
 
 /** Returns a node's addresses. */
-export function boundNode(binding: Binding, name: string): BoundNode {
+export function boundNode(binding: { readonly nodes: readonly BoundNode[] }, name: string): BoundNode {
   return must(
     binding.nodes.find((node) => node.name === name),
     `the address of ${name}`,

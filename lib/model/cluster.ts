@@ -105,11 +105,15 @@ export interface Cluster {
    * the node isn't running. Absent when nodes apply link conditions themselves.
    */
   filtered?(name: string): Promise<readonly FilteredPeer[] | null>;
+  /** Set if relays carry the links. The counts of `filtered` are then theirs, not the kernel's. */
+  readonly isRelayed?: true;
+  /** Returns the conditions of the links that are in force. Absent if the run didn't start the nodes' processes. */
+  links?(): readonly LinkCondition[];
   /** Returns a node's CPU and memory usage, or null if it isn't running. Absent if the backend can't measure it. */
   usage?(name: string): Promise<ProcessUsage | null>;
 }
 
-/** Packets between a node and one peer, as the kernel of the node counts them. */
+/** Packets between a node and one peer, as the kernel of the node or a relay counts them. */
 export interface FilteredPeer {
   readonly peer: string;
   /** The direction, from the node's point of view. */
@@ -119,6 +123,8 @@ export interface FilteredPeer {
   readonly dropped: number;
   /** Set if the link has a bandwidth limit: its rate in kbit/s, the bytes sent, and how often packets were queued. */
   readonly line?: { readonly kbit: number; readonly bytes: number; readonly waited: number };
+  /** Set once a relay has delayed packets: their number, and the shortest time that it held one, in ms. */
+  readonly held?: { readonly packets: number; readonly shortestMs: number };
 }
 
 /** Resource use of one process. */

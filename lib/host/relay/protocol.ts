@@ -1,0 +1,30 @@
+import type { Address } from "../../model/binding.ts";
+import type { LinkCondition } from "../../model/cluster.ts";
+
+/** A node that a relay serves. A port of 0 lets the system choose one. */
+export interface RelayedNode {
+  readonly name: string;
+  /** The address at which the node listens for its peers, and from which it sends to them. */
+  readonly source: Address;
+  /** The address that stands for each neighbour, by name. */
+  readonly ends: Readonly<Record<string, Address>>;
+  /** The address of the node's own time server. */
+  readonly time?: Address;
+}
+
+/** The sockets of a relay. */
+export interface RelaySpec {
+  readonly seed: string;
+  readonly nodes: readonly RelayedNode[];
+  /** Set if other relays serve some of the neighbours: the address of this relay, and of each neighbour's. */
+  readonly tunnel?: { readonly own: Address; readonly others: Readonly<Record<string, Address>> };
+}
+
+/** The faults in force. */
+export interface RelayFaults {
+  readonly links: readonly LinkCondition[];
+  /** Added to each node's time, in ms. */
+  readonly clockOffsetsMs: Readonly<Record<string, number>>;
+}
+
+export const NO_RELAY_FAULTS: RelayFaults = { links: [], clockOffsetsMs: {} };

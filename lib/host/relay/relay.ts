@@ -1,0 +1,106 @@
+import { createSocket, type Socket } from "node:dgram";
+import { once } from "node:events";
+import { randomStream } from "../../core/random.ts";
+import type { Address } from "../../model/binding.ts";
+import type { FilteredPeer } from "../../model/cluster.ts";
+import { systemClock } from "../machine/system-clock.ts";
+import { serveTime } from "../machine/time-server.ts";
+import { Line } from "./line.ts";
+import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults, type RelaySpec } from "./protocol.ts";
+
+/** Room for a burst of packets while this process waits for a processor. The system may allow less. */
+const BUFFER_BYTES = 2 ** 21;
+/** In a tunnel, each packet starts with the name of the link and this byte. */
+const END_OF_NAME = 0;
+
+/** The socket that stands for a neighbour, as one node sees it. */
+interface End {
+  readonly node: RelayedNode;
+  readonly socket: Socket;
+  /** Carries what the node sends to the neighbour. */
+  readonly line: Line;
+}
+
+const linkName = (from: string, to: string) => `${from}>${to}`;
+
+/**
+ * Carries UDP packets between nodes, and tells them the time. Each node has its own socket for each neighbour. What it
+ * sends there leaves from the socket that the neighbour has for it, so both see a peer with one address.
+ */
+export class Relay {
+  readonly #sockets: Socket[] = [];
+  readonly #ends = new Map<string, End>();
+  #tunnel: Socket | undefined;
+  #faults = NO_RELAY_FAULTS;
+
+  /** Opens all sockets, and returns the nodes with the ports that they got. @throws a system error */
+  async open(spec: RelaySpec): Promise<readonly RelayedNode[]> {
+    if (spec.tunnel) {
+      this.#tunnel = await this.#bind(spec.tunnel.own);
+      this.#tunnel.on("message", (packet) => {
+        const at = packet.indexOf(END_OF_NAME);
+        this.#arrive(packet.toString("utf8", 0, at), packet.subarray(at + 1));
+      });
+    }
+    const opened: RelayedNode[] = [];
+    for (const node of spec.nodes) {
+      const ends: Record<string, Address> = {};
+      for (const [peer, at] of Object.entries(node.ends)) ends[peer] = await this.#openEnd(spec, node, peer, at);
+      opened.push({ ...node, ends, ...(node.time && { time: await this.#openTime(node.name, node.time) }) });
+    }
+    return opened;
+  }
+
+  set(faults: RelayFaults): void {
+    this.#faults = faults;
+    const conditions = new Map(faults.links.map((link) => [linkName(link.from, link.to), link]));
+    for (const [name, { line }] of this.#ends) line.set(conditions.get(name));
+  }
+
+  /** Returns what the faults have done to the packets that a node sent. */
+  counts(name: string): readonly FilteredPeer[] {
+    return [...this.#ends.values()].flatMap(({ node, line }) => (node.name === name ? line.counts() : []));
+  }
+
+  close(): void {
+    this.#ends.clear();
+    this.#tunnel = undefined;
+    for (const socket of this.#sockets.splice(0)) socket.close();
+  }
+
+  async #openEnd({ seed, tunnel }: RelaySpec, node: RelayedNode, peer: string, at: Address): Promise<Address> {
+    const back = linkName(peer, node.name);
+    const far = tunnel?.others[peer];
+    const head = Buffer.from([...Buffer.from(back), END_OF_NAME]);
+    const line = new Line(systemClock, randomStream(seed, "relay", node.name, peer), (packet) =>
+      far ? this.#tunnel?.send([head, packet], far.port, far.host) : this.#arrive(back, packet),
+    );
+    const socket = await this.#bind(at);
+    socket.on("message", (packet, { address, port }) => {
+      // Nodes tell each other the addresses of their peers. Whoever learns this one must not be able to use it.
+      if (address === node.source.host && port === node.source.port) line.carry(packet);
+    });
+    this.#ends.set(linkName(node.name, peer), { node, socket, line });
+    return { host: at.host, port: socket.address().port };
+  }
+
+  async #openTime(name: string, at: Address): Promise<Address> {
+    const socket = await this.#bind(at);
+    serveTime(socket, () => this.#faults.clockOffsetsMs[name] ?? 0);
+    return { host: at.host, port: socket.address().port };
+  }
+
+  /** Hands a packet to the node of an end. */
+  #arrive(name: string, packet: Uint8Array): void {
+    const end = this.#ends.get(name);
+    end?.socket.send(packet, end.node.source.port, end.node.source.host);
+  }
+
+  async #bind({ host, port }: Address): Promise<Socket> {
+    const socket = createSocket({ type: "udp4", recvBufferSize: BUFFER_BYTES });
+    this.#sockets.push(socket);
+    await once(socket.bind(port, host), "listening");
+    // A packet that can't be sent is lost, as on any network. Its node may be down.
+    return socket.on("error", () => undefined);
+  }
+}
