@@ -10,6 +10,8 @@ export class Rules {
   readonly startMs: number;
   readonly epochSlots: number;
   readonly faucet: string | null;
+  /** How far the time server is ahead of this machine. */
+  offsetMs = 0;
 
   constructor({ cryptarchia, time }: Deployment) {
     const { numerator, denominator } = cryptarchia.slot_activation_coeff;
@@ -23,7 +25,7 @@ export class Rules {
   }
 
   slotAt(now: number): number {
-    return Math.max(0, Math.floor((now - this.startMs) / this.slotMs));
+    return Math.max(0, Math.floor((now + this.offsetMs - this.startMs) / this.slotMs));
   }
 
   epochOf(slot: number): number {

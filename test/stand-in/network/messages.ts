@@ -1,4 +1,6 @@
 import type { Block, Transaction } from "../chain/types.ts";
+import type { Table } from "./discovery.ts";
+import type { Remote } from "./wire.ts";
 
 export interface Tip {
   id: string;
@@ -7,7 +9,7 @@ export interface Tip {
 
 export type Content =
   /** A connection request, or the reply to one. */
-  | { type: "hello"; answers: boolean; peer: string; tip: Tip }
+  | { type: "hello"; answers: boolean; peer: string; tip: Tip; listens: Remote; knows: Table }
   | { type: "ping" }
   | { type: "block"; block: Block }
   | { type: "transaction"; transaction: Transaction }

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { parseMultiaddr } from "../chain/multiaddr.ts";
 import type { Log } from "../node/log.ts";
+import type { Discovery } from "./discovery.ts";
 import type { Content, Message, Tip } from "./messages.ts";
 import { type Remote, Wire } from "./wire.ts";
 
@@ -25,7 +26,7 @@ const muteMs = (downMs: number): number => (downMs < 10_000 ? 45_000 : 15_000) *
 /** A network takes about this long to reconnect after a partition heals. */
 const REVIVE_MS = 15_000 * PAUSE_FACTOR;
 
-/** The connections to other nodes. New ones are only opened at startup or on an API request. */
+/** The connections to other nodes. New ones are opened at startup, on an API request, or to a peer of a new peer. */
 export class Peers {
   readonly connected = new Map<string, Peer>();
   /** Peers that stopped responding. The same instance can come back, but a restarted node has to dial again. */
@@ -36,8 +37,10 @@ export class Peers {
   private readonly name: string;
   private readonly log: Log;
   private readonly tip: () => Tip;
+  private readonly discovery: Discovery;
 
-  constructor(name: string, log: Log, tip: () => Tip) {
+  constructor(name: string, log: Log, tip: () => Tip, discovery: Discovery) {
+    this.discovery = discovery;
     this.name = name;
     this.log = log;
     this.tip = tip;
@@ -54,7 +57,12 @@ export class Peers {
       if (message.peer === this.name) return;
       const peer = this.connect(message.peer, message.from, from);
       if (message.answers) this.answers.get(`${from.address}:${from.port}`)?.(message.peer);
-      else this.send(peer, { type: "hello", answers: true, peer: this.name, tip: this.tip() });
+      else this.send(peer, this.hello(true));
+      this.discovery.met(peer.name, message.listens, message.answers ? from : null);
+      for (const [name, remote] of this.discovery.learn(message.knows)) {
+        if (name === this.name || this.connected.has(name)) continue;
+        void this.wire.send({ ...this.hello(false), from: this.instance, to: null }, remote);
+      }
       return receive({ type: "tip", tip: message.tip }, peer);
     }
     for (const peer of this.connected.values()) {
@@ -65,11 +73,25 @@ export class Peers {
     }
   }
 
+  private hello(answers: boolean): Content {
+    const { discovery } = this;
+    return {
+      type: "hello",
+      answers,
+      peer: this.name,
+      tip: this.tip(),
+      listens: discovery.own,
+      knows: discovery.shared(),
+    };
+  }
+
   private connect(name: string, instance: string, { address, port }: Remote): Peer {
     const before = this.connected.get(name) ?? this.lost.get(name);
     const now = Date.now();
     const restarted = before !== undefined && before.instance !== instance;
-    const muteUntil = restarted ? now + muteMs(now - before.lastHeard) : (before?.muteUntil ?? 0);
+    // A node that has dropped the old connection and doesn't look for the peer greets it as a new one.
+    const isForgotten = !this.connected.has(name) && this.discovery.addressesOf(name).length === 0;
+    const muteUntil = restarted && !isForgotten ? now + muteMs(now - before.lastHeard) : (before?.muteUntil ?? 0);
     const peer = { name, instance, address, port, lastHeard: now, muteUntil };
     this.connected.set(name, peer);
     this.lost.delete(name);
@@ -93,12 +115,12 @@ export class Peers {
     for (const peer of this.connected.values()) if (peer.name !== except?.name) this.send(peer, content);
   }
 
-  /** Retries peers that stopped responding. A peer that has restarted since ignores this. */
+  /** Retries peers that stopped responding, if their address is known. A peer that has restarted since ignores this. */
   revive(): void {
     for (const peer of this.lost.values()) {
       if (Date.now() < peer.retryAt) continue;
       peer.retryAt = Date.now() + REVIVE_MS;
-      this.send(peer, { type: "hello", answers: false, peer: this.name, tip: this.tip() });
+      for (const remote of this.discovery.addressesOf(peer.name)) this.send({ ...peer, ...remote }, this.hello(false));
     }
   }
 
@@ -107,7 +129,7 @@ export class Peers {
     const remote = await resolve(address);
     if (!remote) return null;
     const { promise, resolve: answer } = Promise.withResolvers<string | null>();
-    const hello = { type: "hello", answers: false, peer: this.name, tip: this.tip(), from: this.instance, to: null };
+    const hello = { ...this.hello(false), from: this.instance, to: null };
     const key = `${remote.address}:${remote.port}`;
     this.answers.set(key, answer);
     const call = () => void this.wire.send(hello, remote);

@@ -56,8 +56,8 @@ export class Sync {
   /** Clocks differ slightly between nodes, so a block can arrive just before its slot. */
   private waitForSlot(block: Block, peer: Peer, fresh: boolean): void {
     const { id, slot } = block.header;
-    const { startMs, slotMs } = this.chain.rules;
-    const wait = startMs + slot * slotMs - Date.now();
+    const { startMs, slotMs, offsetMs } = this.chain.rules;
+    const wait = startMs + slot * slotMs - Date.now() - offsetMs;
     if (wait > 2 * slotMs || this.early.has(id)) return;
     this.early.add(id);
     setTimeout(() => {

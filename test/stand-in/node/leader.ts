@@ -12,7 +12,7 @@ export function lead(node: Node): void {
   const { rules } = node.chain;
   let last = rules.slotAt(Date.now());
   const next = () => {
-    const wait = rules.startMs + (last + 1) * rules.slotMs - Date.now();
+    const wait = rules.startMs + (last + 1) * rules.slotMs - Date.now() - rules.offsetMs;
     setTimeout(
       () => {
         const slot = rules.slotAt(Date.now());
@@ -20,7 +20,8 @@ export function lead(node: Node): void {
         last = Math.max(last, slot);
         next();
       },
-      Math.max(1, wait),
+      // The clock may be set meanwhile.
+      Math.min(rules.slotMs, Math.max(1, wait)),
     );
   };
   next();

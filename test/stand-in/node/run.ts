@@ -4,7 +4,9 @@ import type { Deployment } from "../config/deployment.ts";
 import type { UserConfig } from "../config/user.ts";
 import { ed25519PublicKey, peerId } from "../crypto/keys.ts";
 import { serve } from "../http/server.ts";
+import { Discovery } from "../network/discovery.ts";
 import { Peers } from "../network/peers.ts";
+import { followTimeServer } from "../network/time.ts";
 import { Log } from "./log.ts";
 import { pushMetrics } from "./metrics.ts";
 import { Node } from "./node.ts";
@@ -28,7 +30,9 @@ export async function run(user: UserConfig, deployment: Deployment): Promise<voi
     log.panic(payload, "services/blend/src/lib.rs:195:14");
   }
 
-  const peers = new Peers(name, log, () => ({ id: chain.tip.id, height: chain.tip.height }));
+  followTimeServer(user, rules);
+  const discovery = new Discovery(user.network.backend);
+  const peers = new Peers(name, log, () => ({ id: chain.tip.id, height: chain.tip.height }), discovery);
   const storage = await openStorage(user);
   const chain = storage.load(deployment.cryptarchia.genesis_block, rules);
   const node = new Node({ user, deployment, chain, peers, log, name });

@@ -1,0 +1,31 @@
+import { createSocket } from "node:dgram";
+import type { Rules } from "../chain/rules.ts";
+import { milliseconds } from "../config/common.ts";
+import type { UserConfig } from "../config/user.ts";
+
+const SECONDS_TO_1970 = 2_208_988_800;
+/** Smaller differences come from the reply's travel time, which is long on a busy machine. */
+const LEAST_OFFSET_MS = 900;
+
+/** Sets the node's clock by its time server. Only asks servers that are given as an IPv4 address. */
+export function followTimeServer({ time }: UserConfig, rules: Rules): void {
+  const { server, update_interval = "15.000000000" } = (time["backend"] ?? {}) as Record<string, unknown>;
+  const [, host, port] = /^([\d.]+):(\d+)$/.exec(String(server)) ?? [];
+  if (!host) return;
+  const socket = createSocket("udp4").on("error", () => {});
+  socket.on("message", (reply) => {
+    if (reply.length < 48) return;
+    const told = (reply.readUInt32BE(40) - SECONDS_TO_1970 + reply.readUInt32BE(44) / 2 ** 32) * 1_000;
+    // The reply repeats the time of the request. The server's time is right if it lies between that and now.
+    const offset = Math.min(told - reply.readDoubleBE(24), Math.max(0, told - Date.now()));
+    rules.offsetMs = Math.abs(offset) < LEAST_OFFSET_MS ? 0 : offset;
+  });
+  const ask = () => {
+    const request = Buffer.alloc(48);
+    request[0] = (4 << 3) | 3;
+    request.writeDoubleBE(Date.now(), 40);
+    socket.send(request, Number(port), host);
+  };
+  ask();
+  setInterval(ask, milliseconds(update_interval, { path: "time.backend.update_interval", unknown: [] }));
+}
