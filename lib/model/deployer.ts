@@ -89,6 +89,8 @@ export interface Deployer {
   capabilities(): readonly Capability[];
   /** The capabilities that work only if the nodes can apply the fault themselves. */
   readonly needsNodes: readonly Capability[];
+  /** The faults that it makes with relays, for nodes that work with those. These need nothing else from the nodes. */
+  readonly relayed?: readonly Capability[];
   /** The only node kinds that it can run; absent when it can run all. */
   readonly nodeKinds?: readonly string[];
   /** Maximum number of nodes that it has addresses for; absent when it has no limit. */

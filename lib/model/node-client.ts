@@ -125,6 +125,12 @@ export interface NodeClient {
   readonly wallet?: NodeWallet;
   /** Returns the length of slots, and when slot 0 began in ms since 1970. Absent when the node kind can't tell. */
   slots?(options?: CallOptions): Promise<{ readonly slotMs: number; readonly chainStartMs: number }>;
+  /** Returns the current slot by the node's own clock. Absent when only its metrics tell. */
+  currentSlot?(options?: CallOptions): Promise<number>;
+  /** Returns the ids of the connected peers. Absent when the node kind can't tell. */
+  peerIds?(options?: CallOptions): Promise<readonly string[]>;
+  /** Makes the node connect to an address, and waits until it has. Absent when the node kind can't be asked to. */
+  dial?(address: string, options?: CallOptions): Promise<void>;
   /** Returns the tips of all branches that blocks may still extend. Absent when the node kind can't tell. */
   branches?(options?: CallOptions): Promise<readonly HeaderId[]>;
   /**

@@ -140,7 +140,7 @@ async function checkNodes(nodes: readonly ConnectedNode[], kind: string, signal:
 
 /** Wraps a client to refuse calls that change the network unless writes are allowed. */
 function attachedClient(client: NodeClient, node: string, allowWrites: boolean): NodeClient {
-  const { impose: _, ...reading } = client;
+  const { impose: _impose, dial: _dial, ...reading } = client;
   if (allowWrites) return reading;
   const refuse = (what: string) => async (): Promise<never> => {
     throw new CodedError("NR-ATTACH-READ-ONLY", `${what} to ${node} was not sent: this run is read-only`, {

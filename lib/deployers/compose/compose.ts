@@ -3,7 +3,7 @@ import { CAPABILITIES } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { MOST_NODES } from "./addresses.ts";
-import { openCompose } from "./deployment.ts";
+import { openCompose, RELAYED } from "./deployment.ts";
 
 export interface ComposeDeployerOptions {
   /** The environment, whose DOCKER_* variables select the engine. */
@@ -19,6 +19,7 @@ export function createComposeDeployer(options: ComposeDeployerOptions): Deployer
     name: "compose",
     capabilities: () => CAPABILITIES,
     needsNodes: ["link.delay", "clock.offset"],
+    relayed: RELAYED,
     mostNodes: MOST_NODES,
     holdsLimits: true,
     open: (context) => openCompose(context, options),

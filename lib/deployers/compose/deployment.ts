@@ -17,6 +17,8 @@ import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { GRACE_MS } from "../managed/driver.ts";
 import { writeNodeFiles } from "../managed/node-files.ts";
+import { RelayProcess } from "../managed/relay-process.ts";
+import { relayTasks } from "../managed/relays.ts";
 import { gatewayOf } from "./addresses.ts";
 import type { ComposeDeployerOptions } from "./compose.ts";
 import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
@@ -30,6 +32,8 @@ import { checkTools, RunLinks } from "./run-links.ts";
 const CHAIN_START_AFTER_MS = 1_000;
 /** Faults that are injected with the kernel's packet filter. */
 const FILTERED: readonly Capability[] = ["link.partition", "link.loss", "link.delay", "link.bandwidth"];
+/** Many kernels can't delay packets, and none can shift the clock of one container. */
+export const RELAYED: readonly Capability[] = ["link.delay", "clock.offset"];
 /** Slot 0 is delayed by this much per container, because an engine creates and starts about four per second. */
 const START_MS = 250;
 /** How long to wait for the engine to report the exit of a container that it no longer lists. */
@@ -45,6 +49,9 @@ interface Reserved extends Reservation {
 export function openCompose(context: DeployContext, { env, host, openTransport }: ComposeDeployerOptions): Deployment {
   const { runId, plan, clock, inventory, spawner, folder, nodeKind, needs } = context;
   const lost = Promise.withResolvers<CodedError>();
+  const tasks = relayTasks(context, RELAYED);
+  const relays = tasks ? new RelayProcess(context, tasks, lost.resolve) : undefined;
+  const isRelayed = relays?.links ?? false;
   let engine: Engine | undefined;
   let reserved: Reserved | undefined;
   let cluster: ManagedCluster | undefined;
@@ -61,10 +68,10 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     await spawner.atEnd(sweepArguments(runId, engine.address), sweepEnvironment(env));
     await recordEngine(folder, engine.address);
     await checkLimits(engine, plan.topology.limits ?? {});
-    if (needs.some((need) => FILTERED.includes(need))) await checkTools({ engine, runId, clock }, needs);
+    if (!isRelayed && needs.some((need) => FILTERED.includes(need))) await checkTools({ engine, runId, clock }, needs);
     const imageOf = nodeImages(engine, clock, runId);
     const names = plan.topology.nodes.map(({ name }) => name);
-    const run = { runId, names, inventory, host: host?.() };
+    const run = { runId, names, inventory, host: host?.(), isRelayed };
     const [networks, images] = await Promise.allSettled([
       reserveNetworks(engine, run, signal),
       // Building an image takes time, so it must finish before the time of slot 0 is chosen.
@@ -73,7 +80,9 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     if (networks.status === "rejected") throw networks.reason;
     if (images.status === "rejected") throw images.reason;
     reserved = { engine, imageOf, ...networks.value };
-    const nodes = [...reserved.nodes];
+    const nodes = (await relays?.open(reserved.nodes, gatewayOf(reserved.subnets.peers), signal)) ?? [
+      ...reserved.nodes,
+    ];
     const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS + nodes.length * START_MS, nodeKind);
     return { runId, chainStartMs, nodes };
   };
@@ -93,8 +102,11 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       const { binding } = access;
       const { engine, imageOf, subnets, ...networks } = must(reserved, "the reservation");
       const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
-      const content = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
-      await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
+      // Nodes that only know their relays couldn't find each other after the run.
+      if (!isRelayed) {
+        const content = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
+        await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
+      }
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });
       const shared = { engine, clock, removing: removing.signal, inventory, links };
       const nodes = delivered.map(({ planned, bound, spec, files, rendered }) => {
@@ -113,7 +125,13 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
           lost.resolve(new CodedError("NR-DOCKER-REMOVED", message, { hint }));
         },
       });
-      cluster = new ManagedCluster(context, { nodes, access, openTransport, ownLinks: (all) => links.ownLinks(all) });
+      cluster = new ManagedCluster(context, {
+        nodes,
+        access,
+        openTransport,
+        relays,
+        ownLinks: (all) => links.ownLinks(all),
+      });
       await cluster.startAll(signal);
       return cluster;
     },
@@ -144,6 +162,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       for (const node of nodes) node.expectEnd();
       const inFlight = Promise.allSettled([reserving, ...nodes.map((node) => node.idle())]);
       const left = await sweepRun(context, engine, inFlight, signal);
+      await relays?.remove();
       await Promise.all(nodes.map((node) => node.endNoticed(NOTICE_MS)));
       return left;
     },

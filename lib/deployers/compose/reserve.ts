@@ -23,6 +23,8 @@ interface ReservingRun {
   readonly inventory: Pick<Inventory, "add">;
   /** The host for published ports, if it isn't the engine's. */
   readonly host?: string | undefined;
+  /** True if relays carry the links. Nodes then can't reach each other directly, so no packet goes around a fault. */
+  readonly isRelayed?: boolean;
 }
 
 /**
@@ -61,7 +63,7 @@ function published({ reach }: BoundNode) {
 
 async function makeNetworks(
   engine: Engine,
-  { runId, inventory }: ReservingRun,
+  { runId, inventory, isRelayed }: ReservingRun,
   candidate: Candidate,
 ): Promise<Reservation> {
   const project = projectOf(runId);
@@ -74,7 +76,7 @@ async function makeNetworks(
         IPAM: { Driver: "default", Config: [{ Subnet: candidate[name] }] },
         Labels: networkLabels(runId, name),
         Internal: NETWORKS[name].internal,
-        Options: NETWORKS[name].options,
+        Options: isRelayed ? KEPT_APART : NETWORKS[name].options,
       }),
     );
     recordInInventory(inventory, engine, { kind: "network", id, name: `${project}_${name}`, by: "run" });
@@ -91,6 +93,9 @@ async function makeNetworks(
   return { nodes, peers: `${project}_peers`, control: `${project}_control`, subnets };
 }
 
+/** The option of a network whose containers reach only the host. */
+const KEPT_APART = { "com.docker.network.bridge.enable_icc": "false" } as const;
+
 /** Settings of a run's two networks, whether this program or the compose tools create them. */
 export const NETWORKS = {
   /** Connects the nodes. It has no gateway, so nothing leaves it and published ports stay in the other network. */
@@ -99,5 +104,5 @@ export const NETWORKS = {
    * Connects the runner to the nodes. Nodes can't reach each other here: their traffic must use the other network,
    * where faults apply.
    */
-  control: { internal: false, options: { "com.docker.network.bridge.enable_icc": "false" } },
+  control: { internal: false, options: KEPT_APART },
 } as const;

@@ -1,4 +1,5 @@
 import type { KubeObject } from "../../host/kubernetes/resources.ts";
+import type { Launch } from "../../host/supervisor/protocol.ts";
 import { boundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";
@@ -11,6 +12,7 @@ import { podPrograms } from "./node-images.ts";
 import { type PodShape, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
 import { PodDriver } from "./pod-driver.ts";
 import type { PodLog } from "./pod-log.ts";
+import type { PodRelays } from "./pod-relays.ts";
 import { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
@@ -44,6 +46,7 @@ export interface PodNode extends DrivenNode {
 interface Delivery {
   readonly tenancy: Tenancy;
   readonly nodes: BoundNodes;
+  readonly relays: PodRelays | undefined;
   openLog(node: string): PodLog;
   cutPeers(node: string, links: readonly LinkCondition[]): readonly string[];
 }
@@ -54,7 +57,7 @@ interface Delivery {
  */
 export async function deliverPods(
   context: DeployContext,
-  { tenancy, nodes, openLog, cutPeers }: Delivery,
+  { tenancy, nodes, relays, openLog, cutPeers }: Delivery,
 ): Promise<PodNode[]> {
   const { plan, nodeKind, folder, clock } = context;
   const { binding } = nodes;
@@ -68,18 +71,21 @@ export async function deliverPods(
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
     const shape: PodShape = { name, role, image: program.image, autostart: joinsLate ? "never" : "once" };
     const hasPod = !joinsLate || release.settings.outages === "process";
+    const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
+    const boot = bootOf({ plan, binding, node }, rendered, program);
     const objects = [
-      secretOf(release, shape, { token, boot: bootOf({ plan, binding, node }, rendered, program) }),
+      secretOf(release, shape, { token, boot: { ...boot, launch: withRelay(boot.launch) } }),
       statefulSetOf(release, shape, hasPod ? 1 : 0),
     ];
     const pod = new SupervisedPod(tenancy, shape, openLog(name).write);
+    relays?.pods.set(name, pod);
     await pod.create(objects, hasPod);
     const driver = new PodDriver({
       tenancy,
       pod,
       binding,
       state: rendered.state,
-      launch: (conditions) => launchOf(nodes.render(node, conditions), program, true),
+      launch: (conditions) => withRelay(launchOf(nodes.render(node, conditions), program, true)),
       cutPeers: (links) => cutPeers(name, links),
     });
     return {

@@ -10,6 +10,7 @@ import type { DeployContext, Deployment } from "../../model/deployer.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
+import { relayTasks } from "../managed/relays.ts";
 import { IN_PODS } from "./boot.ts";
 import { deliverPods, mapConcurrently, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
@@ -17,6 +18,7 @@ import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
 import { boundToService, memberName, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
+import { PodRelays, RELAYED } from "./pod-relays.ts";
 import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { startRelay } from "./relay.ts";
 import { releaseNames } from "./settings.ts";
@@ -42,6 +44,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   const lost = Promise.withResolvers<CodedError>();
   const cutsItself = nodeKind.program.applies?.includes("link.partition") ?? false;
   const isInside = usesPodAccount(env);
+  const tasks = relayTasks(context, RELAYED);
+  const relays = tasks ? new PodRelays(plan.seed, tasks) : undefined;
   const logs: PodLog[] = [];
   let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
   let enforcement: Enforcement = "none";
@@ -97,14 +101,15 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     async reserve(_nodes, signal) {
       await claim(signal);
       const { tenancy, forwards } = must(reserved, "the run's namespace");
-      if (needs.includes("link.partition")) {
+      if (needs.includes("link.partition") && !relays?.links) {
         enforcement = await withProgress(() => "checking that NetworkPolicies work", probePolicies(tenancy));
         const method = partitionMethod(enforcement, cutsItself, nodeKind.name);
         events.emit("task.note", { task: "kubernetes", text: `partitions use ${method}` });
       }
       const reserveOne = async (node: PlannedNode): Promise<BoundNode> => {
         const { metadata, spec } = await tenancy.apply<V1Service>(serviceOf(tenancy.release, node, nodeKind.name));
-        const bound = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
+        const direct = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
+        const bound = relays?.bind(node, direct) ?? direct;
         return isInside ? bound : { ...bound, reach: await forwards.open(`${metadata?.name}-0`) };
       };
       const bound = await withProgress(() => "creating Services", mapConcurrently(plan.topology.nodes, reserveOne));
@@ -125,7 +130,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const all = plan.topology.nodes.length;
       nodes = await withProgress(
         () => `created ${logs.length} of ${all} StatefulSets`,
-        deliverPods(context, { tenancy, nodes: access, openLog, cutPeers }),
+        deliverPods(context, { tenancy, nodes: access, relays, openLog, cutPeers }),
       );
       const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
       await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
@@ -133,6 +138,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         nodes,
         access,
         openTransport: transportTo,
+        relays,
         ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
       });
       const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");

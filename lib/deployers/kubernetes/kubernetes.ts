@@ -4,6 +4,7 @@ import { CAPABILITIES } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { checkSettings, openKubernetes } from "./deployment.ts";
+import { RELAYED } from "./pod-relays.ts";
 
 export interface KubernetesDeployerOptions {
   /** Environment with KUBECONFIG, and with everything that login plugins need. */
@@ -21,6 +22,7 @@ export function createKubernetesDeployer(options: KubernetesDeployerOptions): De
     name: "k8s",
     capabilities: () => POD_CAPABILITIES,
     needsNodes: ["link.delay", "link.loss", "clock.offset"],
+    relayed: RELAYED,
     // Kubernetes supports this many Services in a namespace.
     mostNodes: 5_000,
     holdsLimits: true,

@@ -81,13 +81,18 @@ export class SupervisedPod {
 
   /** Returns the state of the program's process; null if it isn't running or its container exits during the call. */
   async look(): Promise<CallResult<"look">> {
+    return await this.callIfUp("look", null);
+  }
+
+  /** Calls the supervisor. Returns null if its container isn't running, or exits during the call. */
+  async callIfUp<Name extends CallName>(name: Name, body: CallBody<Name>): Promise<CallResult<Name> | null> {
     const instance = this.#instance;
     const isDown = () => instance?.gone.signal.aborted || !containerOf(instance?.status)?.state?.running;
     if (!instance || isDown()) return null;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#tenancy.signal, over.signal]);
     const down = this.#changes.until(isDown, signal).then(() => null);
-    const answer = instance.supervisor.call("look", null, signal);
+    const answer = instance.supervisor.call(name, body, signal);
     return await Promise.race([answer, down]).finally(() => over.abort("the call is over"));
   }
 

@@ -1,3 +1,4 @@
+import type { CodedError } from "../../core/errors.ts";
 import { sweepProcesses } from "../../host/processes/processes.ts";
 import { isKeeper } from "../../host/processes/run-marks.ts";
 import type { BoundNode } from "../../model/binding.ts";
@@ -9,13 +10,16 @@ import { ManagedCluster } from "../managed/cluster.ts";
 import { deliverFiles } from "../managed/deliver.ts";
 import { GRACE_MS } from "../managed/driver.ts";
 import type { ManagedNode } from "../managed/managed-node.ts";
+import { RelayProcess } from "../managed/relay-process.ts";
+import { relayTasks } from "../managed/relays.ts";
 import { type Candidate, SYSTEM_ADDRESSES } from "./addresses.ts";
 import { isListening } from "./listeners.ts";
 import { ProcessDriver } from "./process-driver.ts";
 import { type Reservation, reserveAddresses } from "./reserve.ts";
 
-/** Bandwidth can't be limited: all nodes share one interface and can't limit it themselves. */
+/** Bandwidth can't be limited without relays: all nodes share one interface and can't limit it themselves. */
 const LOCAL_CAPABILITIES = CAPABILITIES.filter((capability) => capability !== "link.bandwidth");
+const RELAYED = [...NODE_CONDITIONS, "link.bandwidth"] as const;
 /** Delay from the reservation to slot 0. */
 const CHAIN_START_AFTER_MS = 1_000;
 const LOCK_NAME = "hold on the run's addresses";
@@ -32,6 +36,7 @@ export function createLocalDeployer(options: LocalDeployerOptions): Deployer {
     name: "local",
     capabilities: () => LOCAL_CAPABILITIES,
     needsNodes: NODE_CONDITIONS,
+    relayed: RELAYED,
     mostNodes: SYSTEM_ADDRESSES.mostNodes,
     open: (context) => openLocal(context, options),
   };
@@ -43,27 +48,33 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
   const names = plan.topology.nodes.map((node) => node.name);
   let reservation: Reservation | undefined;
   let cluster: ManagedCluster | undefined;
+  const lost = Promise.withResolvers<CodedError>();
+  const tasks = relayTasks(context, RELAYED, true);
+  const relays = tasks ? new RelayProcess(context, tasks, lost.resolve) : undefined;
 
   return {
+    lost: lost.promise,
+
     async reserve(_nodes, signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
       for (const { host, port } of reservation.locks) {
         const isGone = async () => !isListening({ host, port });
         inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
-      const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind);
-      return { runId, chainStartMs, nodes: [...reservation.nodes] };
+      const nodes = (await relays?.open(reservation.nodes, "127.0.0.1", signal)) ?? [...reservation.nodes];
+      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind), nodes };
     },
 
     async deploy(bound, signal) {
       const delivered = await deliverFiles(context, bound, signal);
       const nodes = delivered.map((node) => ({ ...node, driver: new ProcessDriver(context, node) }));
-      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport: options.openTransport });
+      cluster = new ManagedCluster(context, { nodes, access: bound, openTransport: options.openTransport, relays });
       await cluster.startAll(signal);
       return cluster;
     },
 
     async sweep(signal) {
+      await relays?.remove();
       const leftovers = await sweepNodes(context, cluster?.members() ?? [], signal);
       await reservation?.release();
       return leftovers;

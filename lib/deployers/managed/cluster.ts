@@ -1,3 +1,4 @@
+import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Cluster, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
@@ -10,6 +11,7 @@ import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { NodeDriver } from "./driver.ts";
 import { ManagedNode } from "./managed-node.ts";
 import { nodeLog } from "./node-files.ts";
+import type { Relays } from "./relays.ts";
 
 export interface DrivenNode {
   readonly planned: PlannedNode;
@@ -25,21 +27,31 @@ export interface ManagedClusterOptions {
   openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
+  /** Makes faults in place of the drivers and the nodes. */
+  readonly relays?: Relays | undefined;
 }
 
 /** A cluster whose nodes the run starts and stops itself, through the backend's drivers. */
 export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
+  readonly isRelayed?: true;
   readonly #folder: string;
+  readonly #relays: Relays | undefined;
+  #relayed = NO_RELAY_FAULTS;
+  #lastRelayed: Promise<unknown> = Promise.resolve();
   #links: readonly LinkCondition[] = [];
 
   constructor(
     { folder, events, clock }: DeployContext,
-    { nodes, access, openTransport, ownLinks }: ManagedClusterOptions,
+    { nodes, access, openTransport, ownLinks, relays }: ManagedClusterOptions,
   ) {
     super(events);
     this.#folder = folder;
-    if (ownLinks) this.filtered = async (name) => (await this.member(name).driver.filtered?.()) ?? null;
+    this.#relays = relays;
+    if (relays?.links) {
+      this.isRelayed = true;
+      this.filtered = async (name) => (this.node(name).state === "running" ? await relays.counts(name) : null);
+    } else if (ownLinks) this.filtered = async (name) => (await this.member(name).driver.filtered?.()) ?? null;
     for (const { planned, bound, driver, rendered } of nodes) {
       const node = new ManagedNode({
         planned,
@@ -59,6 +71,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly observe = async (name: string): Promise<ProcessObservation> => this.member(name).driver.observe();
   readonly hasState = async (name: string): Promise<boolean> => this.member(name).driver.hasState();
   readonly usage = async (name: string): Promise<ProcessUsage | null> => this.member(name).driver.usage();
+  readonly links = (): readonly LinkCondition[] => (this.isRelayed ? this.#relayed.links : this.#links);
   readonly log = (name: string): Iterable<string> => {
     this.member(name);
     return logLines(nodeLog(this.#folder, name));
@@ -76,11 +89,14 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   }
 
   async act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void> {
-    await this.member(name).act(act, signal);
+    const node = this.member(name);
+    if (typeof act !== "object" || !this.#relays?.clocks) return await node.act(act, signal);
+    await this.#relay({ clockOffsetsMs: { ...this.#relayed.clockOffsetsMs, [name]: act.clockOffsetMs } }, signal);
   }
 
   async setLinks(conditions: readonly LinkCondition[], signal?: AbortSignal): Promise<void> {
     for (const { from, to } of conditions) for (const name of [from, to]) this.member(name);
+    if (this.isRelayed) return await this.#relay({ links: conditions }, signal);
     if (!this.filtered) refuseNarrowLinks(conditions);
     this.#links = conditions;
     await Promise.all(
@@ -89,5 +105,13 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         await node.impose(signal);
       }),
     );
+  }
+
+  /** Sends changes one at a time, so that an older state never replaces a newer one. */
+  #relay(change: Partial<RelayFaults>, signal?: AbortSignal): Promise<void> {
+    this.#relayed = { ...this.#relayed, ...change };
+    const sent = this.#lastRelayed.then(() => this.#relays?.set(this.#relayed, signal));
+    this.#lastRelayed = sent.catch(() => undefined); // The caller gets the error. The next change is still sent.
+    return sent;
   }
 }

@@ -49,7 +49,7 @@ function readRate(call: string, value: unknown): Read<number> {
 }
 
 /**
- * Verifies bandwidth limits in the senders' kernels. Every running sender must limit traffic to its peer to at most the
+ * Verifies bandwidth limits in the senders' kernels or relays. Every running sender must limit traffic to its peer to at most the
  * fault's rate. Packets must also have been queued on at least one link, because an idle link proves nothing.
  */
 async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
@@ -62,10 +62,10 @@ async function lookAtLines(ctx: RunContext, conditions: readonly LinkCondition[]
   for (const { from, to, bandwidthKbit = 0 } of limited) {
     const out = counts.get(from)?.filter(({ peer, way }) => peer === to && way === "out") ?? [];
     // Another fault cuts this link completely.
-    if (out.some(({ line }) => line === undefined)) continue;
+    if (cluster.links?.().some((link) => link.from === from && link.to === to && link.loss === 1)) continue;
     const found = out.find(({ line }) => line !== undefined && line.kbit <= bandwidthKbit);
-    if (!found)
-      return { done: false, seen: `the kernel has no limit of ${bandwidthKbit} kbit/s from ${from} to ${to}` };
+    const filter = cluster.isRelayed ? "the relay" : "the kernel";
+    if (!found) return { done: false, seen: `${filter} has no limit of ${bandwidthKbit} kbit/s from ${from} to ${to}` };
     packets += found.seen;
     bytes += found.line?.bytes ?? 0;
     waited += (found.line?.waited ?? 0) + found.dropped;

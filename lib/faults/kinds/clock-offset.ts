@@ -67,7 +67,8 @@ async function lookAtSlot(ctx: RunContext, target: string, offsetMs: number): Pr
   const node = cluster.node(target);
   if (node.state === "stopped") return { done: false, seen: `${target} is stopped` };
   return orNotYet(signal, async () => {
-    const slot = gauge(await node.client.metrics({ timeoutMs: CALL_TIMEOUT_MS, signal }), "time_current_slot");
+    const call = { timeoutMs: CALL_TIMEOUT_MS, signal };
+    const slot = (await node.client.currentSlot?.(call)) ?? gauge(await node.client.metrics(call), "time_current_slot");
     if (slot === null) return { done: false, seen: `${target} doesn't report its current slot` };
     const now = Math.floor((clock.now() - chainStart) / slotMs);
     const seen = `${target} reports slot ${slot}, the actual slot is ${now}`;

@@ -1,11 +1,16 @@
 import * as v from "valibot";
 import { type Duration, formatDuration } from "../../core/duration.ts";
+import type { Look } from "../../core/wait.ts";
+import { counted } from "../../evidence/text.ts";
+import type { LinkCondition } from "../../model/cluster.ts";
+import type { RunContext } from "../../model/run-context.ts";
 import { notNegative } from "../../plan/bounds.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { byPair, linkPairs, type Pairs } from "../links.ts";
-import { type LinkBook, type LinkObserver, linksAct } from "../run/links.ts";
+import { type LinkBook, type LinkObserver, linksAct, linksInUse } from "../run/links.ts";
 import { bothWays, probeAll, type Trip } from "../run/probes.ts";
+import { doneIf } from "../run/processes.ts";
 
 export interface Delay extends LinkFault {
   /** Additional latency of every message. */
@@ -65,6 +70,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
   return {
     /** Measures baseline round trips before the fault starts, for about one slot at most. */
     async before(ctx, conditions) {
+      if (ctx.cluster.isRelayed) return;
       const began = ctx.clock.now();
       for (let i = 0; i === 0 || (i < ROUNDS && ctx.clock.now() - began < ctx.plan.consensus.slotMs); i++) {
         const round = await probeAll(ctx, conditions, book);
@@ -75,6 +81,7 @@ function createDelayObserver(book: LinkBook): LinkObserver {
     },
 
     async look(ctx, conditions) {
+      if (ctx.cluster.isRelayed) return lookAtRelays(ctx, conditions);
       const round = await probeAll(ctx, conditions, book);
       if ("failed" in round) return { done: false, seen: round.failed };
       const all = byPair(round.inForce);
@@ -99,6 +106,22 @@ function createDelayObserver(book: LinkBook): LinkObserver {
         : { done: true, value: `${seen}, ${Math.round(added)} ms more than before` };
     },
   };
+}
+
+/** Verifies a delay by the times that relays measured. An idle link proves nothing, so packets must have crossed one. */
+async function lookAtRelays({ cluster }: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
+  const links = linksInUse(cluster, conditions);
+  const senders = [...new Set(links.map(({ from }) => from))];
+  const counts = new Map(await Promise.all(senders.map(async (one) => [one, await cluster.filtered?.(one)] as const)));
+  const crossed = links.flatMap(({ from, to, delayMs }) =>
+    (counts.get(from) ?? []).flatMap(({ peer, held }) => (peer === to && held ? [{ ...held, delayMs }] : [])),
+  );
+  if (crossed.length === 0) return { done: false, seen: "no packet has crossed a delayed link" };
+  const packets = crossed.reduce((sum, link) => sum + link.packets, 0);
+  const shortestMs = Math.round(Math.min(...crossed.map((link) => link.shortestMs)));
+  const seen = `relays held ${counted(packets, "packet")} on ${counted(crossed.length, "link")} for at least ${shortestMs} ms`;
+  const isLongEnough = crossed.every((link) => link.shortestMs >= link.delayMs - TIMER_MS);
+  return doneIf(isLongEnough, seen);
 }
 
 /** Returns the minimum delay of a round trip under these conditions, ms. */

@@ -7,7 +7,7 @@ import { bothWays, peersOf, probeAll, type Trip } from "./probes.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, orNotYet } from "./processes.ts";
 
 /**
- * Verifies packet loss from the kernel's counters if they are available, and otherwise by sending probes. With total
+ * Verifies packet loss from the counters of the kernel or of relays if they are available, and otherwise by sending probes. With total
  * loss, no probe may return. With partial loss, the observed rate must be closer to the rate expected with this fault
  * than without it. A link that is cut in both directions can't carry probes, so peer counts are checked instead.
  */
@@ -49,8 +49,8 @@ function chanceOfLoss(trip: Trip, pairs: Pairs): number {
 }
 
 /**
- * Verifies cut or lossy links from the kernels' packet counters. For every running node that receives over such links,
- * its kernel or a sender's must have dropped a packet. Nodes whose peers are all down are ignored.
+ * Verifies cut or lossy links from packet counters. For every running node that receives over such links, a packet must
+ * have been dropped at either end. Nodes whose peers are all down are ignored.
  */
 async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition[]): Promise<Look<string>> {
   const { cluster } = ctx;
@@ -67,7 +67,7 @@ async function lookAtFilters(ctx: RunContext, conditions: readonly LinkCondition
   }
   const without = [...dropped].filter(([, packets]) => packets === 0).map(([node]) => node);
   const sum = [...dropped.values()].reduce((total, packets) => total + packets, 0);
-  const seen = `${sum} packets dropped by the kernel over ${lossy.length} links`;
+  const seen = `${sum} packets dropped by ${cluster.isRelayed ? "relays" : "the kernel"} over ${lossy.length} links`;
   if (without.length === 0) return { done: true, value: seen };
   return { done: false, seen: `${seen}, but none so far on the links to ${without.join(", ")}` };
 }

@@ -45,6 +45,7 @@ export async function runSupervisor(
 
   if (boot && (autostart === "always" || (autostart === "once" && !existsSync(STARTED_MARK)))) {
     world.output.write("[nomos-run] waiting for the pods of the other nodes\n");
+    await program.prepare(boot.launch);
     await awaitPeers(boot.after, terminate);
     writeFileSync(STARTED_MARK, "");
     if (!terminate.aborted) program.start(1, boot.launch);

@@ -1,6 +1,7 @@
-import type { ProcessUsage } from "../../model/cluster.ts";
+import type { FilteredPeer, ProcessUsage } from "../../model/cluster.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
+import type { RelayFaults, RelaySpec } from "../relay/protocol.ts";
 
 /** The port of the supervisor in every pod: HTTP over TCP, and a time server over UDP. */
 export const SUPERVISOR_PORT = 18_083;
@@ -22,6 +23,8 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
+  /** The relay that must be open before the program starts, and the faults in force. */
+  readonly relay?: { readonly spec: RelaySpec; readonly faults: RelayFaults };
 }
 
 /** The instructions for a node's first start. */
@@ -79,6 +82,10 @@ interface SupervisorCalls {
   list(body: { path: string }): readonly string[];
   /** Returns true if another supervisor responds, over either a new or a persistent connection. */
   reach(body: { host: string; connection: "new" | "kept" }): boolean;
+  /** Replaces the faults of the pod's relay. */
+  relay(body: RelayFaults): null;
+  /** Returns what the faults have done to the packets of a node. */
+  relayed(body: { node: string }): readonly FilteredPeer[];
 }
 
 export type CallName = keyof SupervisorCalls;

@@ -74,7 +74,8 @@ export function supervisorServer({ program, folder, token, port }: Served): Serv
 
 function handlersOf(program: SupervisedProgram, folder: string): Handlers {
   return {
-    start({ start, launch }) {
+    async start({ start, launch }) {
+      await program.prepare(launch);
       program.start(start, launch);
       return null;
     },
@@ -95,6 +96,11 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
         .map(({ parentPath, name }) => relative(root, join(parentPath, name)));
     },
     reach: ({ host, connection }) => askPeer(host, "there", connection),
+    relay(faults) {
+      program.relay.set(faults);
+      return null;
+    },
+    relayed: ({ node }) => program.relay.counts(node),
   };
 }
 

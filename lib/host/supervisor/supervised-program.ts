@@ -8,6 +8,7 @@ import { systemClock } from "../machine/system-clock.ts";
 import { readSystemFile } from "../machine/system-file.ts";
 import { processTable } from "../processes/process-table.ts";
 import { processUsage } from "../processes/process-usage.ts";
+import { Relay } from "../relay/relay.ts";
 import { selfCommand } from "../runtime/self.ts";
 import type { CallResult, Launch, ProgramState } from "./protocol.ts";
 import { RecentOutput } from "./recent-output.ts";
@@ -23,6 +24,9 @@ export class SupervisedProgram {
   /** Reports new output and new states. */
   readonly changes = new Changes();
   state: ProgramState = { start: 0, exit: null };
+  /** It has no sockets until a launch asks for them. */
+  readonly relay = new Relay();
+  #relayOpened: Promise<unknown> | undefined;
   readonly #world: SupervisorWorld;
   #pid: number | undefined;
 
@@ -32,6 +36,13 @@ export class SupervisedProgram {
 
   get isRunning(): boolean {
     return this.state.start > 0 && this.state.exit === null;
+  }
+
+  /** Opens the relay that a launch needs, unless an earlier one has. Call it before `start`. */
+  async prepare({ relay }: Launch): Promise<void> {
+    if (!relay) return;
+    await (this.#relayOpened ??= this.relay.open(relay.spec));
+    this.relay.set(relay.faults);
   }
 
   /** Writes the files and starts the program. Ignores a repeated request with the same start number. */

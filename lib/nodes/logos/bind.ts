@@ -1,6 +1,6 @@
-import { type Binding, boundNode } from "../../model/binding.ts";
+import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
-import type { Plan } from "../../model/plan.ts";
+import type { Json, Plan } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { timeServerFor } from "../real/time.ts";
@@ -10,6 +10,7 @@ import { machineConfig } from "./config.ts";
 import { filesOf, START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
 import { networkOf } from "./network.ts";
+import { addressOf, isConfined, peeringConfig } from "./peering.ts";
 import type { LogosProgram } from "./program.ts";
 
 /** A plan, and the program that was found for it. */
@@ -25,15 +26,29 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const { plan, program, executable, tracing } = prepared;
   const timeServer = await timeServerFor(context);
   const receiver = tracing.metricsUrl === undefined && program.metricsForm ? await context.receiveMetrics() : null;
+  const confined = isConfined(plan, binding);
+  const late = new Set(plan.topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
+  const idOf = (name: string) => peerId(nodeKeys(plan.seed, name).peer.public);
   return {
     binding,
     genesisId: networkOf(plan, binding, program.dialect).genesis.id,
 
-    render({ name, configPatch }) {
+    ...(confined && {
+      contactOf: (node, neighbour) => ({ id: idOf(neighbour), address: addressOf(binding, node, neighbour) }),
+    }),
+
+    render({ name, neighbours, configPatch }) {
+      const bound = boundNode(binding, name);
       const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(name) }) };
-      const patch = merge(machineConfig(boundNode(binding, name), timeServer, pushed, program), configPatch);
+      const own = merge(machineConfig(bound, bound.timeServer ?? timeServer, pushed, program), clockConfig(bound, program));
+      const files = (dialled: readonly string[]) => {
+        const peering = confined ? peeringConfig(binding, name, dialled) : undefined;
+        return filesOf(plan, binding, program.dialect, name, merge(merge(own, peering), configPatch));
+      };
       return {
-        files: filesOf(plan, binding, program.dialect, name, patch),
+        files: files(neighbours.filter((peer) => !late.has(peer))),
+        // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
+        ...(confined && { later: { files: files([]), restMs: 0 } }),
         program: executable,
         args: START,
         // Pass nothing else: many variables, such as LOG_LEVEL and HTTP_HOST, would override the configuration.
@@ -43,6 +58,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
       };
     },
 
-    connect: ({ name }, transport) => createLogosClient(name, transport, peerId(nodeKeys(plan.seed, name).peer.public)),
+    connect: ({ name }, transport) => createLogosClient(name, transport, idOf(name)),
   };
+}
+
+/** A node asks for the time every 15 s by default, which is too seldom for a fault that shifts its clock. */
+function clockConfig({ timeServer }: BoundNode, { dialect }: LogosProgram): Json | undefined {
+  return timeServer === undefined ? undefined : { time: { backend: { update_interval: dialect.second } } };
 }

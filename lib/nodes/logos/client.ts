@@ -54,6 +54,10 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       const time = await caller.call(LOGOS_ROUTES.time, {}, options);
       return { slotMs: time.slot_duration_ms, chainStartMs: time.genesis_time_unix_ms };
     },
+
+    currentSlot: async (options) => (await caller.call(LOGOS_ROUTES.slot, {}, options)).current_slot,
+    peerIds: async (options) => (await caller.call(LOGOS_ROUTES.peers, {}, options)).connected_peers,
+    dial: async (addr, options) => void (await caller.call(LOGOS_ROUTES.dial, { addr }, options)),
   };
 }
 

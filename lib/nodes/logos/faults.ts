@@ -1,16 +1,8 @@
+import { CAPABILITIES } from "../../model/capability.ts";
 import type { NodeProgram } from "../../model/node-program.ts";
 
-/** The faults that `logos-blockchain-node` is expected to survive. */
-export const LOGOS_FAULTS: Pick<NodeProgram, "capabilities"> = {
-  capabilities: [
-    "node.restart",
-    "node.stop",
-    "node.kill",
-    "node.pause",
-    "disk.wipe",
-    "node.join",
-    "link.partition",
-    "link.loss",
-    "link.bandwidth",
-  ],
+/** The faults that `logos-blockchain-node` is expected to survive. It can apply none of them to itself. */
+export const LOGOS_FAULTS: Pick<NodeProgram, "capabilities" | "worksWithRelays"> = {
+  capabilities: CAPABILITIES,
+  worksWithRelays: true,
 };

@@ -79,6 +79,10 @@ export const LOGOS_ROUTES = {
   info: get("/cryptarchia/info", infoSchema),
   networkInfo: get("/network/info", networkSchema),
   time: get("/time/info", v.object({ slot_duration_ms: u64Schema, genesis_time_unix_ms: u64Schema })),
+  slot: get("/time/info", v.object({ current_slot: u64Schema })),
+  peers: get("/network/info", v.object({ connected_peers: v.array(v.string()) })),
+  /** Responds with the peer's id once it is connected. */
+  dial: post("/network/dial_peer", v.string()),
   block: get("/cryptarchia/blocks/{id}", blockSchema),
   /** Returns 404 for a channel without messages. */
   channel: get("/channel/{id}", v.object({ tip_message: hex32Schema })),

@@ -32,12 +32,14 @@ export function needsOf(
 export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {
   const able = deployer.capabilities();
   const needs = needsOf(plan, registry, customs);
+  const { capabilities, applies = [], worksWithRelays } = nodeKind.program;
+  const relayed = (worksWithRelays && deployer.relayed) || [];
   return CAPABILITIES.map((capability) => ({
     capability,
-    backend: able.includes(capability),
+    backend: able.includes(capability) || relayed.includes(capability),
     nodeKind:
-      nodeKind.program.capabilities.includes(capability) &&
-      (!deployer.needsNodes.includes(capability) || (nodeKind.program.applies?.includes(capability) ?? false)),
+      capabilities.includes(capability) &&
+      (!deployer.needsNodes.includes(capability) || applies.includes(capability) || relayed.includes(capability)),
     neededBy: needs.filter((need) => need.capabilities.includes(capability)).map((need) => need.name),
   }));
 }

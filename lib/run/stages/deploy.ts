@@ -11,6 +11,7 @@ import { needsOf } from "../../plan/checks/capabilities.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
 import { ChainHealth } from "../health/chain.ts";
 import { ServiceHealth } from "../health/service.ts";
+import { keepConnected } from "../keep-connected.ts";
 import type { Network, Run } from "../run.ts";
 import { makeWallets, walletsOf } from "../wallets.ts";
 
@@ -26,6 +27,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const found = deployment.found?.();
   const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found);
   teardown.background("the block feed", (over) => followed.health.follow(over));
+  teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   return { access: nodes, cluster, dead, chainStart, ...followed, wallets: found?.wallets ?? ownWallets() };
 }

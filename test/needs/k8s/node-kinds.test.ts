@@ -37,6 +37,20 @@ test("checks and runs real nodes from an image, and restarts one", async (t) => 
   });
 });
 
+test("relays in the pods delay a star of real nodes, and shift a clock", async (t) => {
+  const image = await loaded(scratch(t), [await quickLogosProgram()]);
+  const calls = `.enableNodeControl().withRunDuration("30s")
+    .chaosWith((chaos) => chaos.delay({ at: "1s", for: "4s", delay: "300ms" })
+      .clockOffset({ at: "6s", for: "5s", offset: "3s", targets: "validator-1" }))`;
+  const settings = ["consensus.f=0.5", "consensus.k=30", "topology.layout=star"].flatMap((one) => ["--set", one]);
+  await undisturbed(t, async (cwd) => {
+    const env = { ...NO_DOCKER, LOGOS_BLOCKCHAIN_NODE_IMAGE: image };
+    const { stdout } = await passes(t, cwd, [threeNodes(cwd, calls), ...ON_K8S, ...settings], env);
+    assert.match(stdout, /took effect: relays held \d+ packets? on \d links? for at least \d+ ms/);
+    assert.match(stdout, /took effect: validator-1 reports slot/);
+  });
+});
+
 test("mounts the host's KZG file into the pods of nomos nodes", INSIDE, async (t) => {
   const cwd = scratch(t);
   const named = (name: string) => standInProgram(name, "nomos/main.ts", `process.argv.splice(2, 0, "${name}");`);

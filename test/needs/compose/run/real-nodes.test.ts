@@ -41,6 +41,26 @@ test("runs real nodes in containers, and restarts one", (t) =>
     await nothingLeft(runId, SOON_GONE_MS);
   }));
 
+const DELAYED = `import { scenario } from "nomos-run";
+export default scenario("delayed").topologyWith((t) => t.networkStar().validators(3).securityParam(30)).enableNodeControl()
+  .chaosWith((chaos) => chaos.delay({ at: "1s", for: "4s", delay: "300ms" })
+    .clockOffset({ at: "6s", for: "5s", offset: "3s", targets: "validator-1" })).withRunDuration("30s").build();
+`;
+
+test("relays delay a star of real nodes in containers, and shift a clock", (t) =>
+  undisturbed(t, async (cwd) => {
+    const env = { LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await quickLogosProgram()]) };
+    writeFileSync(join(cwd, "delayed.scenario.ts"), DELAYED);
+    const args = ["delayed.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
+    assert.equal(code, 0, stdout + stderr);
+    assert.match(stdout, /took effect: relays held \d+ packets? on \d links? for at least \d+ ms/);
+    assert.match(stdout, /took effect: validator-1 reports slot/);
+    const { runId, inventory } = readReport(latestRun(cwd));
+    assert.deepEqual(inventory.removed, inventory.created);
+    await nothingLeft(runId, SOON_GONE_MS);
+  }));
+
 const DECEMBER = `import { scenario } from "nomos-run";
 export default scenario("december").topologyWith((t) => t.networkFull().validators(2).executors(1))
   .daWith((da) => da.channelRate(4).blobRate(0.5)).enableNodeControl()

@@ -1,0 +1,46 @@
+import type { RelayedNode, RelayFaults } from "../../host/relay/protocol.ts";
+import type { BoundNode } from "../../model/binding.ts";
+import type { Capability } from "../../model/capability.ts";
+import type { FilteredPeer } from "../../model/cluster.ts";
+import type { DeployContext } from "../../model/deployer.ts";
+
+/** What a run's relays do. */
+export interface RelayTasks {
+  /** True if they carry all packets between nodes, and so make all faults of links. */
+  readonly links: boolean;
+  /** True if they tell each node its own time. */
+  readonly clocks: boolean;
+}
+
+/** Controls the relays of a run. */
+export interface Relays extends RelayTasks {
+  set(faults: RelayFaults, signal?: AbortSignal): Promise<void>;
+  counts(node: string): Promise<readonly FilteredPeer[]>;
+}
+
+/**
+ * Returns what relays must do in a run; null if it needs none.
+ * @param relayed the faults that the backend can only make with relays
+ * @param holdsLayout true if relays also keep nodes from connecting to others than their neighbours
+ */
+export function relayTasks(
+  { plan: { topology }, nodeKind, needs }: Pick<DeployContext, "plan" | "nodeKind" | "needs">,
+  relayed: readonly Capability[],
+  holdsLayout = false,
+): RelayTasks | null {
+  if (!nodeKind.program.worksWithRelays) return null;
+  const wanted = needs.filter((need) => relayed.includes(need));
+  const isMesh = topology.nodes.every(({ neighbours }) => neighbours.length === topology.nodes.length - 1);
+  const links = wanted.some((need) => need !== "clock.offset") || (holdsLayout && !isMesh);
+  const clocks = wanted.includes("clock.offset");
+  return links || clocks ? { links, clocks } : null;
+}
+
+/** Adds the addresses of a node's relay to its own. */
+export function behindRelay(bound: BoundNode, { source, ends, time }: RelayedNode, { links }: RelayTasks): BoundNode {
+  return {
+    ...bound,
+    ...(links && { relay: { from: source.host, to: ends } }),
+    ...(time && { timeServer: `${time.host}:${time.port}` }),
+  };
+}

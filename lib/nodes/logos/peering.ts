@@ -1,0 +1,34 @@
+import { type Binding, boundNode } from "../../model/binding.ts";
+import type { Json, Plan } from "../../model/plan.ts";
+import { quic } from "../real/network.ts";
+
+/** Returns true if the nodes must keep to the addresses that they were given: those of neighbours, or of relays. */
+export function isConfined({ topology: { nodes } }: Plan, binding: Binding): boolean {
+  return (
+    nodes.some(({ neighbours }) => neighbours.length < nodes.length - 1) || binding.nodes.some(({ relay }) => relay)
+  );
+}
+
+/** Returns the address at which a node dials a neighbour. With a peer id in it, the node would pass it on to others. */
+export function addressOf(binding: Binding, node: string, neighbour: string): string {
+  const { host, peerPort } = boundNode(binding, neighbour);
+  const address = boundNode(binding, node).relay?.to[neighbour] ?? { host, port: peerPort };
+  return quic(address.host, address.port);
+}
+
+/**
+ * Returns the settings that keep a node from finding peers by itself.
+ * @param dialled the neighbours that it dials when it starts
+ */
+export function peeringConfig(binding: Binding, node: string, dialled: readonly string[]): Json {
+  const { relay } = boundNode(binding, node);
+  const swarm = {
+    ...(relay && { host: relay.from }),
+    // Peers announce their true addresses. A node that remembered them would go around its relays after a cut.
+    identify: { cache_size: 0 },
+    // The search for peers has no switch, and public addresses enter its table even with manual inserts. But no
+    // request fits into one byte.
+    kademlia: { kbucket_inserts: "manual", periodic_bootstrap_interval_secs: 0, max_packet_size: 1 },
+  };
+  return { network: { backend: { swarm, initial_peers: dialled.map((peer) => addressOf(binding, node, peer)) } } };
+}
