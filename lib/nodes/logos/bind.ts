@@ -1,4 +1,4 @@
-import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
+import { type Binding, boundNode } from "../../model/binding.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
@@ -40,7 +40,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     render({ name, neighbours, configPatch }) {
       const bound = boundNode(binding, name);
       const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(name) }) };
-      const own = merge(machineConfig(bound, bound.timeServer ?? timeServer, pushed, program), clockConfig(bound, program));
+      const server = bound.timeServer ?? timeServer;
+      const own = merge(machineConfig(bound, server, pushed, program), clockConfig(server, program));
       const files = (dialled: readonly string[]) => {
         const peering = confined ? peeringConfig(binding, name, dialled) : undefined;
         return filesOf(plan, binding, program.dialect, name, merge(merge(own, peering), configPatch));
@@ -62,7 +63,10 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
 }
 
-/** A node asks for the time every 15 s by default, which is too seldom for a fault that shifts its clock. */
-function clockConfig({ timeServer }: BoundNode, { dialect }: LogosProgram): Json | undefined {
-  return timeServer === undefined ? undefined : { time: { backend: { update_interval: dialect.second } } };
+/**
+ * A node asks for the time every 15 s by default. That is too seldom for a fault that shifts its clock. And on a busy
+ * machine, an answer that it reads late stops its clock until the next one.
+ */
+function clockConfig(server: string | null, { dialect }: LogosProgram): Json | undefined {
+  return server === null ? undefined : { time: { backend: { update_interval: dialect.second } } };
 }
