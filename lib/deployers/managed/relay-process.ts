@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, rmSync } from "node:fs";
-import type { IncomingMessage } from "node:http";
+import { type IncomingMessage, request } from "node:http";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { CodedError, errorText } from "../../core/errors.ts";
@@ -114,8 +114,6 @@ export class RelayProcess implements Relays {
     body: RelayBody<Name>,
     signal?: AbortSignal,
   ): Promise<RelayResult<Name>> {
-    // Imported lazily, because `plan` loads this file too.
-    const { request } = await import("node:http");
     const sent = request({
       host: "127.0.0.1",
       port: this.#port,
