@@ -113,6 +113,8 @@ export interface NodeProgram {
   readonly capabilities: readonly Capability[];
   /** The faults that the nodes can apply to themselves if the backend can't inject them. */
   readonly applies?: readonly Capability[];
+  /** Set if its nodes talk UDP, and use the `relay` and `timeServer` of their addresses. */
+  readonly worksWithRelays?: true;
   /** False if its nodes have no API for tests, and use that port for something else. */
   readonly hasTestingApi?: false;
   /** False if its nodes store no blobs. */
@@ -180,6 +182,8 @@ export interface BoundNodes extends NodeAccess {
   readonly binding: Binding;
   /** The id of the first block, if it isn't that of the plan's genesis. */
   readonly genesisId?: HeaderId;
+  /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
+  contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
   /**
    * Renders everything that one node needs to start.
    * @param conditions the faults that apply from its start; none by default

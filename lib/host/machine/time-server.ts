@@ -1,8 +1,8 @@
-import type { Socket } from "node:dgram";
+import type { RemoteInfo, Socket } from "node:dgram";
 import { once } from "node:events";
 import { systemCode } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { wallNow } from "./system-clock.ts";
+import { systemClock, wallNow } from "./system-clock.ts";
 
 /** Size of an NTP message without extensions (RFC 5905, section 7.3). */
 const MESSAGE_BYTES = 48;
@@ -11,6 +11,13 @@ const SECONDS_TO_1970 = 2_208_988_800;
 /** The values of the mode field in a client's request and a server's reply. */
 const CLIENT = 3;
 const SERVER = 4;
+
+/**
+ * Replies leave only in this part of a second, in ms, because slots begin at whole seconds. A real node that is set back
+ * across the start of a slot misses all slots until the next reply, 15 s later; one that is set forward misses one.
+ */
+const REPLY_FROM_MS = 100;
+const REPLY_UNTIL_MS = 400;
 
 const opened = new Map<string, Promise<string>>();
 
@@ -45,23 +52,38 @@ async function open(host: string, listenPort: number): Promise<string> {
 
 /** Answers the SNTP requests that arrive at a socket. @param offsetMs returns what to add to this machine's time */
 export function serveTime(socket: Socket, offsetMs: () => number): void {
-  socket.on("message", (request, { address, port }) => {
+  const closed = new AbortController();
+  socket.once("close", () => closed.abort());
+  const reply = async (request: Buffer, { address, port }: RemoteInfo) => {
+    const arrived = wallNow();
+    // A timer can be late, so each turn looks at the time again.
+    while (!closed.signal.aborted) {
+      const now = wallNow() + offsetMs();
+      const past = (now - REPLY_FROM_MS) % 1_000;
+      if (past < REPLY_UNTIL_MS - REPLY_FROM_MS) {
+        socket.send(answerTo(request, arrived + offsetMs(), now), port, address, () => undefined);
+        return;
+      }
+      await systemClock.sleep(1_000 - past);
+    }
+  };
+  socket.on("message", (request, from) => {
     // Two servers that answered each other's replies would never stop.
-    if (request.length < MESSAGE_BYTES || ((request[0] ?? 0) & 7) !== CLIENT) return;
-    socket.send(answerTo(request, offsetMs()), port, address, () => undefined);
+    if (request.length >= MESSAGE_BYTES && ((request[0] ?? 0) & 7) === CLIENT) void reply(request, from);
   });
 }
 
-function answerTo(request: Buffer, offsetMs: number): Buffer {
+/** The client subtracts the time between `received` and `sent` from its round trip. */
+function answerTo(request: Buffer, received: number, sent: number): Buffer {
   const answer = Buffer.alloc(MESSAGE_BYTES);
   const version = ((request[0] ?? 0) >> 3) & 7;
   answer[0] = (version << 3) | SERVER;
   answer[1] = 1; // Stratum 1: a primary server.
   answer.write("LOCL", 12, "latin1");
   request.copy(answer, 24, 40, 48); // Echo the client's timestamp, which it uses to match the reply.
-  // Round up: a node that receives a time behind its own clock can miss slots until the next reply.
-  const ms = wallNow() + offsetMs + 1;
   for (const at of [16, 32, 40]) {
+    // Round up: a node whose clock is behind proposes late, and takes the others' blocks for future ones.
+    const ms = (at === 40 ? sent : received) + 1;
     answer.writeUInt32BE((Math.floor(ms / 1_000) + SECONDS_TO_1970) % 2 ** 32, at);
     answer.writeUInt32BE(Math.floor(((ms % 1_000) / 1_000) * 2 ** 32), at + 4);
   }

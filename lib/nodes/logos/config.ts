@@ -36,6 +36,9 @@ export function userConfig(
           host: listen,
           port: peerPort,
           node_key: keys.peer.secret,
+          // A long pause drops a node's connections, and only this search finds its peers again. In the default five
+          // minutes, the node can finalise blocks of its own.
+          kademlia: { periodic_bootstrap_interval_secs: 30 },
           nat: { type: "static", external_address: quic(host, peerPort) },
         },
         initial_peers: others.map(

@@ -4,6 +4,12 @@ import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
 
+/**
+ * The least that nodes accept; the public network has 12. A restarted node loads no blocks below its last final one, and
+ * for good refuses a block whose uncle branches off down there. A short window makes that rare.
+ */
+const UNCLE_WINDOW = 1;
+
 const BLEND_SCHEDULER = { cover: { message_frequency_per_round: 1 }, delayer: { maximum_release_delay_in_rounds: 1 } };
 const BLEND_WORK = {
   base_difficulty: 19,
@@ -87,7 +93,7 @@ function consensusOf(dialect: Dialect, { k, f }: Consensus): object {
     learning_rate: 0.5,
     sdp_config: { service_params: { BN: service }, min_stake: { threshold: 1, timestamp: 0 } },
     ...((deployment === "uncles" || hasRewards(dialect)) && {
-      uncle_reference_window_in_block: 12,
+      uncle_reference_window_in_block: UNCLE_WINDOW,
       pow_config: { blend: BLEND_WORK, ...(hasRewards(dialect) && { reward: NO_REWARD }) },
     }),
   };

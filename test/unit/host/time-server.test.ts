@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import test from "node:test";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { timeServer } from "../../../lib/host/machine/time-server.ts";
 
 /** Converts a timestamp in an NTP message to milliseconds since 1970. */
@@ -31,4 +32,25 @@ test("the SNTP server replies with this machine's time and ignores invalid reque
     const told = timeAt(answer, at);
     assert.ok(told >= before && told <= after + 2, `${told} is not between ${before} and ${after}`);
   }
+});
+
+test("the SNTP server never tells a time near the start of a slot, which would cost real nodes slots", async (t) => {
+  const [host = "", port = ""] = (await timeServer("127.0.0.1"))?.split(":") ?? [];
+  const client = createSocket("udp4");
+  t.after(() => client.close());
+  const request = Buffer.alloc(48);
+  request[0] = (4 << 3) | 3;
+  const answers: Buffer[] = [];
+  client.on("message", (answer) => answers.push(answer));
+  // The requests cover a whole second.
+  for (let sent = 0; sent < 10; sent++) {
+    client.send(request, Number(port), host);
+    await systemClock.sleep(100);
+  }
+  while (answers.length < 10) await once(client, "message", { signal: AbortSignal.timeout(30_000) });
+  const told = answers.map((answer) => timeAt(answer, 40) % 1_000);
+  assert.ok(
+    told.every((ms) => ms >= 100 && ms <= 402),
+    told.join(),
+  );
 });

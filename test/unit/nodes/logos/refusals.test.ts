@@ -62,10 +62,6 @@ const REFUSED: Readonly<Record<string, readonly [Write, ...texts: string[]]>> = 
     "NR-PLAN-NODE-KIND the plan has 1 executor, but logos nodes can only be validators | Use validators(3) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
     "NR-PLAN-NODE-KIND logos nodes don't store blobs | Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
   ],
-  "a clock offset": [
-    (r) => r.enableNodeControl().chaosWith((c) => c.clockOffset({ at: "30s", for: "20s", offset: "1s" })),
-    "NR-PLAN-CAPABILITY the workload chaos needs clock.offset, but the node kind logos can't do that | Use a node kind that can: reference.",
-  ],
   "invalid transactions": [
     (r) => r.wallets(20).transactionsWith((txs) => txs.rate(1).invalid({ percent: 10 })),
     "NR-PLAN-NODE-KIND logos nodes build the transactions themselves, so invalid ones can't be sent | Remove invalid(...).",
