@@ -37,14 +37,17 @@ export function nextFits(objections: readonly Objection[], context: CheckContext
 
 function fittable(objections: readonly Objection[], context: CheckContext, inputs: Inputs): Objection[] {
   const { plan, deployer, nodeKind, registry } = context;
-  const { sources, settings } = inputs;
+  const { document, sources, settings } = inputs;
+  const writtenOptions = document.expectations.flatMap(({ name, options }) =>
+    Object.keys(options).map((option) => `expectations.${name}.options.${option}`),
+  );
   const judgesThroughput = () =>
     knownExpectations(plan, registry).some(({ kind, options }) => kind.judgesThroughput?.(options));
   const isAllowed = ({ path, onlyDefault, changesLoad }: Fit) => {
     // The chain of an attached network is a fact, and it can be so slow that a longer run would take hours.
     if (deployer.attaches && (path === "durationMs" || path.startsWith("consensus."))) return false;
     if (path === "durationMs") return settings.lengthens || (hasOwnPace(nodeKind) && !sources.overrideOf(path));
-    if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path);
+    if (onlyDefault) return hasOwnPace(nodeKind) && !sources.isSet(path) && !writtenOptions.includes(path);
     // A flag or a variable is about this very run, so its value is meant as it stands.
     return sources.overrideOf(path) === undefined && !(changesLoad && judgesThroughput());
   };

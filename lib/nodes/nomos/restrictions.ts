@@ -11,6 +11,8 @@ export const REST_MS = 17_000;
 
 /** The usual time from the stop of a node until it follows the chain again: its rest, and 12 to 19 s to catch up. */
 const RESTART_MS = 40_000;
+/** Five healthy nodes lacked up to 4 of 45 copies. One of them that kept no shares would lack a fifth. */
+const MISSING_COPIES_PERCENT = 10;
 /** Each node's file lists every wallet, and the node reads it slowly. */
 const MAX_WALLETS = 10_000;
 
@@ -26,7 +28,17 @@ export function nomosObjections(plan: Plan): readonly Objection[] {
 
 /** Finds the parts of a plan that suit these nodes badly. */
 export function nomosSuggestions(plan: Plan): readonly Objection[] {
-  return spaceRestarts(plan, RESTART_MS);
+  return [...spaceRestarts(plan, RESTART_MS), ...shareSuggestions(plan)];
+}
+
+function shareSuggestions({ expectations }: Plan): Objection[] {
+  const judged = expectations.find(({ kind, custom }) => kind === "data-availability" && !custom);
+  if (judged?.options["maxBadSharesPercent"] !== 0) return [];
+  const path = `expectations.${judged.name}.options.maxBadSharesPercent`;
+  const message =
+    "a nomos node doesn't pass a share on if the blob's transaction reaches it first, so some copies are missing";
+  const hint = `Call expect("data-availability", { maxBadSharesPercent: ${MISSING_COPIES_PERCENT} }).`;
+  return [{ ...unsupported(path, message, hint), fits: [{ path, to: MISSING_COPIES_PERCENT, onlyDefault: true }] }];
 }
 
 function sizeObjections({ topology: { nodes } }: Plan): Objection[] {

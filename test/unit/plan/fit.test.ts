@@ -111,6 +111,7 @@ test("nomos nodes get fewer blobs, at a rate that follows from seconds as well a
     "transactions.users": [20, 30],
     "data-availability.blobRate": [2, 0.311],
     "consensus.k": [10, 20],
+    "expectations.data-availability.maxBadSharesPercent": [0, 10],
   });
   const slower = example()
     .topologyWith((t) => t.slotDuration("5s"))
@@ -189,6 +190,8 @@ test("a default is fitted only if the scenario didn't ask for it", () => {
   const plain = scenario("fit").topologyWith((t) => t.validators(3));
   assert.deepEqual(changes(plain, LOGOS), { "topology.layout": ["star", "full"] });
   assert.deepEqual(changes(star(), LOGOS), {});
+  const exact = example().expect("data-availability", { maxBadSharesPercent: 0 });
+  assert.ok(!Object.keys(changes(exact, NOMOS)).some((path) => path.startsWith("expectations.")));
   const hub = () =>
     star(5)
       .enableNodeControl()

@@ -24,6 +24,7 @@ export interface Choices {
   readonly fault: { readonly kind: "pause" | "kill" | "partition" | "stop"; readonly forMs: number } | null;
   readonly judgesThroughput: boolean;
   readonly conservation: boolean;
+  readonly maxBadSharesPercent: number | null;
   readonly durationMs: number;
 }
 
@@ -58,6 +59,7 @@ export const choices: fc.Arbitrary<Choices> = record<Choices>({
   ),
   judgesThroughput: rarely,
   conservation: rarely,
+  maxBadSharesPercent: fc.constant(null),
   durationMs: fc.constantFrom(30_000, 90_000, 600_000),
 });
 
@@ -92,6 +94,8 @@ export function written(chosen: Choices): WrittenPlan {
   if (txs && chosen.judgesThroughput) made.expect("transaction-throughput", { atLeast: 0.1 });
   if (txs && chosen.conservation) made.expectConservation();
   if (blobs) made.daWith((da) => da.blobRate(blobs.rate).channelRate(blobs.channels).blobSize(blobs.size));
+  const { maxBadSharesPercent } = chosen;
+  if (blobs && maxBadSharesPercent) made.expect("data-availability", { maxBadSharesPercent });
   if (inscriptions) {
     const { rate, channels } = inscriptions;
     made.inscriptionsWith((messages) => (channels ? messages.channels(channels) : messages).rate(rate));

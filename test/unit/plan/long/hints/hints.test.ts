@@ -51,6 +51,7 @@ const ADVICE: readonly (readonly [RegExp, Change])[] = [
   ],
   [/Use users\((\d+)\)/, (now, users) => txs(now, { users: Number(users) })],
   [/(?:or rate\(|or at most |Use at most )([\d.]+)(?:\)| per block)/, (now, rate) => txs(now, { rate: Number(rate) })],
+  [/maxBadSharesPercent: (\d+)/, (_, percent) => ({ maxBadSharesPercent: Number(percent) })],
   [/Remove invalid/, (now) => txs(now, { invalid: false })],
   [/Remove this expectation/, () => ({ conservation: false })],
   [/channelRate\((\d+)\)/, (now, channels) => blobs(now, { channels: Number(channels) })],
