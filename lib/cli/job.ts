@@ -6,7 +6,7 @@ import { createInterface } from "node:readline";
 import { CodedError } from "../core/errors.ts";
 import { selfCommand } from "../host/runtime/self.ts";
 import type { RunReport } from "../run/run-report.ts";
-import { IS_CHILD } from "./notes.ts";
+import { IS_CHILD } from "./idle-variables.ts";
 import type { Call, Outcome } from "./run-all.ts";
 
 const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };

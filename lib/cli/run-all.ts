@@ -19,10 +19,11 @@ import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import { type EndSignal, verdictExit } from "./exit-codes.ts";
+import { warnOfIdleVariables } from "./idle-variables.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import { type FailedRun, writeLastFailed } from "./last-call.ts";
-import { notes, warnOfIdleVariables } from "./notes.ts";
+import { notes } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
 import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
@@ -81,7 +82,7 @@ export async function runAll(
   batch?: Rounds,
 ): Promise<number> {
   checkSimulated(prepared, settings, parts);
-  warnOfIdleVariables(
+  await warnOfIdleVariables(
     world.env,
     prepared.map(({ resolved }) => resolved.plan),
   );

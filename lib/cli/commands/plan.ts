@@ -4,8 +4,8 @@ import { describePlan } from "../../plan/describe/text.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
+import { warnOfIdleVariables } from "../idle-variables.ts";
 import { loadPlanFor } from "../load-plans.ts";
-import { warnOfIdleVariables } from "../notes.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { builtIn } from "../registry.ts";
 
@@ -21,7 +21,7 @@ export const planCommand: CommandDetail = {
     const { registry } = builtIn(args.value("node-bin"));
     const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
     const planned = resolve(plan, settings, registry);
-    warnOfIdleVariables(world.env, [planned.plan]);
+    await warnOfIdleVariables(world.env, [planned.plan]);
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);
     const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
     const text = args.has("json")

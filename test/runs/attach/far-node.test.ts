@@ -63,7 +63,7 @@ async function farNode(t: TestContext, cwd: string, hasLists: boolean) {
 }
 
 const SCENARIO = `import { scenario } from "nomos-run";
-const far = () => scenario("far").topologyWith((t) => t.networkFull().validators(1).activeSlotCoeff(0.99).securityParam(${K})).withRunDuration("4s");
+const far = () => scenario("far").topologyWith((t) => t.networkFull().validators(1).activeSlotCoeff(0.6).securityParam(${K})).withRunDuration("4s");
 export default far().build();
 export const writing = far().inscriptionsWith((messages) => messages.rate(1)).build();
 `;

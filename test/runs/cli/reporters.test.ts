@@ -41,12 +41,12 @@ test("writes plain, JSON, JUnit and GitHub reports for the same run", (t) =>
     const { testsuites } = new XMLParser({ ignoreAttributes: false, attributeNamePrefix: "" }).parse(
       readFileSync(join(cwd, "report.xml"), "utf8"),
     );
-    assert.deepEqual([testsuites.tests, testsuites.failures, testsuites.errors], ["3", "1", "0"]);
+    assert.deepEqual([testsuites.tests, testsuites.failures, testsuites.errors], ["4", "1", "0"]);
     const lines = readFileSync(join(cwd, "events.ndjson"), "utf8").trimEnd().split("\n");
     const [result, ...events] = lines.map((line) => JSON.parse(line)).toReversed();
     const folder = latestRun(cwd);
     const first = ((readEvents(folder)[0]?.t ?? Number.NaN) / 1_000).toFixed(3).padStart(8);
-    assert.ok(stdout.startsWith(`[${first}s] run `), stdout.slice(0, 100));
+    assert.ok(stdout.startsWith(`[${first}s] reference nodes, `), stdout.slice(0, 100));
     assert.deepEqual(events.toReversed(), readEvents(folder));
     assert.deepEqual(result, { type: "result", ...readReport(folder) });
     assert.match(

@@ -160,7 +160,7 @@ describe("up and down", { concurrency: 2 }, () => {
     const cwd = folder(t);
     mkdirSync(join(cwd, "empty"));
     const refusals: [string, RegExp][] = [
-      ["up impossible.scenario.ts", /NR-PLAN-TX-RATE/],
+      ["up impossible.scenario.ts --strict", /NR-PLAN-TX-RATE/],
       ["up net.scenario.ts --deployer sim", /NR-CLI-OPTION: the simulated nodes of net can't stay/],
       ["up net.scenario.ts --keep", /NR-CLI-OPTION: `nomos-run up` has no option --keep/],
       ["up", /NR-CLI-ARGUMENT: <file> is missing/],

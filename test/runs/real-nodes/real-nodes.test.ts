@@ -72,15 +72,15 @@ describe("real nodes", { concurrency: 3 }, () => {
     );
   });
 
-  it("a scenario with blobs is refused, and the hint names an alternative", async (t) => {
+  it("with --strict, a scenario with blobs is refused, and the hint names an alternative", async (t) => {
     const cwd = scratch(t);
     const env = { LOGOS_BLOCKCHAIN_NODE_BIN: LOGOS_NODE };
-    const { code, stderr } = await nomosRun(t, [scenario("data-availability")], { cwd, env });
+    const { code, stderr } = await nomosRun(t, [scenario("data-availability"), "--strict"], { cwd, env });
     assert.equal(code, 64);
     const texts = stderr.split("\n").filter((line) => line.startsWith("    "));
     assert.deepEqual(texts, [
       "    the plan has 2 executors, but logos nodes can only be validators",
-      "    Use validators(5) without executors, or --node-kind reference.",
+      "    Use validators(5) without executors and inscriptionsWith(...) for the blobs, or --node-kind reference.",
       "    logos nodes don't store blobs",
       "    Use inscriptionsWith(...) to write data to channels, or --node-kind reference.",
     ]);
