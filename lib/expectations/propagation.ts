@@ -5,8 +5,10 @@ import { type Arrival, foldArrivals } from "../evidence/folds/arrivals.ts";
 import { type BlockFate, foldBlockFates } from "../evidence/folds/block-fates.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
 import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { aggregate } from "../evidence/folds/samples.ts";
+import { unexplainedMs } from "../evidence/folds/silence.ts";
 import { foldUndisturbed } from "../evidence/folds/undisturbed.ts";
 import { slotStart, type Window } from "../evidence/folds/window.ts";
 import { counted, duration } from "../evidence/text.ts";
@@ -43,6 +45,8 @@ interface Unheard {
   readonly made: number;
   readonly inChain: number;
   readonly unexplained: readonly Lost[];
+  /** True if it lost too many even while the machine was well. */
+  readonly isCertain: boolean;
 }
 
 /**
@@ -56,7 +60,8 @@ export const propagation: BuiltInExpectation<typeof schema> = {
   comes: "always",
   isReplaceable: true,
   needsChain: true,
-  dependsOnPace: true,
+  // The machine's trouble explains only the blocks that were lost while it lasted, which `judge` sorts out.
+  dependsOnPace: false,
   isMachineTime: () => true,
 
   figures: () => [
@@ -107,7 +112,9 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const unheard = unheardNodes(evidence, window, fates, arrivals, options);
   if (unheard.length > 0) {
     const findings = listed(unheard.flatMap(({ node, unexplained }) => unexplained.map((one) => lostText(node, one))));
-    return { outcome: "failed", summary: unheard.map(unheardText).join("; "), figures, limits, findings };
+    const summary = unheard.map(unheardText).join("; ");
+    const trouble = unheard.some(({ isCertain }) => isCertain) ? [] : foldMachineTrouble(events);
+    return excused({ outcome: "failed", summary, figures, limits, findings }, trouble);
   }
   const inWindowed = chain.canonical.filter(({ slot }) => slot >= window.fromSlot && slot <= window.toSlot).length;
   const kept = figures.blocks - figures.blocksLost;
@@ -136,6 +143,13 @@ function unheardNodes(
     const to = slotStart(window, Math.max(slot, rival.slot));
     return [node, ...(made.get(rival.block)?.leaders ?? [])].some((name) => !undisturbed(name, from, to));
   };
+  // A clock that was set shifts every later slot.
+  const wasClockSet = events.some(({ type }) => type === "machine.clock");
+  const isMachine = ({ slot, loss: { rival } }: Lost) => {
+    const from = slotStart(window, Math.min(slot, rival.slot));
+    const to = slotStart(window, Math.max(slot, rival.slot) + 1);
+    return wasClockSet || unexplainedMs(events, { from, to }) < to - from;
+  };
   const tooMany = (lost: number, kept: number) =>
     binomialAtLeast(lost + kept, maxLostPercent / 100, lost) <= falseAlarm / nodes.length;
   const apartMs = ({ slot, loss }: Lost) => Math.abs(loss.rival.slot - slot) * window.slotMs;
@@ -151,7 +165,9 @@ function unheardNodes(
     if (!tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
     const tie = tieMs(node, arrivals, window);
     const unexplained = lost.filter((one) => apartMs(one) > tie && !isFault(node, one));
-    return tooMany(unexplained.length, inChain) ? [{ node, made: own.length, inChain, unexplained }] : [];
+    if (!tooMany(unexplained.length, inChain)) return [];
+    const isCertain = tooMany(unexplained.filter((one) => !isMachine(one)).length, inChain);
+    return [{ node, made: own.length, inChain, unexplained, isCertain }];
   });
   return found.sort((a, b) => b.unexplained.length - a.unexplained.length);
 }

@@ -1,5 +1,6 @@
 import { largest } from "../../core/statistics/extremes.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
+import type { Judgement } from "../../model/verdict.ts";
 import { seconds } from "../text.ts";
 
 /** A stall of this length is always reported. Shorter ones are added up. */
@@ -36,6 +37,13 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
     ...unwatchedLoad(load),
     ...starvation(since, wholeMs, scheduled.slotMs).map((text) => text + (load ? loadText(load) : "")),
   ];
+}
+
+/** Turns a failure that the machine may have caused into an inconclusive judgement. A pass still counts. */
+export function excused(judgement: Judgement, trouble: readonly string[]): Judgement {
+  if (judgement.outcome !== "failed" || trouble.length === 0) return judgement;
+  const summary = `the machine may have caused this: ${judgement.summary}`;
+  return { ...judgement, outcome: "inconclusive", summary, findings: [...trouble, ...judgement.findings] };
 }
 
 function absences(events: readonly EventOf<"backend.away">[]): string[] {

@@ -5,7 +5,7 @@ import { culpritsOf } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { tight } from "../../diagnosis/margin.ts";
-import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
@@ -82,13 +82,6 @@ function withCulprits(judgement: Judgement, margins: readonly Margin[], history:
   if (judgement.outcome === "passed") return judgement;
   const culprits = culpritsOf(tight(margins), history);
   return culprits.length === 0 ? judgement : { ...judgement, findings: listed([...culprits, ...judgement.findings]) };
-}
-
-/** Turns a failure that the machine may have caused into an inconclusive judgement. A pass still counts. */
-function excused(judgement: Judgement, trouble: readonly string[]): Judgement {
-  if (judgement.outcome !== "failed" || trouble.length === 0) return judgement;
-  const summary = `the machine may have caused this: ${judgement.summary}`;
-  return { ...judgement, outcome: "inconclusive", summary, findings: [...trouble, ...judgement.findings] };
 }
 
 /** Copies the evidence for custom code, which may sort and change it without affecting other judgements. */

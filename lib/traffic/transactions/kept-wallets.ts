@@ -1,5 +1,6 @@
 import type { NotePublicKey } from "../../chain/types.ts";
 import { must } from "../../core/errors.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
@@ -10,6 +11,9 @@ import { groupedShares, type TransactionsOptions } from "./options.ts";
 
 /** Amount of each transfer. It exceeds the fee, so that the recipient can spend it. */
 const AMOUNT = 10_000n;
+
+/** A fault holds up some transactions for many blocks, so a rate is fitted to this many times the wallets. */
+const FAULT_FACTOR = 2;
 
 /**
  * Returns a function that picks a different amount for each retry of a transfer. The December 2025 nodes never accept a
@@ -49,13 +53,11 @@ export function keptTxRate(users: number): number {
   return users / SENDERS_PER_TX;
 }
 
-/** Checks the options against the limits of node-managed wallets. @param kind the node kind, for messages */
-export function checkKeptWallets(
-  options: TransactionsOptions,
-  wallets: number,
-  blockIntervalMs: number,
-  kind: string,
-): Objection[] {
+/** Checks the options against the limits of node-managed wallets. */
+export function checkKeptWallets(options: TransactionsOptions, plan: Plan, blockIntervalMs: number): Objection[] {
+  const { nodeKind: kind, workloads } = plan;
+  const wallets = plan.wallets.count;
+  const spare = workloads.some((workload) => workload.kind === "chaos") ? FAULT_FACTOR : 1;
   const found: Objection[] = [];
   const refuse = (path: string, message: string, hint: string) =>
     found.push({ code: "NR-PLAN-NODE-KIND", path, message, hint });
@@ -78,7 +80,12 @@ export function checkKeptWallets(
     const most = floored((keptTxRate(users) * peak) / perBlock);
     const message = `${figure(peak)} ${peak === 1 ? "transaction" : "transactions"} per ${stage.per} ${peak === 1 ? "needs" : "need"} ${needed} wallets, but only ${users} take part: each waits until its last transaction is in a block`;
     const hint = `Use ${enough(needed, options, wallets)}, or at most ${most} per ${stage.per}.`;
-    const fits = rateFits(stage, { users: needed, rate: (keptTxRate(users) * peak) / perBlock }, options, wallets);
+    const fits = rateFits(
+      stage,
+      { users: spare * needed, rate: (keptTxRate(users) * peak) / perBlock / spare },
+      options,
+      wallets,
+    );
     return [{ code: "NR-PLAN-TX-RATE", path: `options.${stage.path}`, message, hint, ...(fits && { fits }) }];
   });
 }

@@ -32,7 +32,7 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
   check(options, plan, nodeKind) {
     const interval = blockIntervalMs(plan, nodeKind);
     const wallets = plan.wallets.count;
-    const kept = nodeKind.chain?.keptWallets ? checkKeptWallets(options, wallets, interval, nodeKind.name) : [];
+    const kept = nodeKind.chain?.keptWallets ? checkKeptWallets(options, plan, interval) : [];
     if (kept.length > 0) return kept;
     const found = checkWallets(options, wallets, interval);
     return found.length > 0 ? found : checkLoad(options, plan, interval);

@@ -39,11 +39,11 @@ test("a bundle runs December 2025 nodes through a restart, and a lost blob is se
     assert.match(nodeProgram?.program ?? "", /\/nomos-node$/);
     assert.deepEqual(
       fitted?.slice(0, 1).map(({ path, from, to }) => [path, from, to]),
-      [["workloads.transactions.options.users", 6, 12]],
+      [["workloads.transactions.options.users", 6, 24]],
     );
     assert.match(stdout, /^\[ +[\d.]+s\] nomos nodes, nomos-node \S+; run /);
     assert.match(
       stdout,
-      /\n {2}tested +nomos nodes, \S+\/nomos-node \S+\n {2}fitted +transactions\.users from 6 to 12: /,
+      /\n {2}tested +nomos nodes, \S+\/nomos-node \S+\n {2}fitted +transactions\.users from 6 to 24: /,
     );
   }));

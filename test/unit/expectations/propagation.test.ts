@@ -82,6 +82,16 @@ test("blocks that are lost soon after a restart don't count, but later ones do",
   assert.equal(judge(record({ earlier: 3, blocks: 30, before })).outcome, "failed");
 });
 
+test("the machine's trouble excuses only the blocks that were lost while it lasted", () => {
+  const starvedUntil = (last: number) => (recording: Recording, height: number) => {
+    if (height <= last) recording.at(5_000 * height - 2_000, "machine.waits", { ms: 5_000, percent: 80 });
+  };
+  assert.equal(judge(record({ earlier: 3, before: starvedUntil(2) })).outcome, "failed");
+  const { outcome, summary } = judge(record({ earlier: 3, before: starvedUntil(12) }));
+  assert.equal(outcome, "inconclusive");
+  assert.match(summary, /^the machine may have caused this: only 0 of the 12 blocks of validator-2 /);
+});
+
 test("without proposals in the logs nothing fails, and the summaries say what went unchecked", () => {
   const hidden = record({ earlier: 3, logs: [] });
   assert.equal(judge(hidden).outcome, "passed");

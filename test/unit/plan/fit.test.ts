@@ -66,6 +66,14 @@ test("idle wallets take part before a rate is lowered", () => {
   assert.deepEqual(changes(load(30), LOGOS), { "transactions.users": [20, 50], "transactions.rate": [30, 8.33] });
 });
 
+test("real nodes with faults get spare wallets, because a fault holds up transactions", () => {
+  const written = star()
+    .wallets(90)
+    .transactionsWith((txs) => txs.rate(5).users(20));
+  written.enableNodeControl().chaosWith((chaos) => chaos.restart({ at: "30s" }));
+  assert.deepEqual(changes(written, LOGOS), { "transactions.users": [20, 60] });
+});
+
 test("only the ends of stages that are too high are lowered", () => {
   const stages = [
     { for: "1m", rate: 1 },
