@@ -3,7 +3,8 @@ import { CAPABILITIES } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { MOST_NODES } from "./addresses.ts";
-import { openCompose, RELAYED } from "./deployment.ts";
+import { openCompose } from "./deployment.ts";
+import { RELAYED } from "./relayed.ts";
 
 export interface ComposeDeployerOptions {
   /** The environment, whose DOCKER_* variables select the engine. */

@@ -25,6 +25,7 @@ import { COMPOSE_FILE, composeFile } from "./compose-file.ts";
 import { ContainerDriver } from "./container-driver.ts";
 import { deliver } from "./deliver.ts";
 import { buildImages, type ImageOf, nodeImages } from "./node-images.ts";
+import { RELAYED } from "./relayed.ts";
 import { type Reservation, reserveNetworks } from "./reserve.ts";
 import { checkTools, RunLinks } from "./run-links.ts";
 
@@ -32,8 +33,6 @@ import { checkTools, RunLinks } from "./run-links.ts";
 const CHAIN_START_AFTER_MS = 1_000;
 /** Faults that are injected with the kernel's packet filter. */
 const FILTERED: readonly Capability[] = ["link.partition", "link.loss", "link.delay", "link.bandwidth"];
-/** Many kernels can't delay packets, and none can shift the clock of one container. */
-export const RELAYED: readonly Capability[] = ["link.delay", "clock.offset"];
 /** Slot 0 is delayed by this much per container, because an engine creates and starts about four per second. */
 const START_MS = 250;
 /** How long to wait for the engine to report the exit of a container that it no longer lists. */

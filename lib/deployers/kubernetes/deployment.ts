@@ -18,9 +18,10 @@ import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
 import { boundToService, memberName, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
-import { PodRelays, RELAYED } from "./pod-relays.ts";
+import { PodRelays } from "./pod-relays.ts";
 import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { startRelay } from "./relay.ts";
+import { RELAYED } from "./relayed.ts";
 import { releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
 

@@ -4,7 +4,7 @@ import { CAPABILITIES } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";
 import type { Transport } from "../../model/node-client.ts";
 import { checkSettings, openKubernetes } from "./deployment.ts";
-import { RELAYED } from "./pod-relays.ts";
+import { RELAYED } from "./relayed.ts";
 
 export interface KubernetesDeployerOptions {
   /** Environment with KUBECONFIG, and with everything that login plugins need. */

@@ -2,15 +2,11 @@ import { must } from "../../core/errors.ts";
 import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults } from "../../host/relay/protocol.ts";
 import type { Launch } from "../../host/supervisor/protocol.ts";
 import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
-import type { Capability } from "../../model/capability.ts";
 import type { FilteredPeer } from "../../model/cluster.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { behindRelay, type Relays, type RelayTasks } from "../managed/relays.ts";
 import { POD_PORTS } from "./objects.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
-
-/** The faults that a NetworkPolicy can't make. */
-export const RELAYED: readonly Capability[] = ["link.delay", "link.loss", "link.bandwidth", "clock.offset"];
 
 /** A node behind a relay listens only here, so no packet can go around the relay. */
 const INSIDE = "127.0.0.1";
