@@ -75,7 +75,9 @@ describe("real nodes", { concurrency: 3 }, () => {
   it("with --strict, a scenario with blobs is refused, and the hint names an alternative", async (t) => {
     const cwd = scratch(t);
     const env = { LOGOS_BLOCKCHAIN_NODE_BIN: LOGOS_NODE };
-    const { code, stderr } = await nomosRun(t, [scenario("data-availability"), "--strict"], { cwd, env });
+    // --strict does not lengthen the run either, and a short run would be a third problem.
+    const args = [scenario("data-availability"), "--strict", "--duration", "10m"];
+    const { code, stderr } = await nomosRun(t, args, { cwd, env });
     assert.equal(code, 64);
     const texts = stderr.split("\n").filter((line) => line.startsWith("    "));
     assert.deepEqual(texts, [
