@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import * as v from "valibot";
@@ -93,7 +94,10 @@ const lockSchema = v.object({ plan: v.object({ nodeKind: v.string() }) });
 /** Returns the addresses of a run's nodes, or null if they have nothing to scrape and would only seem to be down. */
 async function scrapedRun(folder: string, { note }: Context): Promise<Binding | null> {
   const binding = await readRecord(join(folder, "binding.json"), BindingSchema);
-  const { nodeKind } = (await readRecord(join(folder, "plan.lock.json"), lockSchema)).plan;
+  const lock = join(folder, "plan.lock.json");
+  // The addresses alone are enough to scrape nodes.
+  if (!existsSync(lock)) return binding;
+  const { nodeKind } = (await readRecord(lock, lockSchema)).plan;
   if (nodeKind !== "logos" && nodeKind !== "nomos") return binding;
   note(
     `${nodeKind} nodes aren't scraped: they push their metrics if they start with NOMOS_METRICS_OTLP_INGEST_URL as below`,
