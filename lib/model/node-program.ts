@@ -127,7 +127,7 @@ export interface NodeProgram {
   readonly longestSilenceMs?: number;
   /** How long a stopped node must stay down, in ms. Absent if it can start again at once. */
   readonly restMs?: number;
-  /** What the profile `fast` means for this program. Absent if it copes with slots of any length. */
+  /** The settings of the profile `fast` for this program. Absent if it copes with slots of any length. */
   readonly fast?: FastProfile;
   /** Set if a node starts at the genesis after every restart, so that only its peers keep the chain. */
   readonly forgetsChain?: true;

@@ -4,7 +4,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { NodeAccess } from "../model/node-program.ts";
 import type { RunningKind } from "../model/run-context.ts";
 
-/** What custom code reads about the chain of nodes that make none. */
+/** Custom code reads these values if the nodes make no chain. */
 const NO_CHAIN: NodeChain = {
   predictableMessageIds: false,
   slotStepMs: 1,

@@ -4,7 +4,7 @@ import type { Capability } from "../../model/capability.ts";
 import type { FilteredPeer } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 
-/** What a run's relays do. */
+/** The tasks of a run's relays. */
 export interface RelayTasks {
   /** True if they carry all packets between nodes, and so make all faults of links. */
   readonly links: boolean;

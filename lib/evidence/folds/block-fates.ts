@@ -4,7 +4,7 @@ import type { ChainEvidence, SeenEvent } from "./chain.ts";
 import { foldLeaders } from "./leaders.ts";
 import type { Window } from "./window.ts";
 
-/** What became of a block that a known node made in the window. */
+/** The fate of a block that a known node made in the window. */
 export interface BlockFate {
   readonly id: HeaderId;
   readonly leaders: readonly string[];

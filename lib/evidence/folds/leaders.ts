@@ -2,7 +2,7 @@ import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events.ts";
 
-/** Who made a block. */
+/** The maker of a block. */
 export interface Made {
   /** Usually one node. Nodes without leadership proofs make the very same block if they win a slot together. */
   readonly leaders: readonly string[];

@@ -27,7 +27,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   readonly #deadlines: Deadlines;
   readonly #interruptions = new Interruptions();
   readonly #origins: Readonly<Record<NodeRequest["server"], string>>;
-  /** What each path begins with, if a proxy serves the node below a path. */
+  /** The prefix of each path, if a proxy serves the node below a path. */
   readonly #prefixes: Readonly<Record<NodeRequest["server"], string>>;
   readonly #pools: Readonly<Record<NodeRequest["server"], Pool>>;
   /** The latest response, which error messages mention. */

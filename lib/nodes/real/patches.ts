@@ -48,7 +48,7 @@ export async function patchObjections(
 async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> {
   const complain: Complain = (tried) => complaintOf(tried, trial);
   const complaint = await complain(patch);
-  // What the program also says without any patch isn't the patch's fault.
+  // A complaint that also appears without the patch isn't the patch's fault.
   if (complaint === null || complaint === (await complain({}))) return null;
   const key = (await keyOf(patch, complaint, complain)).join(".");
   const where = key === "" ? "" : `${key}: `;
