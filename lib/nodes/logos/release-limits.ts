@@ -6,7 +6,7 @@ import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
-/** Finds the features that a plan needs and this release lacks. */
+/** The features that a plan needs and this release lacks. */
 export interface ReleaseLimits {
   readonly objections: readonly Objection[];
   readonly warnings: readonly Objection[];
