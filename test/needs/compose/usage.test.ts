@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { createComposeDeployer } from "../../../lib/deployers/compose/compose.ts";
 import { usageOf } from "../../../lib/host/docker/containers/container-usage.ts";
+import { eventually } from "../../support/eventually.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 
@@ -9,14 +10,17 @@ test("reports a node's resource usage after every start, but not while it is sto
   await using run = await startOn(createComposeDeployer({ env: {}, openTransport }), standInPlan(1));
   const { cluster } = run;
   for (let start = 1; start <= 4; start++) {
+    await eventually("the memory of a running node", async () => {
+      assert.ok(((await cluster.usage?.("validator-0"))?.privateBytes ?? 0) > 2 ** 20);
+    });
     const ended = cluster.control.kill("validator-0").then(() => true);
     const looks = [];
     // Some of these requests arrive while the engine removes the container.
     for (let isOver = false; !isOver; isOver = await Promise.race([ended, Promise.resolve(false)])) {
       looks.push(await cluster.usage?.("validator-0"));
     }
-    for (const look of looks)
-      if (look) assert.ok(look.cpuSeconds > 0 && look.privateBytes > 2 ** 20, JSON.stringify(look));
+    // A dying process gives its memory back page by page, so any amount is right, except the 0 of a removed container.
+    for (const look of looks) if (look) assert.ok(look.cpuSeconds > 0 && look.privateBytes > 0, JSON.stringify(look));
     assert.equal(await cluster.usage?.("validator-0"), null);
     await cluster.control.start("validator-0");
     const usage = await cluster.usage?.("validator-0");
