@@ -8,11 +8,9 @@ import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { startRunClock } from "../../lib/run/start.ts";
 import { builtKind, startBuiltGuardian } from "./built-program.ts";
 import { type ConductedRun, type ConductOptions, conductRun } from "./conduct-run.ts";
-import { isDisturbed } from "./undisturbed.ts";
+import { machineTrouble, repeatIfDisturbed } from "./undisturbed.ts";
 
 let runs = 0;
-
-const ATTEMPTS = 5;
 
 type Options = Pick<ConductOptions, "seed" | "profile">;
 
@@ -20,12 +18,12 @@ type Options = Pick<ConductOptions, "seed" | "profile">;
  * Runs a scenario from reserve to judgement, with embedded nodes as local processes. Repeats a run that the machine made
  * inconclusive.
  */
-export async function runLocally(written: WrittenPlan, options: Options): Promise<ConductedRun> {
-  for (let attempt = 1; ; attempt++) {
+export function runLocally(written: WrittenPlan, options: Options): Promise<ConductedRun> {
+  return repeatIfDisturbed(`the run with seed ${options.seed}`, async () => {
     const run = await runOnce(written, options);
-    const isRepeated = attempt < ATTEMPTS && run.verdict === "inconclusive" && isDisturbed(run.events, run.why);
-    if (!isRepeated) return run;
-  }
+    const trouble = run.verdict === "inconclusive" ? machineTrouble(run.events) : undefined;
+    return { result: () => run, disturbance: trouble === undefined ? undefined : { trouble } };
+  });
 }
 
 async function runOnce(written: WrittenPlan, options: Options): Promise<ConductedRun> {

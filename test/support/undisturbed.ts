@@ -1,19 +1,54 @@
 import { AssertionError } from "node:assert";
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
+import { appendFileSync, cpSync, existsSync, readdirSync } from "node:fs";
+import { basename, dirname, join, relative } from "node:path";
 import type { TestContext } from "node:test";
 import { EXIT } from "../../lib/cli/exit-codes.ts";
+import { foldMachineTrouble } from "../../lib/evidence/folds/machine-trouble.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
 import { readEvents, readReport, scratch } from "./program.ts";
+import { REPEATS_FILE } from "./repeats.ts";
 
-const ATTEMPTS = 5;
+const ATTEMPTS = 3;
 /** Backoff after the first attempt, in ms; later ones are longer. Burstable virtual machines regain CPU credit while idle. */
 const REST_MS = 10_000;
-/** If the machine's host takes a larger share of processor time than this, in percent, a run can't keep its pace. */
-const MOST_STOLEN_PERCENT = 5;
 /** Requests may be slow for this long before and after the machine stalls. */
 const AFTERMATH_MS = 5_000;
+
+/** An attempt in which the machine made a run inconclusive. */
+export interface Disturbance {
+  readonly trouble: string;
+  /** The run's folder, which is kept beside the list of repeats. */
+  readonly folder?: string;
+}
+
+export interface Attempt<T> {
+  /** Returns the attempt's result, or throws its error. */
+  readonly result: () => T;
+  readonly disturbance: Disturbance | undefined;
+}
+
+/**
+ * The only place where tests repeat a run. Each repeat is recorded with its reason, and `scripts/test` fails if there
+ * are more than a few.
+ */
+export async function repeatIfDisturbed<T>(what: string, attempt: () => Promise<Attempt<T>>): Promise<T> {
+  for (let count = 1; ; count++) {
+    const { result, disturbance } = await attempt();
+    if (!disturbance || count === ATTEMPTS) return result();
+    recordRepeat(what, disturbance);
+    await systemClock.sleep(count * REST_MS);
+  }
+}
+
+function recordRepeat(what: string, { trouble, folder }: Disturbance): void {
+  const line = `${what} (${relative("", process.argv[1] ?? "")}): ${trouble}`;
+  console.error(`repeated: ${line}`);
+  const list = process.env[REPEATS_FILE];
+  if (!list) return;
+  appendFileSync(list, `${line}\n`);
+  if (folder) cpSync(folder, join(dirname(list), "repeated-runs", basename(folder)), { recursive: true });
+}
 
 /**
  * Runs a test body with runs in real time, each attempt in a new folder. A machine that stands still or is busy makes
@@ -21,22 +56,25 @@ const AFTERMATH_MS = 5_000;
  * error is a failure at once.
  * @param folder of the runs, if the body can't use a new one
  */
-export async function undisturbed(
+export function undisturbed(
   t: TestContext,
   body: (cwd: string) => Promise<void> | void,
   folder?: string,
 ): Promise<void> {
-  for (let attempt = 1; ; attempt++) {
+  return repeatIfDisturbed(t.name, async () => {
     const cwd = folder ?? scratch(t);
+    const earlier = runsBelow(cwd);
     try {
-      return await body(cwd);
+      await body(cwd);
+      return { result: () => undefined, disturbance: undefined };
     } catch (thrown) {
-      const why = saysInconclusive(thrown) ? disturbanceBelow(cwd) : undefined;
-      if (attempt === ATTEMPTS || why === undefined) throw thrown;
-      t.diagnostic(`the machine made a run inconclusive, so it is repeated: ${why}`);
-      await systemClock.sleep(attempt * REST_MS);
+      const runs = saysInconclusive(thrown) ? runsBelow(cwd).filter((run) => !earlier.includes(run)) : [];
+      const result = () => {
+        throw thrown;
+      };
+      return { result, disturbance: runs.map(disturbanceOf).find((found) => found !== undefined) };
     }
-  }
+  });
 }
 
 /** Returns true if a check failed because a verdict or its exit code was inconclusive. */
@@ -44,28 +82,25 @@ function saysInconclusive(thrown: unknown): boolean {
   return thrown instanceof AssertionError && (thrown.actual === EXIT.inconclusive || thrown.actual === "inconclusive");
 }
 
-/** Returns why a run below this folder was inconclusive, if its machine was the reason. */
-function disturbanceBelow(cwd: string): string | undefined {
+function runsBelow(cwd: string): string[] {
   const runs = join(cwd, ".nomos-run/runs");
-  const folders = existsSync(runs) ? readdirSync(runs).map((id) => join(runs, id)) : [];
-  return folders
-    .filter((run) => existsSync(join(run, "run.json")))
-    .map((run) => ({ ...readReport(run), events: readEvents(run) }))
-    .find(({ verdict, why, events }) => verdict === "inconclusive" && isDisturbed(events, why))?.why;
+  return existsSync(runs) ? readdirSync(runs).map((id) => join(runs, id)) : [];
 }
 
-/** Returns true if the run recorded a machine problem, or if its load generator fell behind. */
-export function isDisturbed(events: readonly RunEvent[], why: string): boolean {
-  return events.some(isTrouble) || why.includes("could not sustain the planned rate");
+function disturbanceOf(folder: string): Disturbance | undefined {
+  if (!existsSync(join(folder, "run.json")) || readReport(folder).verdict !== "inconclusive") return undefined;
+  const trouble = machineTrouble(readEvents(folder));
+  return trouble === undefined ? undefined : { trouble, folder };
+}
+
+/** Returns the trouble that the product found in the machine, if any. A load generator that was late counts too. */
+export function machineTrouble(events: readonly RunEvent[]): string | undefined {
+  const [trouble] = foldMachineTrouble(events);
+  return trouble ?? events.filter((event) => event.type === "tx.missed").find(({ generator }) => generator)?.why;
 }
 
 /** Returns the events that didn't happen close to a machine problem. */
 export function unexplained<Event extends RunEvent>(chosen: readonly Event[], events: readonly RunEvent[]): Event[] {
-  const troubles = events.filter((event) => event.type !== "machine.load" && isTrouble(event));
+  const troubles = events.filter(({ type }) => type.startsWith("machine.") && type !== "machine.load");
   return chosen.filter(({ t }) => !troubles.some((trouble) => Math.abs(trouble.t - t) < AFTERMATH_MS));
-}
-
-function isTrouble(event: RunEvent): boolean {
-  if (event.type === "machine.load") return event.stolenPercent >= MOST_STOLEN_PERCENT;
-  return event.type.startsWith("machine.");
 }
