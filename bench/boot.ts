@@ -234,6 +234,13 @@ async function steadyLoad(run: Run): Promise<{ cpuShare: number; splitSlots: num
   return { cpuShare, splitSlots, slots: SLOTS };
 }
 
+function stageMs(run: Run, stage: string): number {
+  const [started, ended] = events(run).filter(
+    (event) => (event.type === "stage.started" || event.type === "stage.ended") && event.stage === stage,
+  );
+  return (ended?.t ?? Number.NaN) - (started?.t ?? Number.NaN);
+}
+
 function median(list: readonly number[]): number {
   return list.toSorted((a, b) => a - b)[Math.floor(list.length / 2)] ?? Number.NaN;
 }
@@ -242,11 +249,13 @@ const lags: number[] = [];
 for (let round = 0; round < ROUNDS; round++) lags.push(await readyLag());
 const dirty = await privateDirtyMiB();
 const runner: number[] = [];
+const reserves: number[] = [];
 const bare: number[] = [];
 let steady: Awaited<ReturnType<typeof steadyLoad>> | null = null;
 for (let round = 0; round < ROUNDS; round++) {
   const { ms, run } = await runnerBoot(NODES);
   runner.push(ms);
+  reserves.push(stageMs(run, "reserve"));
   if (round === 0) steady = await steadyLoad(run);
   await stop(run);
   bare.push(await bareBoot(run));
@@ -256,6 +265,7 @@ console.log(
   JSON.stringify(
     {
       readyLagMs: { median: median(lags), all: lags, limit: 250 },
+      reserveMs: { median: median(reserves), all: reserves, limit: 500 },
       privateDirtyMiB: { largest: Math.max(...dirty), all: dirty, limit: 40 },
       boot: {
         nodes: NODES,

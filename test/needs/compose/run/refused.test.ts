@@ -12,6 +12,7 @@ import {
   type Finished,
   latestRun,
   nomosRun,
+  readEvents,
   readReport,
   scenario,
   scratch,
@@ -103,7 +104,7 @@ test("reports the port number if another program takes a published port before t
 
 test("isolates two concurrent runs in the same engine", async (t) => {
   const cwd = scratch(t);
-  const ends = await Promise.all([nomosRun(t, SMOKE, { cwd }), nomosRun(t, SMOKE, { cwd })]);
+  const ends = await Promise.all(["one", "other"].map((seed) => nomosRun(t, [...SMOKE.slice(0, -1), seed], { cwd })));
   // Two runs on a small machine may be too slow and thus inconclusive, which doesn't matter here.
   for (const { code, stdout, stderr } of ends) assert.ok(code === 0 || code === 2, stdout + stderr);
   const runs = readdirSync(join(cwd, ".nomos-run/runs"));
@@ -113,6 +114,15 @@ test("isolates two concurrent runs in the same engine", async (t) => {
     assert.equal(inventory.created, inventory.removed);
     assert.deepEqual(await thingsInEngine(id), []);
   }
+  const [first = [], second = []] = runs.map((id) =>
+    readEvents(join(cwd, ".nomos-run/runs", id)).flatMap((event) => (event.type === "block.seen" ? [event.block] : [])),
+  );
+  assert.ok(first.length > 0 && second.length > 0);
+  assert.deepEqual(
+    first.filter((block) => second.includes(block)),
+    [],
+    "each run sees only its own nodes' blocks",
+  );
 });
 
 test("reports that the run folder's disk is full and removes the containers", async (t) => {

@@ -10,7 +10,6 @@ import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import { registryOf } from "../../../support/simulate.ts";
-import { takesLessThan } from "../../../support/takes-less-than.ts";
 
 const names = (count: number) => Array.from({ length: count }, (_, i) => `validator-${i}`);
 const never = new AbortController().signal;
@@ -88,16 +87,6 @@ test("refuses more nodes than there are addresses", () => {
       (error) => error instanceof CodedError && error.code === "NR-LOCAL-NODES" && error.message.includes(String(most)),
     );
   }
-});
-
-test("reserves addresses for fifty nodes within 500 ms", async () => {
-  await takesLessThan(500, async () => {
-    const began = performance.now();
-    const reservation = await reserveAddresses(loopbackCandidates(own("fifty"), names(50)), never);
-    const took = performance.now() - began;
-    await reservation.release();
-    return took;
-  });
 });
 
 test("refuses to plan a network with more nodes than the machine has addresses for", () => {

@@ -3,7 +3,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { DatabaseSync } from "node:sqlite";
 import test from "node:test";
-import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
+import { timed } from "../../../support/takes-less-than.ts";
 import { boot, hasPeers, layOut, reaches, type TestNode, until } from "./network.ts";
 
 test("a busy or idle node shuts down cleanly within a second of SIGTERM", async (t) => {
@@ -11,15 +11,18 @@ test("a busy or idle node shuts down cleanly within a second of SIGTERM", async 
   await boot(network);
   const [node, other] = network.nodes as [TestNode, TestNode];
   await reaches(node, 2);
-  await takesLessThan(1_000, async (attempt) => {
-    if (attempt > 0) {
+  const took: number[] = [];
+  while (took.length < 5) {
+    if (took.length > 0) {
       node.start();
       await node.answers();
       await hasPeers(node, 1);
       await reaches(node, (await node.client.info()).height + 2);
     }
-    return timed(async () => assert.deepEqual(await node.end("SIGTERM"), { code: 0, signal: null }));
-  });
+    took.push(await timed(async () => assert.deepEqual(await node.end("SIGTERM"), { code: 0, signal: null })));
+  }
+  // A busy machine can delay a single shutdown, so the median counts.
+  assert.ok(took.filter((ms) => ms < 1_000).length > took.length / 2, `shutdowns took ${took.map(Math.round)} ms`);
   assert.equal(node.err, "");
   assert.match(node.out.trim().split("\n").at(-1) ?? "", / INFO nomos_node: stopping$/);
   await hasPeers(other, 0);

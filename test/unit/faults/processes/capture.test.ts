@@ -162,7 +162,8 @@ test("delay and jitter are measurable on the wire, even after a node restarts", 
   const { cluster } = world;
   await takesLessThan(400, async () => {
     const { ms } = await echoes(world, 5);
-    return ms.length === 5 ? Math.max(...ms) : Infinity;
+    assert.equal(ms.length, 5, "every probe has its echo");
+    return Math.max(...ms);
   });
   await cluster.control.setLinks([link(A, B, { delayMs: 400, jitterMs: 300 })]);
   const measure = async () => {

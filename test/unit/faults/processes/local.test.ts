@@ -84,7 +84,11 @@ test("a delay slows messages down, even after a node restarts", async () => {
     const ms = await probeMs();
     return (ms !== null && ms < 400) || `a probe takes ${ms} ms`;
   });
-  await takesLessThan(400, async (attempt) => (await travelMs(network, 3 + attempt, A, B)) ?? Infinity);
+  await takesLessThan(400, async (attempt) => {
+    const ms = await travelMs(network, 3 + attempt, A, B);
+    assert.ok(ms !== null, "the released link lost a transfer");
+    return ms;
+  });
 });
 
 test("a paused node accepts connections but doesn't answer, and applies new link faults when it resumes", async () => {

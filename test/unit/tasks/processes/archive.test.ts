@@ -63,7 +63,7 @@ test("refuses archive entries and links that point outside the target folder", a
   await refused(unpackTar(path, into), /link/);
   symlinkSync("/etc", join(source, "etc"));
   tar(source, path, "etc");
-  await refused(unpackTar(path, into), /./);
+  await refused(unpackTar(path, into), /etc: .* absolute linkpath/);
   assert.deepEqual(readdirSync(folder).toSorted(), ["a.tar.gz", "into", "source"]);
 });
 
@@ -74,7 +74,7 @@ test("refuses to unpack a file through a link that points outside the target fol
   const plain = path.replace(".gz", "");
   execFileSync("tar", ["-P", "-cf", plain, "-C", source, "d"]);
   execFileSync("tar", ["-P", "-rf", plain, "-C", source, "--transform=s,^f,d/f,", "f"]);
-  await refused(unpackTar(plain, into), /./);
+  await refused(unpackTar(plain, into), /d: .* absolute linkpath/);
   assert.deepEqual(readdirSync(join(folder, "victim")), []);
 });
 
@@ -87,11 +87,11 @@ test("refuses pipes, damaged archives and files that aren't archives", async (t)
   tar(source, path, "big");
   const whole = readFileSync(path);
   writeFileSync(path, whole.subarray(0, whole.length / 2));
-  await refused(unpackTar(path, into), /./);
+  await refused(unpackTar(path, into), /unexpected end of file/);
   writeFileSync(path, "<html>504 Gateway Time-out</html>");
-  await refused(unpackTar(path, into), /./);
+  await refused(unpackTar(path, into), /Unrecognized archive format/);
   writeFileSync(path, "");
-  await refused(unpackTar(path, into), /./);
+  await refused(unpackTar(path, into), /Unrecognized archive format/);
 });
 
 test("packing is reproducible, and tar(1) can read the result", async (t) => {
