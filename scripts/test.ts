@@ -1,12 +1,18 @@
 import { execFile } from "node:child_process";
-import { existsSync, globSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
-import { THOROUGH } from "../test/support/repeats.ts";
+import { REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
+import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
 import { killTests, runTestFiles } from "./lib/run-test-files.ts";
+
+/** More repeats than this may hide a bug that only looks like trouble in the machine. */
+const MAX_REPEATS = 5;
+const RESULTS = resolve("test-results");
+const REPEATS = join(RESULTS, "repeats.txt");
 
 const HELP = `scripts/test: runs every check and test that needs only this machine's processes
 
@@ -22,7 +28,8 @@ usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine
                    components, if these are installed
   --checks-only    run only the static checks: format, lint, types, unused code
 
-The last line is "N passed, N failed".`;
+test-results/ gets each file's log and JUnit report, the files' durations, and the runs that were repeated because the
+machine disturbed them. More than ${MAX_REPEATS} repeats are a failure. The last line is "N passed, N failed".`;
 
 /** Components beyond this machine's processes, by the folder of their tests: how to detect them and how to get them. */
 const COMPONENTS = {
@@ -68,6 +75,8 @@ if (values.help) {
 }
 
 let passed = 0;
+/** The time that each test file took, in ms. */
+const durations = new Map<string, number>();
 /** Failures with their reasons. Repeated at the end, which a truncated log still contains. */
 const failures: string[] = [];
 
@@ -104,23 +113,27 @@ async function staticChecks(): Promise<void> {
 /** Time for each process. It leaves time to rest and repeat runs that the machine's host starved. */
 const LIMIT_MS = 900_000;
 
-/** Test files that run in one process. */
-type Group = readonly string[];
-
-const each = (files: readonly string[]): Group[] => files.map((file) => [file]);
-
-/** Runs each group in a process of its own, and this many at the same time. */
-async function tests(groups: readonly Group[], concurrency: number, lowPriority = false): Promise<void> {
-  const waiting = groups.values();
-  const work = async () => {
-    for (const files of waiting) await testGroup(files, lowPriority);
-  };
-  await Promise.all(Array.from({ length: concurrency }, work));
+async function runPhases(phases: readonly Phase[]): Promise<void> {
+  for (const lanes of phases) {
+    const workers = lanes.flatMap(({ groups, atOnce, lowPriority = false }) => {
+      const waiting = groups.values();
+      return Array.from({ length: atOnce }, async () => {
+        for (const files of waiting) await testGroup(files, lowPriority);
+      });
+    });
+    await Promise.all(workers);
+  }
 }
 
 async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
   const started = performance.now();
-  const results = await runTestFiles(files, { limitMs: LIMIT_MS, lowPriority, prints: values.only !== undefined });
+  const [first = ""] = files;
+  const reports = join(RESULTS, first.replace(/^test\/|\.test\.ts$/g, "").replaceAll("/", "-"));
+  const prints = values.only !== undefined;
+  const results = await runTestFiles(files, { reports, limitMs: LIMIT_MS, lowPriority, prints });
+  const tookMs = performance.now() - started;
+  // Files that share a process have only their tests' times.
+  for (const [file, ms] of files.length === 1 ? [[first, tookMs] as const] : results.durations) durations.set(file, ms);
   passed += results.passed;
   failures.push(...results.failures);
   for (const skipped of results.skipped) {
@@ -128,9 +141,8 @@ async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
     if (required.length > 0) fail(skipped);
     else console.log(`left out: ${skipped}`);
   }
-  const name = files.length === 1 ? files[0] : `${files.length} files, ${files[0]} to ${files.at(-1)}`;
-  const took = seconds(performance.now() - started);
-  console.log(`${results.failures.length === 0 ? "ok  " : "FAIL"} ${name} (${took})`);
+  const name = files.length === 1 ? first : `${files.length} files, ${first} to ${files.at(-1)}`;
+  console.log(`${results.failures.length === 0 ? "ok  " : "FAIL"} ${name} (${seconds(tookMs)})`);
 }
 
 function componentTests(required: readonly string[]): string[] {
@@ -160,67 +172,23 @@ if (unknown.length > 0) {
   process.exit(64);
 }
 
-/** Tests that only compute: they run no node in real time and open no socket. */
-const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
-/** Computed tests that take more than two seconds. */
-const LONG = /\/(simulated|long)\//;
-/** Tests that occupy a port on all addresses. No other test of processes runs beside them. */
-const ALONE = /^test\/runs\/alone\//;
-/** Tests of whole runs that must keep up with real time. Only low-priority tests and `LONG_SLOTS` run beside them. */
-const PACED = /^test\/(runs\/paced|needs\/(machine|chroot|deno|etcd|prometheus|compose\/run))\//;
-/** A paced test whose slots are long and mostly idle, so that another one can run beside it. */
-const LONG_SLOTS = /\/nomos-nodes\.test\.ts$/;
-
-/** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
-const BROWSER = /^test\/needs\/browser\//;
-
-/** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|load-scenarios|node-kinds|rights|scenarios)\.test\.ts$/;
-
-/** Tests after which the cluster needs minutes to recover. */
-const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
-
-/** Splits files into those that match and the others. */
-function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
-  const { yes = [], no = [] } = Object.groupBy(files, (file) => (pattern.test(file) ? "yes" : "no"));
-  return [yes, no];
-}
-
-const processors = availableParallelism();
-
-/** Divides files into a group for each processor, so that the sources are loaded and optimised only once in each. */
-function together(files: readonly string[]): Group[] {
-  return Object.values(Object.groupBy(files, (_, index) => index % processors)).map((group) => group ?? []);
-}
-
-async function allTests(files: readonly string[], installed: readonly string[]): Promise<void> {
-  const [computed, live] = split(files, COMPUTED);
-  const [inCluster, onMachine] = split(installed, /^test\/needs\/k8s\//);
-  const [pacedComponents, unpacedComponents] = split(onMachine, PACED);
-  const [inBrowser, components] = split(unpacedComponents, BROWSER);
-  const [paced, unpaced] = split(live, PACED);
-  const [alone, processes] = split(unpaced, ALONE);
-  const [long, short] = split(computed, LONG);
-  const [slowPaced, fastPaced] = split(paced, LONG_SLOTS);
-  // A long test that starts last would leave processors idle.
-  const computing = tests([...together(long), ...together(short)], processors, true);
-  await tests(each(alone), 1);
-  // These come first because they leave the most CPU time to the computing tests.
-  await Promise.all([tests(each(fastPaced), 1), tests(each(slowPaced), 1)]);
-  // At their low priority, they would starve beside the next tests.
-  await computing;
-  // Most tests of processes spend much of their time waiting.
-  await tests(each(processes), 2 * processors + 1);
-  await tests(each(inBrowser), processors);
-  await tests(each(components), processors + 1);
-  await tests(each(pacedComponents), 1);
+async function allTests(files: readonly string[]): Promise<void> {
+  const { onMachine, inCluster } = phasesOf(files, availableParallelism());
+  await runPhases(onMachine);
   if (inCluster.length === 0) return;
-  const [sharing, sole] = split(inCluster, SHARES_CLUSTER);
-  const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
-  await withCluster(async () => {
-    await tests(each(sharing), 2);
-    await tests(each([...gentle, ...disrupting]), 1);
-  }).catch((thrown) => fail(`the test cluster: ${thrown}`));
+  await withCluster(() => runPhases(inCluster)).catch((thrown) => fail(`the test cluster: ${thrown}`));
+}
+
+function reportRepeats(): void {
+  const repeats = readFileSync(REPEATS, "utf8").split("\n").slice(0, -1);
+  for (const repeat of repeats) console.log(`repeated: ${repeat}`);
+  console.log(`runs repeated because of the machine: ${repeats.length} (at most ${MAX_REPEATS} allowed)`);
+  if (repeats.length > MAX_REPEATS) failures.push(`${repeats.length} runs were repeated; see ${RESULTS}`);
+}
+
+function writeDurations(): void {
+  const lines = [...durations].toSorted(([, a], [, b]) => b - a).map(([file, ms]) => `${seconds(ms)}\t${file}\n`);
+  writeFileSync(join(RESULTS, "durations.txt"), lines.join(""));
 }
 
 // Every test file is a process that compiles the same sources.
@@ -233,13 +201,18 @@ for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const) process.once(sign
 const checking = values.only === undefined ? staticChecks() : Promise.resolve();
 if (!values["checks-only"]) {
   const [, files] = split(chosen(globSync("test/**/*.test.ts")), NEEDS_COMPONENT);
+  rmSync(RESULTS, { recursive: true, force: true });
+  mkdirSync(RESULTS);
+  writeFileSync(REPEATS, "");
+  process.env[REPEATS_FILE] = REPEATS;
   if (values.quick) {
-    const [, short] = split(split(files, COMPUTED)[0], LONG);
-    await tests(together(short), processors);
+    await runPhases([quickPhase(files, availableParallelism())]);
   } else {
     await Promise.all([checking, promisify(execFile)(process.execPath, ["build.mjs"])]);
-    await allTests(files, chosen(componentTests(required)));
+    await allTests([...files, ...chosen(componentTests(required))]);
   }
+  writeDurations();
+  reportRepeats();
 }
 await checking;
 console.log(`took ${seconds(performance.now() - started)}`);

@@ -1,32 +1,47 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { join } from "node:path";
-import { createInterface } from "node:readline";
-import type { Readable } from "node:stream";
-import type { TestReport } from "./send-report.ts";
+import { closeSync, existsSync, openSync, readFileSync, rmSync } from "node:fs";
+import { join, relative } from "node:path";
+import { XMLParser } from "fast-xml-parser";
 
 export interface Options {
+  /** Path, without its extension, of the files that Node's reporters write: a `.log` and a JUnit `.xml`. */
+  readonly reports: string;
   /** A process that takes longer is killed, with all that it started in its process group. */
   readonly limitMs: number;
   /** True to run at a lower CPU priority. */
   readonly lowPriority?: boolean;
-  /** True to print each test and what it writes. */
+  /** True to print each test and what it writes, instead of keeping that in the log. */
   readonly prints?: boolean;
 }
 
 export interface Results {
   readonly passed: number;
   readonly skipped: readonly string[];
-  /** Failures with their places and reasons. */
+  /** Failures with their files and reasons. */
   readonly failures: readonly string[];
+  /** The time that the tests of each file took, in ms. */
+  readonly durations: ReadonlyMap<string, number>;
 }
 
-const REPORTER = join(import.meta.dirname, "report-to-runner.ts");
-const ANNOUNCER = join(import.meta.dirname, "announce-tests.ts");
-const LOADER = join(import.meta.dirname, "load-tests.ts");
-/** The end of what a process wrote to stderr, in characters. It explains a failure outside of tests. */
+/** An element of Node's JUnit report. A test with subtests is a suite. */
+interface Suite {
+  readonly testsuite?: readonly Suite[];
+  readonly testcase?: readonly Case[];
+}
+
+interface Case {
+  readonly "@_name": string;
+  readonly "@_file": string;
+  readonly "@_time": string;
+  readonly skipped?: { readonly "@_message": string };
+  readonly failure?: { readonly "#text": string };
+}
+
+/** The end of a log, in characters. It explains a failure outside of tests. */
 const KEPT = 4_000;
 
+const LOADER = join(import.meta.dirname, "load-tests.ts");
 const LOW_PRIORITY = `--import=${join(import.meta.dirname, "low-priority.ts")}`;
 
 /** Process groups of tests. A terminal's Ctrl-C doesn't reach them. */
@@ -37,62 +52,72 @@ export function killTests(): void {
   for (const group of groups) killGroup(group);
 }
 
-/** Runs test files one after the other in one new process. */
+/** Runs test files one after the other in one new process, with Node's test runner and reporters. */
 export async function runTestFiles(files: readonly string[], options: Options): Promise<Results> {
-  const { limitMs, lowPriority = false, prints = false } = options;
-  const reporters = [REPORTER, ...(prints ? ["spec"] : [])];
+  const { reports, limitMs, lowPriority = false, prints = false } = options;
   const args = [
     "--disable-warning=ExperimentalWarning",
     ...(lowPriority ? [LOW_PRIORITY] : []),
-    `--import=${ANNOUNCER}`,
-    ...reporters.flatMap((name) => [`--test-reporter=${name}`, "--test-reporter-destination=stdout"]),
+    ...["--test-reporter=spec", "--test-reporter-destination=stdout"],
+    ...["--test-reporter=junit", `--test-reporter-destination=${reports}.xml`],
     ...(files.length > 1 ? [LOADER] : []),
     ...files,
   ];
+  const log = openSync(`${reports}.log`, "w");
+  rmSync(`${reports}.xml`, { force: true });
+  const output = prints ? "inherit" : log;
   const child = spawn(process.execPath, args, {
     detached: true,
     // A test runner sets it for its tests, and changes what theirs report.
     env: { ...process.env, NODE_TEST_CONTEXT: undefined },
-    stdio: ["ignore", prints ? "inherit" : "ignore", "pipe", "pipe"],
+    stdio: ["ignore", output, output],
   });
-  const ended = once(child, "exit");
+  closeSync(log);
   const group = child.pid ?? 0;
   groups.add(group);
-
-  let stderr = "";
-  child.stderr?.setEncoding("utf8").on("data", (text: string) => {
-    if (prints) process.stderr.write(text);
-    stderr = (stderr + text).slice(-KEPT);
-  });
-  let passed = 0;
-  let last = "none";
-  const skipped: string[] = [];
-  const failures: string[] = [];
-  const reports = createInterface({ input: child.stdio[3] as Readable });
-  const read = once(reports, "close");
-  reports.on("line", (line) => {
-    const report = JSON.parse(line) as TestReport;
-    if (report.type === "began") last = report.name;
-    else if (report.type === "passed") passed += 1;
-    else if (report.type === "skipped") skipped.push(`${report.name}: ${report.why}`);
-    else failures.push(`${report.name} (${report.at})\n${report.why}`);
-  });
-
   let late = false;
   const limit = setTimeout(() => {
     late = true;
     killGroup(group);
   }, limitMs);
-  const [code, signal] = await ended;
+  const [code, signal] = await once(child, "exit");
   clearTimeout(limit);
   groups.delete(group);
-  await read;
-  // A leftover process may keep the pipe open.
-  child.stderr?.destroy();
-  const name = files.join(" ");
-  if (late) failures.push(`${name} did not end within ${limitMs / 1_000} s; the last test was: ${last}`);
-  else if (code !== 0 && failures.length === 0) failures.push(`${name} ended with ${signal ?? code}\n${stderr}`);
-  return { passed, skipped, failures };
+
+  const cases = readCases(`${reports}.xml`);
+  const results = resultsOf(cases);
+  const end = late ? `did not end within ${limitMs / 1_000} s` : `ended with ${signal ?? code}`;
+  // A process that exits in the middle of a test writes no report, whatever its exit code.
+  const isExplained = code === 0 ? cases.length > 0 : results.failures.length > 0;
+  if (!late && isExplained) return results;
+  const logEnd = readFileSync(`${reports}.log`, "utf8").slice(-KEPT);
+  return { ...results, failures: [...results.failures, `${files.join(" ")} ${end}; its output ends with:\n${logEnd}`] };
+}
+
+function readCases(path: string): Case[] {
+  if (!existsSync(path)) return [];
+  const parser = new XMLParser({
+    ignoreAttributes: false,
+    isArray: (name) => name === "testsuite" || name === "testcase",
+    processEntities: { maxTotalExpansions: Number.POSITIVE_INFINITY },
+  });
+  const casesOf = (suite: Suite): Case[] => [...(suite.testcase ?? []), ...(suite.testsuite ?? []).flatMap(casesOf)];
+  return casesOf(parser.parse(readFileSync(path, "utf8")).testsuites ?? {});
+}
+
+function resultsOf(cases: readonly Case[]): Results {
+  let passed = 0;
+  const skipped: string[] = [];
+  const failures: string[] = [];
+  const durations = new Map<string, number>();
+  for (const { "@_name": name, "@_file": path, "@_time": seconds, ...outcome } of cases) {
+    const file = relative("", path);
+    durations.set(file, (durations.get(file) ?? 0) + Number(seconds) * 1_000);
+    if (outcome.failure) failures.push(`${name} (${file})\n${outcome.failure["#text"]}`);
+    else if (outcome.skipped) skipped.push(`${name}: ${outcome.skipped["@_message"]}`);
+    else passed += 1;
+  }
+  return { passed, skipped, failures, durations };
 }
 
 function killGroup(group: number): void {

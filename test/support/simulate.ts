@@ -14,7 +14,6 @@ import type { WrittenPlan } from "../../lib/plan/written.ts";
 import { executeRun } from "../../lib/run/execute.ts";
 import type { RunReport } from "../../lib/run/run-report.ts";
 import { BUILT_IN_WORKLOADS } from "../../lib/scenario/workloads.ts";
-import { untracked } from "../../scripts/lib/error-tracking.ts";
 
 /** Result of a simulated run. */
 export interface SimulatedRun {
@@ -55,32 +54,30 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
   const lines: string[] = [];
   const events: RunEvent[] = [];
   try {
-    const report = await untracked(() =>
-      executeRun({
-        runId: "sim-test",
-        ...resolved,
-        warnings: [],
-        registry,
-        nodeKind: referenceKind,
-        deployer,
-        build: "test",
-        folder: {
-          freeReserve: () => undefined,
-          path: folder,
-          writeJson: async () => undefined,
-          events: { append: (line) => void lines.push(line), close: async () => undefined },
-        },
-        clock: systemClock,
-        wallAtStart: wallNow(),
-        startGuardian: () => Promise.reject(new Error("a simulated run started a guardian")),
-        listeners: [(event) => void events.push(event), ...(listener ? [listener] : [])],
-        interrupt: interrupt ?? new AbortController().signal,
-        shell: () => {
-          throw new Error("a simulated run opened a shell");
-        },
-        keep: "never",
-      }),
-    );
+    const report = await executeRun({
+      runId: "sim-test",
+      ...resolved,
+      warnings: [],
+      registry,
+      nodeKind: referenceKind,
+      deployer,
+      build: "test",
+      folder: {
+        freeReserve: () => undefined,
+        path: folder,
+        writeJson: async () => undefined,
+        events: { append: (line) => void lines.push(line), close: async () => undefined },
+      },
+      clock: systemClock,
+      wallAtStart: wallNow(),
+      startGuardian: () => Promise.reject(new Error("a simulated run started a guardian")),
+      listeners: [(event) => void events.push(event), ...(listener ? [listener] : [])],
+      interrupt: interrupt ?? new AbortController().signal,
+      shell: () => {
+        throw new Error("a simulated run opened a shell");
+      },
+      keep: "never",
+    });
     return { plan: resolved.plan, report, events, stream: lines.join("") };
   } finally {
     if (options.folder === undefined) rmSync(folder, { recursive: true, force: true });

@@ -4,7 +4,6 @@ import { join } from "node:path";
 import { VirtualClock } from "../../lib/deployers/simulation/virtual-clock.ts";
 import { createSharedMemo, type SharedMemo } from "../../lib/devnet/machine/shared-memo.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
-import { untracked } from "../../scripts/lib/error-tracking.ts";
 import { type ConductedRun, conductRun } from "./conduct-run.ts";
 import { type Tampering, virtualDeployer } from "./virtual-cluster.ts";
 
@@ -20,18 +19,16 @@ export async function runVirtually(
   const deployer = virtualDeployer(clock, options.memo ?? createSharedMemo(), options.tampering);
   const folder = mkdtempSync(join(tmpdir(), "nomos-run-virtual-"));
   try {
-    return await untracked(() => {
-      const run = conductRun(written, {
-        ...options,
-        runId: "virtual",
-        folder,
-        clock,
-        wallAtStart: 0,
-        deployer,
-        startGuardian: () => Promise.reject(new Error("no process is started")),
-      });
-      return clock.drive(run, LIMIT_MS);
+    const run = conductRun(written, {
+      ...options,
+      runId: "virtual",
+      folder,
+      clock,
+      wallAtStart: 0,
+      deployer,
+      startGuardian: () => Promise.reject(new Error("no process is started")),
     });
+    return await clock.drive(run, LIMIT_MS);
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -10,7 +10,8 @@ import { latestRun, readReport, scratch, start } from "../../support/program.ts"
 import { markedProcesses, processesWith } from "../../support/world.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
-const KILLS = 15;
+/** Six kills try each mix of namespace and storage. */
+const KILLS = Number(process.env["NOMOS_RUN_TEST_KILLS"] ?? 6);
 const SEED = process.env["NOMOS_RUN_TEST_SEED"] ?? "k8s-kills";
 
 async function begun(t: TestContext, until: string, flags: string[] = [], env: Record<string, string> = {}) {

@@ -1,15 +1,18 @@
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, relative } from "node:path";
 import test, { describe, type TestContext } from "node:test";
-import { runTestFiles } from "../../../../scripts/lib/run-test-files.ts";
+import { type Options, runTestFiles } from "../../../../scripts/lib/run-test-files.ts";
 import { scratch } from "../../../support/program.ts";
 
 function fileWith(t: TestContext, text: string): string {
   const file = join(scratch(t), "a.test.mjs");
   writeFileSync(file, `import test from "node:test";\n${text}`);
   return file;
+}
+
+function run(t: TestContext, files: readonly string[], options: Partial<Options> = {}) {
+  return runTestFiles(files, { reports: join(scratch(t), "report"), limitMs: 50_000, ...options });
 }
 
 const ENDLESS = {
@@ -24,94 +27,89 @@ const ENDLESS = {
 describe("the time limit", { concurrency: true, timeout: 120_000 }, () => {
   for (const [what, text] of Object.entries(ENDLESS)) {
     test(`kills a test file with ${what}`, async (t) => {
-      const file = fileWith(t, `test("first", () => undefined);\n${text}`);
-      // On a slow machine, the file may not reach its last test within the first limit.
-      for (const limitMs of [5_000, 15_000, 45_000]) {
-        const { failures } = await runTestFiles([file], { limitMs });
-        const [failure = "none", ...others] = failures;
-        assert.deepEqual(others, []);
-        assert.ok(failure.startsWith(`${file} did not end within ${limitMs / 1_000} s; the last test was: `), failure);
-        if (failure.endsWith(": last")) return;
-      }
-      assert.fail("the file didn't reach its last test");
+      const file = fileWith(t, text);
+      const { failures } = await run(t, [file], { limitMs: 5_000 });
+      assert.equal(failures.length, 1);
+      assert.ok(failures[0]?.startsWith(`${file} did not end within 5 s`), failures[0]);
     });
   }
 });
 
-test("finishes even if a leftover process keeps stderr open", { timeout: 60_000 }, (t) => {
+test("finishes even if a leftover process keeps its output open", { timeout: 60_000 }, async (t) => {
   const file = fileWith(
     t,
     `import { spawn } from "node:child_process";
 const stdio = ["ignore", "ignore", "inherit"];
 test("good", () => spawn("sleep", ["60"], { detached: true, stdio }).unref());`,
   );
-  const runner = `import { runTestFiles } from ${JSON.stringify(import.meta.resolve("../../../../scripts/lib/run-test-files.ts"))};
-console.log((await runTestFiles([${JSON.stringify(file)}], { limitMs: 50_000 })).passed);`;
-  const args = ["--input-type=module", "--eval", runner];
-  const { status, stdout } = spawnSync(process.execPath, args, { encoding: "utf8", timeout: 50_000 });
-  assert.deepEqual([status, stdout], [0, "1\n"]);
+  const { passed, failures } = await run(t, [file]);
+  assert.deepEqual([passed, failures], [1, []]);
 });
 
-test("reports each test, and a failure outside of tests", { timeout: 60_000 }, async (t) => {
+test("reports each test, and keeps its diagnostics in the log", { timeout: 60_000 }, async (t) => {
   const mixed = fileWith(
     t,
     `test.describe("suite", () => {
-  test("good", () => undefined);
-  test("left out", { skip: "no need" }, () => undefined);
+  test("good", (t) => t.diagnostic("took 5 MB"));
+  test("left <out>", { skip: "no need" }, () => undefined);
   test("bad", () => { throw new Error("broken"); });
 });`,
   );
-  const limitMs = 50_000;
-  const { passed, skipped, failures } = await runTestFiles([mixed], { limitMs });
-  assert.deepEqual([passed, skipped, failures.length], [1, ["left out: no need"], 1]);
-  assert.match(failures[0] ?? "", /^bad \(.*a\.test\.mjs:5\)\nError: broken/);
-
-  const good = fileWith(t, 'test("good", () => undefined);');
-  assert.deepEqual(await runTestFiles([good, good], { limitMs }), { passed: 1, skipped: [], failures: [] });
-  const crashes = fileWith(t, 'test("good", () => undefined); nowhere();');
-  const crashed = await runTestFiles([crashes], { limitMs });
-  assert.match(crashed.failures.join("\n"), /nowhere is not defined/);
-  const ends = fileWith(t, 'test("good", () => undefined); process.on("exit", () => { process.exitCode = 7; });');
-  assert.match((await runTestFiles([ends], { limitMs })).failures.join("\n"), /^\S+a\.test\.mjs ended with 7/);
+  const reports = join(scratch(t), "report");
+  const { passed, skipped, failures } = await run(t, [mixed], { reports });
+  assert.deepEqual([passed, skipped, failures.length], [1, ["left <out>: no need"], 1]);
+  assert.match(failures[0] ?? "", /^bad \(.*a\.test\.mjs\)\n.*Error: broken.*a\.test\.mjs:5/s);
+  assert.match(readFileSync(`${reports}.log`, "utf8"), /took 5 MB/);
 });
 
-const UNCAUGHT = {
-  exception: "setImmediate(() => { throw new Error('lost'); })",
-  rejection: "Promise.reject(new Error('lost'))",
+test("reports the duration of each file that shares a process", { timeout: 60_000 }, async (t) => {
+  const slow = fileWith(t, 'test("slow", () => new Promise((done) => setTimeout(done, 310)));');
+  const quick = fileWith(t, 'test("quick", () => undefined);');
+  const { passed, durations } = await run(t, [slow, quick]);
+  assert.deepEqual(
+    [passed, [...durations.keys()].toSorted()],
+    [2, [slow, quick].map((file) => relative("", file)).toSorted()],
+  );
+  assert.ok((durations.get(relative("", slow)) ?? 0) >= 300);
+});
+
+const LATE = 'import { setTimeout as sleep } from "node:timers/promises";';
+const HIDDEN: Readonly<Record<string, readonly [text: string, shown: RegExp]>> = {
+  "an error outside of tests": ['test("good", () => undefined); nowhere();', /nowhere is not defined/],
+  "an exit code": [
+    'test("good", () => undefined); process.on("exit", () => { process.exitCode = 7; });',
+    /ended with 7/,
+  ],
+  "an exit in the middle of a test": [
+    'test("leaves", () => process.exit(0)); test("never runs", () => undefined);',
+    /ended with 0/,
+  ],
+  "an error after subtests that passed": [
+    'test("parent", async (t) => { await t.test("child", () => undefined); throw new Error("lost"); });',
+    /Error: lost/,
+  ],
+  "an uncaught exception": [
+    `${LATE} test("bad", async () => { setImmediate(() => { throw new Error("lost"); }); await sleep(100); });`,
+    /Error: lost/,
+  ],
+  "an unhandled rejection": [
+    `${LATE} test("bad", async () => { Promise.reject(new Error("lost")); await sleep(100); });`,
+    /Error: lost/,
+  ],
 };
 
-for (const [what, error] of Object.entries(UNCAUGHT)) {
-  test(`an uncaught ${what} fails its test, or the file if it comes from untracked work`, async (t) => {
-    const head = `import { setTimeout as sleep } from "node:timers/promises";
-import { untracked } from ${JSON.stringify(import.meta.resolve("../../../../scripts/lib/error-tracking.ts"))};
-const work = async () => { void ${error}; await new Promise(setImmediate); await sleep(100); };
-`;
-    const tracked = fileWith(t, `${head}test("first", () => untracked(() => sleep(10)));\ntest("bad", work);`);
-    const named = await runTestFiles([tracked], { limitMs: 50_000 });
-    assert.deepEqual([named.passed, named.failures.length], [1, 1]);
-    assert.match(named.failures[0] ?? "", /^bad \(.*a\.test\.mjs:6\)\nError: lost/);
-
-    const untracked = fileWith(t, `${head}test("simulates", () => untracked(work));`);
-    const { passed, failures } = await runTestFiles([untracked], { limitMs: 50_000 });
-    assert.deepEqual([passed, failures.length], [1, 1]);
-    assert.match(failures[0] ?? "", /a\.test\.mjs ended with 1\nError: lost\n {4}at /);
+for (const [what, [text, shown]] of Object.entries(HIDDEN)) {
+  test(`${what} is a failure, alone and in a shared process`, { timeout: 60_000 }, async (t) => {
+    for (const others of [[], [fileWith(t, 'test("other", () => undefined);')]]) {
+      assert.match((await run(t, [fileWith(t, text), ...others])).failures.join("\n"), shown);
+    }
   });
 }
-
-test("untracked work skips the async hook, even if several files share a process", { timeout: 60_000 }, async (t) => {
-  const text = `import assert from "node:assert/strict";
-import { untracked } from ${JSON.stringify(import.meta.resolve("../../../../scripts/lib/error-tracking.ts"))};
-// An async hook adds properties to each promise.
-const isTracked = () => new Promise(setImmediate).then(() => Reflect.ownKeys(Promise.resolve()).length > 0);
-test("hook", async () => assert.deepEqual([await isTracked(), await untracked(isTracked)], [true, false]));`;
-  const results = await runTestFiles([fileWith(t, text), fileWith(t, text)], { limitMs: 50_000 });
-  assert.deepEqual(results, { passed: 2, skipped: [], failures: [] });
-});
 
 test("a file that can't be loaded fails the files that share its process", { timeout: 60_000 }, async (t) => {
   const good = fileWith(t, 'test("good", () => undefined);');
   for (const broken of ["nowhere();", 'import "./nowhere.mjs";']) {
-    const { failures } = await runTestFiles([good, fileWith(t, broken)], { limitMs: 50_000 });
+    const { failures } = await run(t, [good, fileWith(t, broken)]);
     assert.match(failures.join("\n"), /nowhere/);
   }
 });
@@ -128,6 +126,6 @@ test("nice", () => {
   if (canSet) assert.match(readFileSync("/proc/self/autogroup", "utf8"), / nice 10$/m);
 });`,
   );
-  const { passed, failures } = await runTestFiles([file], { limitMs: 50_000, lowPriority: true });
+  const { passed, failures } = await run(t, [file], { lowPriority: true });
   assert.deepEqual([passed, failures], [1, []]);
 });

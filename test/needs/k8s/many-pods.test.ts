@@ -20,7 +20,8 @@ import { eventually } from "../../support/eventually.ts";
 import { latestRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 import { INSIDE, kubectl, ON_K8S, threeNodes } from "./cluster-world.ts";
 
-const NODES = 1_000;
+/** scripts/soak runs this test with 1,000. */
+const NODES = Number(process.env["NOMOS_RUN_TEST_PODS"] ?? 100);
 
 /** Starts an API server with controllers, but without machines. */
 async function controlPlane(t: TestContext) {
@@ -75,7 +76,7 @@ async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
   );
 }
 
-test("deploys, watches and removes 1,000 nodes with little memory and few requests", INSIDE, async (t) => {
+test(`deploys, watches and removes ${NODES} nodes with little memory and few requests`, INSIDE, async (t) => {
   const { env, api } = await controlPlane(t);
   await simulateKubelet(t, api);
   const cwd = scratch(t);

@@ -9,11 +9,11 @@ import { join } from "node:path";
 import { buffer, text } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
 import { promisify } from "node:util";
-import { KubeApi } from "../../../lib/host/kubernetes/api.ts";
-import type { ApiRequest } from "../../../lib/host/kubernetes/request.ts";
-import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { eventually } from "../../support/eventually.ts";
-import { scratch } from "../../support/program.ts";
+import { KubeApi } from "../../../../lib/host/kubernetes/api.ts";
+import type { ApiRequest } from "../../../../lib/host/kubernetes/request.ts";
+import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { eventually } from "../../../support/eventually.ts";
+import { scratch } from "../../../support/program.ts";
 
 type Handler = (request: Http2ServerRequest, response: Http2ServerResponse) => unknown;
 
@@ -151,7 +151,7 @@ test("logs in again on a new connection when the credentials have expired", asyn
 
 test("an idle connection doesn't keep the process alive", async (t) => {
   const { kubeconfig } = await serving(t, echo);
-  const lib = new URL("../../../lib/host/", import.meta.url);
+  const lib = new URL("../../../../lib/host/", import.meta.url);
   const program = `
     import { KubeApi } from "${lib}kubernetes/api.ts";
     import { systemClock } from "${lib}machine/system-clock.ts";

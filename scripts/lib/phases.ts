@@ -1,0 +1,91 @@
+/** Decides which test files may run beside each other. */
+
+/** Test files that run in one process. */
+export type Group = readonly string[];
+
+/** Groups that run in their order, this many at a time. */
+export interface Lane {
+  readonly groups: readonly Group[];
+  readonly atOnce: number;
+  readonly lowPriority?: boolean;
+}
+
+/** Lanes that run beside each other. A phase starts when the previous one has ended. */
+export type Phase = readonly Lane[];
+
+/** Tests that only compute: they run no node in real time and open no socket. */
+const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
+/** Computed tests that take more than two seconds. */
+const LONG = /\/(simulated|long)\//;
+/** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
+const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
+/** Tests of whole runs that must keep up with short slots in real time. */
+const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(chaos|compose|run)\.))/;
+/** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
+const LONG_SLOTS =
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export)\.|k8s\/node-kinds\.))/;
+/** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
+const BROWSER = /^test\/needs\/browser\//;
+const IN_CLUSTER = /^test\/needs\/k8s\//;
+/** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
+const SHARES_CLUSTER = /\/(chaos|helm|rights|scenarios)\.test\.ts$/;
+/** Tests after which the cluster needs minutes to recover. */
+const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
+/** Tests that take minutes. One that started last would leave processors idle. */
+const STARTS_FIRST = /^test\/(needs\/(release\/|deno\/|compose\/filter\.)|unit\/docs\/|runs\/(attach|executable)\/)/;
+
+/** Splits files into those that match and the others. */
+export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
+  const { yes = [], no = [] } = Object.groupBy(files, (file) => (pattern.test(file) ? "yes" : "no"));
+  return [yes, no];
+}
+
+/** Gives each file a process of its own. */
+function each(files: readonly string[], atOnce = 1): Lane {
+  const slowFirst = split(files, STARTS_FIRST).flat();
+  return { groups: slowFirst.map((file) => [file]), atOnce };
+}
+
+/** Divides files into a group for each processor, so that the sources are loaded and optimised only once in each. */
+function together(files: readonly string[], processors: number): Group[] {
+  return Object.values(Object.groupBy(files, (_, index) => index % processors)).map((group) => group ?? []);
+}
+
+/** Returns the phase of the short tests that only compute. */
+export function quickPhase(files: readonly string[], processors: number): Phase {
+  const [, short] = split(split(files, COMPUTED)[0], LONG);
+  return [{ groups: together(short, processors), atOnce: processors }];
+}
+
+/** Returns the phases of all files: first those on this machine, and then those that need the cluster. */
+export function phasesOf(files: readonly string[], processors: number): { onMachine: Phase[]; inCluster: Phase[] } {
+  const [inCluster, onMachine] = split(files, IN_CLUSTER);
+  return { onMachine: machinePhases(onMachine, processors), inCluster: clusterPhases(inCluster) };
+}
+
+function machinePhases(files: readonly string[], processors: number): Phase[] {
+  const [computed, live] = split(files, COMPUTED);
+  const [alone, sharing] = split(live, ALONE);
+  const [longSlots, busy] = split(sharing, LONG_SLOTS);
+  const [paced, unpaced] = split(busy, PACED);
+  const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
+  const [components, processes] = split(outsideBrowser, /^test\/needs\//);
+  const groups = split(computed, LONG).flatMap((some) => together(some, processors));
+  return [
+    [each(alone)],
+    // Paced runs leave most of the processors' time unused, and the computing tests get it.
+    [each(paced), each(longSlots), { groups, atOnce: processors, lowPriority: true }],
+    // Most tests of processes spend much of their time waiting.
+    [each(processes, 2 * processors + 1)],
+    [each(inBrowser, processors)],
+    [each(components, processors + 1)],
+  ];
+}
+
+function clusterPhases(files: readonly string[]): Phase[] {
+  if (files.length === 0) return [];
+  const [longSlots, busy] = split(files, LONG_SLOTS);
+  const [sharing, sole] = split(busy, SHARES_CLUSTER);
+  const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
+  return [[each(sharing, 2), each(longSlots)], [each([...gentle, ...disrupting])]];
+}
