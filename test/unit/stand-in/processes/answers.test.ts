@@ -113,8 +113,13 @@ test("the API responds to each recorded request like the real node", async (t) =
     await t.test(`${written.name}: ${written.method} ${written.path.slice(0, 60)}`, async () => {
       // Seconds later, a node has deleted a tip that was abandoned, and the ledger of any older block.
       const entry: Recorded = JSON.parse(JSON.stringify(written).replaceAll("{tip}", (await node.info()).tip));
-      if (entry.error) await assert.rejects(ask(node, entry));
-      else compare(await ask(node, entry), entry);
+      if (!entry.error) return compare(await ask(node, entry), entry);
+      // The node refuses a large body and closes the connection, so its answer may or may not reach a client that still writes.
+      const status = await ask(node, entry).then(
+        (answer) => answer.status,
+        () => "closed",
+      );
+      assert.ok(status === "closed" || (status === 413 && entry.request_raw === "10 MiB"), `status ${status}`);
     });
   }
   const { code, stdout } = await node.started.finished;
