@@ -1,7 +1,8 @@
 import { formatDuration } from "../core/duration.ts";
+import { largest, smallest } from "../core/statistics/extremes.ts";
 import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
-import { finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { type FinalityEvidence, finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { slotsOf, type Window } from "../evidence/folds/window.ts";
 import {
@@ -22,6 +23,8 @@ import { inWindow, listed, undecided } from "./findings.ts";
 
 /** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
 const MOST_FITTED_K = 40;
+/** The summary counts nodes instead of naming them if there are more than this. */
+const MOST_NAMED = 3;
 
 /** Expects that no two nodes disagree at or below their LIB, and that no node reverts a final block. */
 export const agreement: BuiltInExpectation<typeof noOptions> = {
@@ -84,16 +87,32 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
       return { ...undecided(why), figures };
     }
+    const reach = reachText(chains, nodes);
     const silent = foldSilent(evidence.events, window);
     if (silent.length > 0) {
-      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to height ${figures.highestFinal}`;
+      const why = `${names(silent.map(({ node }) => node))} no longer answered at the end, so some final blocks are unknown; those seen on ${counted(nodes.size, "node")} agree up to ${reach}`;
       const findings = silent.map((one) => `${one.node} has not answered since ${formatDuration(one.t)}: ${one.why}`);
       return { ...undecided(why), figures, findings };
     }
-    const summary = `${counted(nodes.size, "node")} agree on every final block, up to height ${figures.highestFinal}`;
+    const summary = `${counted(nodes.size, "node")} agree on every final block, up to ${reach}`;
     return { outcome: "passed", summary, figures, limits: { conflicts: 0 }, findings: [] };
   }),
 };
+
+/** Returns the final height that all these nodes have. If some are further, it also names those that hold it down. */
+function reachText(chains: FinalityEvidence["chains"], nodes: ReadonlySet<string>): string {
+  const heights = finalHeights(chains);
+  const own = new Map(chains.map(({ node }, i) => [node, heights[i] ?? 0]));
+  const compared = [...own].filter(([node]) => nodes.has(node));
+  const lowest = smallest(compared.map(([, height]) => height));
+  const highest = largest(compared.map(([, height]) => height));
+  const lagging = compared.filter(([, height]) => height === lowest).map(([node]) => node);
+  const who = lagging.length > MOST_NAMED ? counted(lagging.length, "node") : names(lagging);
+  // Nodes are polled one after the other, so a block's difference means nothing.
+  const further = highest - lowest > 1 ? ` (${who} got no further, others to ${highest})` : "";
+  const none = [...own.keys()].filter((node) => !nodes.has(node));
+  return `height ${lowest}${further}${none.length === 0 ? "" : `; no final block was seen on ${names(none)}`}`;
+}
 
 /** Returns the probability of a conflict in the judged window with all nodes up and no faults. */
 function naturalConflictOf(evidence: Evidence, window: Window): number {

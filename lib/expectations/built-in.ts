@@ -11,6 +11,7 @@ import { divergence } from "./divergence.ts";
 import { fairShare } from "./fair-share.ts";
 import { faultRecovery } from "./fault-recovery.ts";
 import { includedIn, inclusionSamples } from "./inclusion-time.ts";
+import { keepUp } from "./keep-up.ts";
 import { liveness } from "./liveness.ts";
 import { logs } from "./logs.ts";
 import { noContradiction } from "./no-contradiction.ts";
@@ -45,6 +46,7 @@ const WITH_FIGURES = {
   bench,
   promql,
   propagation,
+  "keep-up": keepUp,
 } as const;
 
 const thresholds = createThresholds(

@@ -1,5 +1,5 @@
 import { findWindow, type Window } from "../evidence/folds/window.ts";
-import type { Evidence } from "../model/expectation.ts";
+import type { Evidence, Suspicion } from "../model/expectation.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 
 const MAX_FINDINGS = 20;
@@ -27,6 +27,21 @@ export function inWindow<Options>(
       ? judge(evidence, search.window, options)
       : undecided(`nothing to judge: ${search.missing}`);
   };
+}
+
+/** Like {@link inWindow}, for an expectation's `suspects`. */
+export function suspectsIn<Options>(
+  suspects: (evidence: Evidence, window: Window, options: Options) => Suspicion | null,
+): (evidence: Evidence, options: Options) => Suspicion | null {
+  return (evidence, options) => {
+    const search = findWindow(evidence.events);
+    return "window" in search ? suspects(evidence, search.window, options) : null;
+  };
+}
+
+/** Names the setting that restores the verdict of versions without this expectation. */
+export function switchedOffBy(expectation: string): string {
+  return `.without("${expectation}") switches this check off`;
 }
 
 /** Returns `part` as a percentage of `whole`. If `whole` is 0, the result is 100, because nothing is missing. */

@@ -1,39 +1,53 @@
+import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldSilences, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
-import { noOptions } from "../plan/bounds.ts";
+import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, resultWith, undecided } from "./findings.ts";
 
 /** A node that doesn't answer for longer than this has hung. Busy nodes miss requests for a few seconds. */
 const HUNG_MS = 30_000;
 
+/** The limit on silence. */
+const schema = v.strictObject({
+  /** Longest time for which a node may not answer. `maxSilenceMs: null` means no limit. No profile scales it. */
+  maxSilenceMs: v.optional(v.nullable(positive), HUNG_MS),
+});
+
+const NO_LIMIT = "--set expectations.no-unexpected-exit.options.maxSilenceMs=null allows any silence";
+
 /**
  * Expects that no node exits or hangs unless the runner stops or pauses it. Exits count in the whole run, and silence
  * in the judged window.
  */
-export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
+export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   kind: "no-unexpected-exit",
-  options: noOptions,
+  options: schema,
   comes: "always",
   needsChain: false,
   // The machine's trouble can explain silence, but no exit, so `judge` weighs it itself.
   dependsOnPace: false,
+  isMachineTime: () => true,
 
   figures: () => ["starts", "ends", "unexpected"],
-  describe: () => [`no node exits, or is silent for more than ${formatDuration(HUNG_MS)}, without a planned fault`],
+  describe({ maxSilenceMs }) {
+    const silence = maxSilenceMs === null ? "" : `, or is silent for more than ${formatDuration(maxSilenceMs)},`;
+    return [`no node exits${silence} without a planned fault`];
+  },
 
-  judge(evidence) {
+  judge(evidence, { maxSilenceMs }) {
     const { events } = evidence;
+    const hungMs = maxSilenceMs ?? Number.POSITIVE_INFINITY;
     const starts = events.filter((event) => event.type === "node.started").length;
     if (starts === 0) return undecided("nothing to judge: no node was started");
     const ends = events.filter((event) => event.type === "node.ended");
     const unexpected = ends.filter(({ expected }) => !expected);
-    const hangs = hangsIn(evidence);
-    const isCertain = unexpected.length > 0 || hangs.some((hang) => unexplainedMs(events, hang) > HUNG_MS);
+    const hangs = hangsIn(evidence, hungMs);
+    const isCertain = unexpected.length > 0 || hangs.some((hang) => unexplainedMs(events, hang) > hungMs);
     const trouble = isCertain || hangs.length === 0 ? [] : foldMachineTrouble(events);
     const result = resultWith({
       figures: { starts, ends: ends.length, unexpected: unexpected.length },
@@ -52,7 +66,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
     }
     if (longest) {
       const time = `${hangs.length === 1 ? "" : "up to "}${seconds(longest.to - longest.from)}`;
-      const limit = `at most ${formatDuration(HUNG_MS)} allowed`;
+      const limit = `at most ${formatDuration(hungMs)} allowed; ${NO_LIMIT}`;
       facts.push(`${names(hangs.map(({ node }) => node))} stopped answering without a fault, for ${time}; ${limit}`);
     }
     if (trouble.length > 0) return result("inconclusive", `the machine may have caused this: ${facts.join("; ")}`);
@@ -61,10 +75,10 @@ export const noUnexpectedExit: BuiltInExpectation<typeof noOptions> = {
   },
 };
 
-function hangsIn({ events, plan }: Evidence): readonly Silence[] {
+function hangsIn({ events, plan }: Evidence, hungMs: number): readonly Silence[] {
   const search = findWindow(events);
   if (!("window" in search)) return [];
-  return foldSilences(events, plan.topology.nodes, search.window).filter(({ from, to }) => to - from > HUNG_MS);
+  return foldSilences(events, plan.topology.nodes, search.window).filter(({ from, to }) => to - from > hungMs);
 }
 
 function hangText({ node, from, to, why, isOpen }: Silence): string {

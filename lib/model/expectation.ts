@@ -33,6 +33,13 @@ export interface Expectation {
   judge(evidence: Evidence): Judgement;
 }
 
+/** Nodes that may be broken, although the evidence doesn't prove it yet. */
+export interface Suspicion {
+  readonly nodes: readonly string[];
+  /** The longest time for which the run should go on to find out, in ms. */
+  readonly forMs: number;
+}
+
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */
 export type OptionsSchema = v.GenericSchema & { readonly entries: v.ObjectEntries };
 
@@ -91,6 +98,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   whyNotAttached?(means: AttachMeans): string | null;
   /** Returns why an option can't change after the run; null if it can. @param path the option's path */
   whyFixed?(path: readonly string[]): Pick<Objection, "message" | "hint"> | null;
+  /** Returns whom it suspects if the window closes now. The run then keeps the window open, and asks again. */
+  suspects?(evidence: Evidence, options: Options): Suspicion | null;
   /** `observe`, `collect` and `judge` work as in {@link Expectation}. */
   observe?(ctx: RunContext, options: Options): Promise<void>;
   collect?(ctx: RunContext, options: Options): Promise<void>;

@@ -94,13 +94,17 @@ export class StageRunner {
     }
   }
 
-  /** Like {@link run}, but records a timeout as a warning instead of throwing, so that the run is still judged. */
-  async runForEvidence(stage: Stage, work: StageWork<void>): Promise<void> {
+  /**
+   * Like {@link run}, but records a timeout for the verdict instead of throwing, so that the run is still judged.
+   * @param unfinished returns what the stage is still waiting for
+   */
+  async runForEvidence(stage: Stage, work: StageWork<void>, unfinished?: () => string): Promise<void> {
     try {
       await this.run(stage, work);
     } catch (thrown) {
       if (this.#options.signal.aborted || !hasCode(thrown, ...TIMEOUTS)) throw thrown;
-      this.#options.events.emit("warning", { text: errorText(thrown) });
+      const text = errorText(thrown) + (unfinished ? `; it was still waiting for ${unfinished()}` : "");
+      this.#options.events.emit("warning", { text: `${stage}: ${text}`, gaveUp: true });
     }
   }
 }

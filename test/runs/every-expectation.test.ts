@@ -114,6 +114,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no fault was started/ },
     tighter: "it has no limit",
   },
+  "keep-up": {
+    passes: { run: runs.hiccup, says: /^3 nodes kept up: one was more than 2 blocks behind for/ },
+    fails: { run: runs.notRecovered, says: /^(validator-3) stayed at height \d+ while others reached \d+/ },
+    inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
+    tighter: { set: "withinMs", value: "1s", to: "failed" },
+  },
   liveness: {
     passes: { run: runs.healthy, says: /blocks in \d+ slots/ },
     fails: { run: runs.stalled, says: /no block in slots \d+ to \d+/ },
@@ -144,10 +150,10 @@ const ROWS: Readonly<Record<string, Row>> = {
     tighter: "it has no limit",
   },
   "no-unexpected-exit": {
-    passes: { run: runs.healthy, says: /all caused by the run/ },
+    passes: { run: runs.hiccup, says: /all caused by the run/ },
     fails: { run: runs.dead, says: /(validator-3), start 1, ended at 40s: SIGSEGV/ },
     inconclusive: { run: runs.cutShort, says: /./ },
-    tighter: "it has no limit",
+    tighter: { set: "maxSilenceMs", value: "1s", to: "failed" },
   },
   propagation: {
     passes: { run: runs.partlyWithheld, says: /blocks reached the chain, and no node lost too many/ },

@@ -126,6 +126,18 @@ export const hardlyDivided = simulated("hardly-divided", (written) =>
     .withRunDuration("60s"),
 );
 
+/** validator-2 freezes by itself for 20 s, which is within the limits. */
+export const hiccup = simulated(
+  "hiccup",
+  (written) => written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("40s"),
+  {
+    begin(cluster, clock) {
+      clock.at(10_000, () => void cluster.act("validator-2", "pause"));
+      clock.at(30_000, () => void cluster.act("validator-2", "resume"));
+    },
+  },
+);
+
 /** All nodes stall at slot 30, but still answer. */
 export const stalled = simulated("stalled", (written) =>
   written

@@ -89,6 +89,36 @@ export function isUnplannedSilence({ cause, from, to }: Absence, all: readonly A
   return !isStopping && !all.some(explains);
 }
 
+/** A node that the run has started or resumed gets this long to answer, in ms. */
+const RETURNING_MS = 30_000;
+
+/**
+ * Returns the absences that a fault or an exit explains. If a node never answers again after the run has started or
+ * resumed it, the fault explains only the beginning of that silence.
+ * @param away the result of {@link awayTimes}
+ */
+export function plannedAbsences(
+  away: ReadonlyMap<string, readonly Absence[]>,
+  events: readonly RunEvent[],
+  untilSeq: number,
+): ReadonlyMap<string, readonly Absence[]> {
+  const returned = new Map<string, number>();
+  for (const event of events) {
+    if (event.seq > untilSeq) break;
+    if (event.type === "node.started" || (event.type === "node.paused" && !event.paused))
+      returned.set(event.node, event.t);
+    else if (event.type === "node.ended" || event.type === "node.paused") returned.delete(event.node);
+  }
+  return new Map(
+    [...away].map(([node, all]) => {
+      const due = (returned.get(node) ?? Number.POSITIVE_INFINITY) + RETURNING_MS;
+      const limited = (one: Absence) =>
+        one.cause !== "clock" && one.to === Number.POSITIVE_INFINITY ? { ...one, to: due } : one;
+      return [node, all.filter((one) => !isUnplannedSilence(one, all)).map(limited)];
+    }),
+  );
+}
+
 /** Returns the periods in which the cluster's API server was down. Nodes only appear unresponsive during these. */
 function blindTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans: { from: number; to: number }[] = [];

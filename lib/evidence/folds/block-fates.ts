@@ -13,6 +13,8 @@ export interface BlockFate {
   readonly loss: {
     /** The canonical block at its height. If no observer saw the lost block, the canonical one nearest to its slot. */
     readonly rival: SeenEvent;
+    /** The canonical block on top of the rival, if there is one and an observer saw the lost block. */
+    readonly successor: SeenEvent | null;
     /** The slot of the last block that both branches share. */
     readonly forkSlot: number;
   } | null;
@@ -36,7 +38,8 @@ export function foldBlockFates(
     if (slot === null || slot < window.fromSlot || slot > window.toSlot) return [];
     if (isCanonical(id)) return [{ id, leaders, slot, loss: null }];
     const rival = block ? canonical[block.height - lowest] : nearest(canonical, slot);
-    return rival ? [{ id, leaders, slot, loss: { rival, forkSlot: forkSlots.get(id) ?? slot } }] : [];
+    const successor = (block && canonical[block.height - lowest + 1]) ?? null;
+    return rival ? [{ id, leaders, slot, loss: { rival, successor, forkSlot: forkSlots.get(id) ?? slot } }] : [];
   });
 }
 

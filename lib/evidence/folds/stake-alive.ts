@@ -2,7 +2,7 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
-import { type Absence, awayTimes, isUnplannedSilence, overlap, type Span } from "./away.ts";
+import { type Absence, awayTimes, overlap, plannedAbsences, type Span } from "./away.ts";
 import { slotStart, slotsOf, type Window } from "./window.ts";
 
 /** The nodes that could extend the main chain in each slot. */
@@ -28,7 +28,7 @@ export interface StakeAlive {
  */
 export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): StakeAlive {
   const down = awayTimes(events, nodes, window.closedSeq);
-  const excused = new Map([...down].map(([name, all]) => [name, all.filter((one) => !isUnplannedSilence(one, all))]));
+  const excused = plannedAbsences(down, events, window.closedSeq);
   const links = linkFaults(events, window.closedSeq);
   const groups = new Map<string, readonly PlannedNode[]>();
   const members = new Map<number, ReadonlySet<string>>();
@@ -50,8 +50,16 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
 
 /** Returns the connected group with the most stake, or the first of several equal ones. */
 function largestGroup(up: readonly PlannedNode[], cut: ReadonlySet<string>): readonly PlannedNode[] {
+  return connectedGroups(up, cut).reduce((largest, group) => (stakeOf(group) > stakeOf(largest) ? group : largest), []);
+}
+
+/** Splits these nodes into groups that can reach each other without the links in `cut`, written `from>to`. */
+export function connectedGroups(
+  up: readonly PlannedNode[],
+  cut: ReadonlySet<string>,
+): readonly (readonly PlannedNode[])[] {
   const left = new Map(up.map((node) => [node.name, node]));
-  let largest: readonly PlannedNode[] = [];
+  const groups: PlannedNode[][] = [];
   for (const first of up) {
     const group: PlannedNode[] = [];
     const open = [first.name];
@@ -61,9 +69,9 @@ function largestGroup(up: readonly PlannedNode[], cut: ReadonlySet<string>): rea
       group.push(node);
       open.push(...connectedPeers(node, cut));
     }
-    if (stakeOf(group) > stakeOf(largest)) largest = group;
+    if (group.length > 0) groups.push(group);
   }
-  return largest;
+  return groups;
 }
 
 /** Returns the neighbours of a node whose links work in both directions. */

@@ -50,6 +50,10 @@ export function slotsOf({ fromSlot, toSlot }: Pick<Window, "fromSlot" | "toSlot"
 
 export type SlotClock = Pick<Window, "chainStart" | "slotMs">;
 
+export function slotAt({ chainStart, slotMs }: SlotClock, t: number): number {
+  return Math.floor((t - chainStart) / slotMs);
+}
+
 export function slotStart({ chainStart, slotMs }: SlotClock, slot: number): number {
   return chainStart + slot * slotMs;
 }

@@ -104,7 +104,8 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
 
 /**
  * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
- * inconclusive. For an inconclusive run, any problems on the host are listed first.
+ * inconclusive. For an inconclusive run, any problems on the host are listed first. Whatever a stage gave up on comes
+ * last, in every verdict.
  */
 export function verdictOf(
   judged: Conducted["expectations"],
@@ -124,13 +125,16 @@ export function verdictOf(
     ...judged.map(({ outcome, expectation, summary }) => ({ outcome, text: `${expectation}: ${summary}` })),
   ];
   const verdict = worstVerdict(reasons.map(({ outcome }) => outcome));
+  const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   if (verdict === "passed") {
     const untested = judged.filter(
       ({ kind, figures }) => kind === "coverage" && (figures["skipped"] || figures["outages"]),
     );
-    const why = [`${judged.length} expectations passed`, ...untested.map(({ summary }) => summary)].join("; ");
+    const why = [`${judged.length} expectations passed`, ...untested.map(({ summary }) => summary), ...givenUp].join(
+      "; ",
+    );
     return { verdict, why };
   }
   const decisive = reasons.filter(({ outcome }) => outcome === verdict).map(({ text }) => text);
-  return { verdict, why: [...(verdict === "inconclusive" ? trouble : []), ...decisive].join("; ") };
+  return { verdict, why: [...(verdict === "inconclusive" ? trouble : []), ...decisive, ...givenUp].join("; ") };
 }

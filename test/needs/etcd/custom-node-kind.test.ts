@@ -106,7 +106,10 @@ test("runs the shipped scenario, in which a real etcd cluster survives a restart
 
     const report = readReport(join(cwd, ".nomos-run/latest"));
     const judged = new Map(report.expectations.map((one) => [one.expectation, one]));
-    assert.deepEqual([...judged.keys()], ["no-unexpected-exit", "coverage", "fault-recovery", "writes-go-on"]);
+    assert.deepEqual(
+      [...judged.keys()],
+      ["no-unexpected-exit", "keep-up", "coverage", "fault-recovery", "writes-go-on"],
+    );
     const figures = judged.get("writes-go-on")?.figures ?? {};
     assert.ok(Number(figures["acknowledged"]) > 100, JSON.stringify(figures));
     assert.deepEqual([figures["lost"], figures["stale"], figures["membersRead"]], [0, 0, 3]);

@@ -28,7 +28,7 @@ test("a node that keeps its blocks to itself fails a plan that asks for nothing"
   const written = network(0.2).topologyWith((t) => t.nodeConfigPatch(2, { misbehave: { kind: "withhold-blocks" } }));
   const { verdict, summary } = await judged(written.withRunDuration("16m"), "propagation");
   assert.equal(verdict, "failed");
-  assert.match(summary, /^only \d of the \d+ blocks of validator-2 reached the chain[^;]*$/);
+  assert.match(summary, /^only \d of the \d+ blocks of validator-2 reached the chain[^;]*; \.without[^;]*$/);
 });
 
 test("a delay on all links shows in the time that blocks take", async () => {

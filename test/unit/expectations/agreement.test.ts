@@ -14,6 +14,17 @@ test("the agreement check passes when nodes finalise the same blocks", () => {
   assert.equal(judgement.figures.highestFinal, 20);
 });
 
+test("the agreement check claims only the final height that all nodes have", () => {
+  const recording = new Recording(plan).boot().block(1).opened(2, 1);
+  for (let height = 2; height <= 30; height++) {
+    recording.block(height, height <= 14 ? {} : { on: ["validator-0", "validator-2"] });
+  }
+  assert.equal(
+    judge(recording.closed(30, 30)).summary,
+    "3 nodes agree on every final block, up to height 4 (validator-1 got no further, others to 20)",
+  );
+});
+
 test("the agreement check accepts a short fork above the LIB", () => {
   const recording = new Recording(plan).boot().block(1).opened(2, 1);
   recording.block(2, { branch: "x", parent: "b1", on: ["validator-2"] });

@@ -35,7 +35,10 @@ const answers = (recording: Recording, t: number) =>
 test("the no-unexpected-exit check fails on a long silence, even if the node answers again", () => {
   const judgement = judge(answers(silent(opened(), 20_000), 113_000).closed(90, 1));
   assert.equal(judgement.outcome, "failed");
-  assert.equal(judgement.summary, "validator-1 stopped answering without a fault, for 93s; at most 30s allowed");
+  assert.equal(
+    judgement.summary,
+    "validator-1 stopped answering without a fault, for 93s; at most 30s allowed; --set expectations.no-unexpected-exit.options.maxSilenceMs=null allows any silence",
+  );
   assert.deepEqual(judgement.findings, ["validator-1 stopped answering at 20s, for 93s: no answer in 2s"]);
   assert.match(judge(silent(opened(), 20_000).closed(90, 1)).findings[0] ?? "", /at 20s, for good/);
   assert.equal(judge(answers(silent(opened(), 20_000), 49_000).closed(90, 1)).outcome, "passed");

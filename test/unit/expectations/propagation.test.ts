@@ -48,7 +48,7 @@ test("a node whose blocks nobody builds on fails by name", () => {
   assert.equal(outcome, "failed");
   assert.equal(
     summary,
-    "only 0 of the 12 blocks of validator-2 reached the chain, and neither a tie nor a fault explains the loss of 12",
+    'only 0 of the 12 blocks of validator-2 reached the chain, and neither a tie nor a fault explains the loss of 12; .without("propagation") switches this check off',
   );
   assert.equal(
     findings[0],

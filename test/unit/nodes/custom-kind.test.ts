@@ -45,7 +45,7 @@ test("a plan for a custom node kind forecasts no blocks and adds no chain expect
   assert.deepEqual([plan.nodeKind, plan.customNodeKind, plan.da], ["own", true, null]);
   assert.deepEqual(
     plan.expectations.map(({ name }) => name),
-    ["no-unexpected-exit"],
+    ["no-unexpected-exit", "keep-up"],
   );
   assert.deepEqual([forecast.p, forecast.expectedBlocks, forecast.settleSlots], [0, 0, 0]);
 });

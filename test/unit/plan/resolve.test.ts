@@ -80,7 +80,7 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
   assert.deepEqual(plan.consensus, { slotMs: 2_000, k: 10, f: 0.9, tieBreak: "smaller-id" });
   assert.deepEqual(
     plan.expectations.map(({ name }) => name),
-    ["agreement", "no-contradiction", "no-unexpected-exit", "propagation"],
+    ["agreement", "no-contradiction", "no-unexpected-exit", "propagation", "keep-up"],
   );
   const full = bare
     .wallets(9)
@@ -120,8 +120,9 @@ test("resolving a plan fills in all defaults and adds each workload's expectatio
     [
       ["agreement", {}],
       ["no-contradiction", {}],
-      ["no-unexpected-exit", {}],
+      ["no-unexpected-exit", { maxSilenceMs: 30_000 }],
       ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
+      ["keep-up", { blocks: 2, withinMs: 40_000, afterFaultMs: 70_000 }],
       ["coverage", { maxSkippedPercent: 50, maxOutageMs: 3_000 }],
       [
         "transaction-inclusion",
@@ -150,8 +151,9 @@ test("a scenario can reconfigure or disable an expectation by name", () => {
     resolved(written).plan.expectations.map(({ name, options }) => [name, options]),
     [
       ["no-contradiction", {}],
-      ["no-unexpected-exit", {}],
+      ["no-unexpected-exit", { maxSilenceMs: 30_000 }],
       ["propagation", { maxLostPercent: 10, falseAlarm: 1e-6, afterFaultMs: 90_000 }],
+      ["keep-up", { blocks: 2, withinMs: 40_000, afterFaultMs: 70_000 }],
       [
         "transaction-inclusion",
         { minIncludedPercent: 99, maxRefusedPercent: 1, maxDroppedPercent: 1, ...noOtherLimit },
@@ -374,6 +376,7 @@ test("warns if a plan has no expectations", () => {
     .without("no-contradiction")
     .without("no-unexpected-exit")
     .without("propagation")
+    .without("keep-up")
     .build();
   assert.deepEqual(
     resolved(unjudged).warnings.map(({ code, message, hint }) => `${code} ${message} | ${hint}`),

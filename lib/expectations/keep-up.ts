@@ -1,0 +1,169 @@
+import * as v from "valibot";
+import { formatDuration } from "../core/duration.ts";
+import { foldLags, type Lag, type Lags, lagMs } from "../evidence/folds/lags.ts";
+import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { unexplainedMs } from "../evidence/folds/silence.ts";
+import { foldStakeAlive, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { slotAt, slotsOf, type Window } from "../evidence/folds/window.ts";
+import { LATE_SLOTS } from "../evidence/judgement/natural-conflict.ts";
+import { atTime, counted, names, seconds } from "../evidence/text.ts";
+import { slownessMs } from "../faults/slowness.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Judgement } from "../model/verdict.ts";
+import { notNegative, positive } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { inWindow, listed, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
+
+/** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */
+const BUSY_MS = 30_000;
+const LAG_SLOTS = 5;
+const RECOVERY_SLOTS = 20;
+
+/** Limits on how far a node may fall behind the others. */
+const schema = v.strictObject({
+  /** Number of blocks that a node may be behind for any time. */
+  blocks: v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 2),
+  /** Longest time for which it may be further behind without gaining. No profile scales it. */
+  withinMs: v.optional(positive, 40_000),
+  /** Time after a fault in which its nodes and links are still excused. No profile scales it. */
+  afterFaultMs: v.optional(notNegative, 70_000),
+});
+type Options = v.InferOutput<typeof schema>;
+
+/** All nodes have stalled if a healthy chain is without a block for so long with at most this probability. */
+const STANDSTILL = 1e-9;
+/** A run that ends in a gap with at most this probability waits for another block. */
+const SUSPECT_GAP = 1e-3;
+/** Findings name all nodes, but the summary only this many. */
+const MOST_NAMED = 5;
+
+const OFF = switchedOffBy("keep-up");
+
+/**
+ * Expects that every node that should be running follows the chain. Being behind counts in blocks first and in time
+ * second, so that the rule is as fair to a slow chain as to a fast one: a node may learn of a block only from the next.
+ */
+export const keepUp: BuiltInExpectation<typeof schema> = {
+  kind: "keep-up",
+  options: schema,
+  comes: "always",
+  isReplaceable: true,
+  needsChain: false,
+  // The machine's trouble explains a lag only while it lasts, which `judge` sorts out.
+  dependsOnPace: false,
+  isMachineTime: () => true,
+
+  defaults(plan, nodeKind) {
+    const { slotMs } = plan.consensus;
+    const withinMs = BUSY_MS + LAG_SLOTS * slotMs + (nodeKind.chain?.unheardMs ?? 0);
+    const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
+    // The plan's own checks report a chain that makes no sense.
+    return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};
+  },
+
+  figures: () => ["nodes", "behind", "longestLagMs"],
+
+  describe: ({ blocks, withinMs }, plan) => [
+    plan.customNodeKind
+      ? "every node is ready at the end"
+      : `unless a fault affects it, no node is more than ${counted(blocks, "block")} behind for more than ${formatDuration(withinMs)}`,
+  ],
+
+  suspects: suspectsIn((evidence, window, options) => {
+    const found = foldLags(evidence, window, options);
+    if (found.lags.some((lag) => lagMs(lag) > options.withinMs) || hasStalled(evidence, window, found, options))
+      return null;
+    const isStill = chanceOfNoBlock(evidence, window, found.grewAt) <= SUSPECT_GAP;
+    const nodes = isStill ? [...found.running.keys()] : found.behind;
+    return nodes.length === 0 ? null : { nodes, forMs: options.afterFaultMs + 2 * options.withinMs };
+  }),
+
+  judge: inWindow((evidence, window, options) =>
+    evidence.plan.customNodeKind ? judgeServices(evidence) : judgeChains(evidence, window, options),
+  ),
+};
+
+function judgeChains(evidence: Evidence, window: Window, options: Options): Judgement {
+  const { events } = evidence;
+  const { blocks, withinMs } = options;
+  const found = foldLags(evidence, window, options);
+  const late = found.lags.filter((lag) => lagMs(lag) > withinMs);
+  const [longest] = found.lags;
+  const figures = {
+    nodes: found.compared.size,
+    behind: late.length,
+    longestLagMs: longest ? Math.round(lagMs(longest)) : 0,
+  };
+  const result = resultWith({ figures, limits: { blocks, withinMs }, findings: listed(late.map(lagText)) });
+  const far = `more than ${counted(blocks, "block")} behind`;
+  const allowed = `at most ${formatDuration(withinMs)} allowed`;
+  const [worst] = late;
+  if (worst) {
+    const others = late.length === 1 ? "" : `; ${some(late.slice(1).map(({ node }) => node))} fell behind too`;
+    const failed = result("failed", `${lagText(worst)}, ${allowed}${others}; ${OFF}`);
+    const wasClockSet = events.some(({ type }) => type === "machine.clock");
+    const isCertain = !wasClockSet && late.some((lag) => unexplainedMs(events, lag) > withinMs);
+    return isCertain ? failed : excused(failed, foldMachineTrouble(events));
+  }
+  if (hasStalled(evidence, window, found, options)) {
+    const still = `${some([...found.running.keys()])} stalled: no chain grew in the last ${seconds(window.closedAt - found.grewAt)}`;
+    const findings = listed([...found.running].map(([node, height]) => `${node} stayed at height ${height}`));
+    return excused({ ...result("failed", `${still}; ${OFF}`), findings }, foldMachineTrouble(events));
+  }
+  // A node on a branch of its own may have too little stake to make a block in time.
+  if (healOf(events) === "late" && found.forked.length === 0) {
+    return result("inconclusive", `not every node was seen to follow the chain after the drive; ${OFF}`);
+  }
+  const forked = found.forked.length === 0 ? "" : `; ${some(found.forked)} finalised another branch`;
+  if (figures.nodes === 0)
+    return result("passed", `no two nodes could be compared, and the chain didn't stall${forked}`);
+  const lag =
+    figures.longestLagMs === 0
+      ? `none stayed ${far}`
+      : `one was ${far} for ${seconds(figures.longestLagMs)}, ${allowed}`;
+  return result("passed", `${counted(figures.nodes, "node")} kept up: ${lag}${forked}`);
+}
+
+/** Nodes without a chain have no height, so the only sign is whether the stage `heal` found them all ready. */
+function judgeServices({ events }: Evidence): Judgement {
+  const result = resultWith({ figures: {}, limits: {}, findings: [] });
+  const heal = healOf(events);
+  if (heal === undefined) return result("passed", "the run has no stage heal, so no node had to be ready at the end");
+  if (heal !== "late") return result("passed", "every running node was ready after the drive");
+  return excused(result("failed", `not every node was ready after the drive; ${OFF}`), foldMachineTrouble(events));
+}
+
+function healOf(events: readonly RunEvent[]) {
+  return events.filter((event) => event.type === "stage.ended").find(({ stage }) => stage === "heal")?.outcome;
+}
+
+/** If all nodes stall, or the only one, none is behind another. Only the lottery shows it then. */
+function hasStalled(evidence: Evidence, window: Window, { grewAt, excusedUntil, running }: Lags, options: Options) {
+  const from = Math.max(grewAt + options.withinMs, excusedUntil);
+  return running.size > 0 && chanceOfNoBlock(evidence, window, from) <= STANDSTILL;
+}
+
+/** Returns the probability that a healthy chain makes no block from this time to the end of the window. */
+function chanceOfNoBlock({ events, plan, occupancy }: Evidence, window: Window, from: number): number {
+  const slots = slotsOf({ fromSlot: slotAt(window, from) + 2, toSlot: window.toSlot });
+  // The plan doesn't know the lottery of attached nodes.
+  if (slots.length === 0 || !events.some((event) => event.type === "node.started" && event.by === "run")) return 1;
+  const { nodes } = plan.topology;
+  const alive = foldStakeAlive(events, nodes, window);
+  const total = stakeOf(nodes);
+  // Even with f = 1, a slot looks empty if its block is late.
+  return slots.reduce((chance, slot) => chance * Math.max(LATE_SLOTS, 1 - occupancy(alive.stakes(slot), total)), 1);
+}
+
+function lagText(lag: Lag): string {
+  const { node, from, fromHeight, height, othersHeight, isOpen } = lag;
+  const what = height === fromHeight ? `stayed at height ${height}` : `fell behind, and got only to height ${height}`;
+  const time = `${seconds(lagMs(lag))} behind, ${isOpen ? "until the end" : `beginning ${atTime(from)}`}`;
+  return `${node} ${what} while others reached ${othersHeight}: ${time}`;
+}
+
+function some(nodes: readonly string[]): string {
+  if (nodes.length <= MOST_NAMED) return names(nodes);
+  return names([...nodes.slice(0, MOST_NAMED - 1), `${nodes.length - MOST_NAMED + 1} more`]);
+}

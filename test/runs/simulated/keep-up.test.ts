@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { recheck } from "../../../lib/run/recheck.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../../support/misbehaviours.ts";
+import { registryOf, simulate } from "../../support/simulate.ts";
+
+const stall = (fromSlot: number) => ({ kind: "stall", fromSlot });
+
+test("one of five nodes that stalls for good fails the run by name, also on a recheck", async () => {
+  const written = fiveNodes()
+    .wallets(10)
+    .transactionsWith((txs) => txs.rate(1).users(10));
+  const run = await withCulprit(written, stall(15), "s1");
+  const { verdict, why, expectations } = run.report;
+  assert.equal(verdict, "failed");
+  assert.match(why, /^keep-up: validator-1 stayed at height \d+ .*\.without\("keep-up"\).*; heal: gave up waiting/);
+  const agreement = expectations.find(({ kind }) => kind === "agreement");
+  const lowest = Number(agreement?.figures["lowestFinal"]);
+  assert.ok(lowest < 10 && agreement?.summary.includes(`up to height ${lowest} (validator-1 `), agreement?.summary);
+  const customs = { workloads: new Map(), expectations: new Map() };
+  assert.equal(recheck({ plan: run.plan, events: run.events, registry: registryOf([]), customs }).why, why);
+});
+
+test("without keep-up that run passes as before, and its verdict says what heal gave up on", async () => {
+  const { report } = await withCulprit(fiveNodes().without("keep-up"), stall(15), "s1");
+  assert.equal(report.verdict, "passed");
+  assert.match(report.why, /; heal: gave up waiting for .* last seen: validator-1 at \d+$/);
+});
+
+test("a node that stalls shortly before the end is watched until it fails", async () => {
+  const run = await withCulprit(fiveNodes(), stall(55), "late");
+  assert.ok(run.report.stages.every(({ outcome }) => outcome === "done"));
+  assert.deepEqual(caughtBy(run), ["keep-up"]);
+});
+
+test("a node that stops answering fails the run by name", async () => {
+  assert.deepEqual(caughtBy(await withFrozen(fiveNodes(), 44_000, "hang")), ["no-unexpected-exit", "keep-up"]);
+});
+
+for (const fromSlot of [0, 22]) {
+  test(`a node that gets no block in from slot ${fromSlot} on fails the run by name`, async () => {
+    const run = await withCulprit(fiveNodes(), { kind: "withhold-blocks", fromSlot }, "withhold");
+    assert.deepEqual(caughtBy(run), ["propagation"], run.report.why);
+  });
+}
+
+test("the only node fails by name if it stalls", async () => {
+  const written = scenario("alone").topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave: stall(20) }));
+  const { report } = await simulate(written.build(), { seed: "alone" });
+  assert.equal(report.verdict, "failed");
+  assert.match(report.why, /^keep-up: validator-0 stalled: no chain grew/);
+});
+
+test("on a slow chain, a stalled node fails and a restarted one passes", async () => {
+  const slow = () =>
+    scenario("slow")
+      .topologyWith((t) => t.networkStar().validators(3).activeSlotCoeff(0.05).securityParam(5))
+      .withRunDuration("20m");
+  assert.deepEqual(caughtBy(await withCulprit(slow(), stall(300), "slow")), ["keep-up"]);
+  const restarted = slow()
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.stop({ at: "1m", for: "4m", targets: "validator-1" }));
+  const { report } = await simulate(restarted.build(), { seed: "slow" });
+  assert.equal(report.verdict, "passed", report.why);
+});
+
+test("the verdict of a run that passes says that an expectation couldn't collect its evidence", async () => {
+  const judgement = { outcome: "passed" as const, summary: "fine", figures: {}, limits: {}, findings: [] };
+  const written = scenario("blind")
+    .topologyWith((t) => t.validators(2))
+    .withExpectation({ name: "blind", collect: () => Promise.reject(new Error("no answer")), judge: () => judgement });
+  const { report } = await simulate(written.build(), { seed: "blind" });
+  assert.match(report.why, /passed; expectation blind failed to collect its evidence: no answer$/);
+});

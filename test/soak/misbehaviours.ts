@@ -1,0 +1,62 @@
+import assert from "node:assert/strict";
+import test, { after } from "node:test";
+import { MISBEHAVIOURS, type Misbehaviour } from "../../lib/devnet/misbehaviour/misbehaviour.ts";
+import { caughtBy, fiveNodes, withCulprit, withFrozen } from "../support/misbehaviours.ts";
+import type { SimulatedRun } from "../support/simulate.ts";
+
+/**
+ * Shows which misbehaviours of one node in five the README's expectations catch, and prints the table of
+ * docs/selftest.md. No setting makes the embedded node hang, so the simulation freezes it instead.
+ */
+const HANG = "hang";
+type Kind = Misbehaviour["kind"] | typeof HANG;
+
+/** A node that stops following, stops answering or never gets a block in. */
+const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
+const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {
+  "serve-old-tip": { slots: 30 },
+  "lie-about-height": { by: 5 },
+};
+const SEEDS = ["a", "b", "c"];
+const MID_SLOT = 22;
+const SLOT_MS = 2_000;
+
+function run(kind: Kind, fromSlot: number, seed: string): Promise<SimulatedRun> {
+  const written = fiveNodes()
+    .wallets(50)
+    .transactionsWith((txs) => txs.rate(5).users(20))
+    .daWith((da) => da.channelRate(1).blobRate(2));
+  if (kind === HANG) return withFrozen(written, fromSlot * SLOT_MS, seed);
+  return withCulprit(written, { kind, ...SETTINGS[kind], ...(fromSlot > 0 && { fromSlot }) }, seed);
+}
+
+const rows: string[] = [];
+
+async function cell(kind: Kind, fromSlot: number): Promise<string> {
+  // Its ledger rules are fixed when the node starts.
+  if (kind === "accept-double-spends" && fromSlot > 0) return "can't begin later";
+  const caught: (readonly string[])[] = [];
+  for (const seed of SEEDS) {
+    const ran = await run(kind, fromSlot, seed);
+    const by = caughtBy(ran);
+    const { verdict, why } = ran.report;
+    if (MUST.includes(kind)) assert.notEqual(by.length, 0, `from slot ${fromSlot}, seed ${seed}: ${why}`);
+    if (verdict === "error") assert.notEqual(by.length, 0, `an error must name the node: ${why}`);
+    if (by.length > 0) caught.push(by);
+  }
+  if (caught.length === 0) return "not caught";
+  const names = [...new Set(caught.flat())].map((name) => `\`${name}\``).join(", ");
+  return caught.length === SEEDS.length ? names : `${names}, in ${caught.length} of ${SEEDS.length} runs`;
+}
+
+for (const kind of [...MISBEHAVIOURS, HANG] as const) {
+  const must = MUST.includes(kind) ? "is caught by name" : "is judged";
+  test(`${kind} in one of five nodes ${must}, from the start and from mid-run`, async () => {
+    rows.push(`| \`${kind}\` | ${await cell(kind, 0)} | ${await cell(kind, MID_SLOT)} |`);
+  });
+}
+
+after(() => {
+  const head = [`| Misbehaviour | From the start | From slot ${MID_SLOT} |`, "|---|---|---|"];
+  process.stdout.write(`${[...head, ...rows].join("\n")}\n`);
+});
