@@ -50,7 +50,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
 
   describe({ maxSkippedPercent, maxOutageMs }) {
     const up = maxOutageMs === null ? "" : ` and ${formatDuration(maxOutageMs)} without a node up`;
-    return [`at most ${maxSkippedPercent} % of the faults skipped${up}; otherwise the run is inconclusive`];
+    return [`at most ${maxSkippedPercent} % of the faults skipped${up}; otherwise inconclusive`];
   },
 
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {

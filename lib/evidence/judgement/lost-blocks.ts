@@ -14,6 +14,8 @@ const LEAST_TIE_MS = 1_000;
 const TIE_MEDIANS = 2;
 /** A node is suspect if it lost this many blocks outside ties and faults, and none got in since. */
 const SUSPECT_LOSSES = 2;
+/** The same for losses that include ties. A healthy node wins about every second one. */
+const SUSPECT_TIES = 15;
 
 export type Lost = BlockFate & { readonly loss: NonNullable<BlockFate["loss"]> };
 
@@ -81,6 +83,8 @@ export function judgeLostBlocks(
   // Real nodes keep the first block of a tie. Once one has restarted, healthy ones can lose many blocks in a row.
   const wasRestarted = events.some((event) => event.type === "node.started" && event.start > 1);
   const judgesStreaks = plan.consensus.tieBreak === "smaller-id" || !wasRestarted;
+  // With short slots, hardly any loss would count otherwise. One block in the chain clears a node that is merely slow.
+  const leastInStreakMs = Math.min(LEAST_TIE_MS, window.slotMs);
 
   const byNode = Map.groupBy(
     fates.flatMap((fate) => fate.leaders.map((node) => ({ node, fate }))),
@@ -91,14 +95,18 @@ export function judgeLostBlocks(
     const lost = own.map(({ fate }) => fate).filter((fate): fate is Lost => fate.loss !== null);
     const inChain = own.length - lost.length;
     const lastIn = lastSlotIn(node, canonical, made);
-    const last = lost.filter((one) => judgesStreaks && one.slot > lastIn && unheardMs(one) > LEAST_TIE_MS);
+    const since = judgesStreaks ? lost.filter(({ slot }) => slot > lastIn) : [];
+    const last = since.filter((one) => unheardMs(one) > leastInStreakMs);
+    const isQuiet = last.length === 0 && since.length < SUSPECT_TIES;
     // Few nodes get past this line, and the rest takes long in a large network.
-    if (last.length === 0 && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
+    if (isQuiet && !tooMany(lost.filter((one) => apartMs(one) > LEAST_TIE_MS).length, inChain)) return [];
     const tie = tieMs(node, arrivals(), window);
-    const unexplained = lost.filter((one) => apartMs(one) > tie && !isFault(node, one));
-    // Losses soon after a fault prove nothing, but they are a reason to go on watching.
+    const unexplained = lost.filter((one) => apartMs(one) > Math.max(LEAST_TIE_MS, tie) && !isFault(node, one));
+    // Ties, and losses soon after a fault, prove nothing. But they can be a reason to go on watching.
     const odd = last.filter((one) => unheardMs(one) > tie && !isFault(node, one, 0));
-    if (odd.length >= SUSPECT_LOSSES && undisturbed(node, window.closedAt, window.closedAt)) suspects.push(node);
+    const isSuspect =
+      odd.length >= SUSPECT_LOSSES || since.filter((one) => !isFault(node, one, 0)).length >= SUSPECT_TIES;
+    if (isSuspect && undisturbed(node, window.closedAt, window.closedAt)) suspects.push(node);
     const streak = odd.filter((one) => !isFault(node, one));
     const tests = [
       { unexplained, kept: inChain, sinceSlot: null },
@@ -107,7 +115,9 @@ export function judgeLostBlocks(
     const isCertain = tests.some((test) =>
       tooMany(test.unexplained.filter((one) => !isMachine(one)).length, test.kept),
     );
-    return tests.slice(0, 1).map(({ kept: _, ...test }) => ({ node, made: own.length, inChain, ...test, isCertain }));
+    const [first] = tests;
+    if (!first) return [];
+    return [{ node, made: own.length, inChain, unexplained: first.unexplained, sinceSlot: first.sinceSlot, isCertain }];
   });
   return { unheard: found.sort((a, b) => b.unexplained.length - a.unexplained.length), suspects };
 }
@@ -126,5 +136,5 @@ function lastSlotIn(node: string, canonical: readonly SeenEvent[], made: Readonl
 function tieMs(suspect: string, arrivals: readonly Arrival[], window: Window): number {
   const others = arrivals.filter(({ from, node }) => node !== suspect && !from.includes(suspect));
   const ways = others.map(({ t, block }) => t - slotStart(window, block.slot));
-  return Math.max(LEAST_TIE_MS, TIE_MEDIANS * (aggregate("p50", ways) ?? 0));
+  return TIE_MEDIANS * (aggregate("p50", ways) ?? 0);
 }

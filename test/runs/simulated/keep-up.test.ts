@@ -45,6 +45,11 @@ for (const fromSlot of [0, 22]) {
   });
 }
 
+test("a node that gets no block in fails with the short slots of the fast profile too", async () => {
+  const written = fiveNodes().topologyWith((t) => t.nodeConfigPatch(1, { misbehave: { kind: "withhold-blocks" } }));
+  assert.deepEqual(caughtBy(await simulate(written.build(), { seed: "a", profile: "fast" })), ["propagation"]);
+});
+
 test("the only node fails by name if it stalls", async () => {
   const written = scenario("alone").topologyWith((t) => t.validators(1).nodeConfigPatch(0, { misbehave: stall(20) }));
   const { report } = await simulate(written.build(), { seed: "alone" });
@@ -55,12 +60,12 @@ test("the only node fails by name if it stalls", async () => {
 test("on a slow chain, a stalled node fails and a restarted one passes", async () => {
   const slow = () =>
     scenario("slow")
-      .topologyWith((t) => t.networkStar().validators(3).activeSlotCoeff(0.05).securityParam(5))
-      .withRunDuration("20m");
-  assert.deepEqual(caughtBy(await withCulprit(slow(), stall(300), "slow")), ["keep-up"]);
+      .topologyWith((t) => t.networkStar().validators(3).activeSlotCoeff(0.1).securityParam(5))
+      .withRunDuration("10m");
+  assert.deepEqual(caughtBy(await withCulprit(slow(), stall(150), "slow")), ["keep-up"]);
   const restarted = slow()
     .enableNodeControl()
-    .chaosWith((chaos) => chaos.stop({ at: "1m", for: "4m", targets: "validator-1" }));
+    .chaosWith((chaos) => chaos.stop({ at: "1m", for: "2m", targets: "validator-1" }));
   const { report } = await simulate(restarted.build(), { seed: "slow" });
   assert.equal(report.verdict, "passed", report.why);
 });
