@@ -81,9 +81,13 @@ async function search({ cluster, events, plan }: RunContext, { rules }: Options)
     for (const written of own.length === 0 ? [] : cluster.log(name)) {
       const text = plainLine(written);
       if (lines++ === 0) cut = isCutNote(text);
-      for (const one of own.filter(({ pattern }) => pattern.test(text))) {
+      // After a CR, as behind a progress bar, the text starts at the left edge again, so `^` must match there too.
+      const parts = text.includes("\r") ? [text, ...text.split("\r").filter((each) => each !== "")] : [text];
+      for (const one of own) {
+        const part = parts.findLast((each) => one.pattern.test(each));
+        if (part === undefined) continue;
         one.matches++;
-        if (one.first.length < FIRST_LINES) one.first.push({ line: lines, text: text.slice(0, LINE_LENGTH) });
+        if (one.first.length < FIRST_LINES) one.first.push({ line: lines, text: part.slice(0, LINE_LENGTH) });
       }
     }
     for (const { index, matches, first } of own)

@@ -1,9 +1,31 @@
-/** Terminal escape sequences, such as colours. Real nodes write them even into a file. */
-const ESCAPES = new RegExp(`${String.fromCharCode(0x1b)}\\[[0-?]*[ -/]*[@-~]`, "g");
+const [ESC, BELL] = [String.fromCharCode(0x1b), String.fromCharCode(0x07)];
 
-/** Returns a line of a log as a terminal shows it: without colour codes, and without the CR of a CRLF. */
+/** What a terminal obeys instead of showing it (ECMA-48). Real nodes write colours even into a file. */
+const CONTROLS = new RegExp(
+  [
+    // Colours and cursor movements.
+    `(?:${ESC}\\[|\\x9b)[0-?]*[ -/]*[@-~]`,
+    // Links, window titles and other strings. Without its terminator, the text stays, so that it can't hide a match.
+    `(?:${ESC}[\\]PX^_]|\\x9d)[^${BELL}${ESC}\\x9c]*(?:${BELL}|${ESC}\\\\|\\x9c)`,
+    // Short sequences, such as the choice of a character set that `tput sgr0` writes.
+    `${ESC}[ -/]*[0-~]`,
+    // NUL, bell, shift out and shift in.
+    "[\\x00\\x07\\x0e\\x0f]",
+  ].join("|"),
+  "g",
+);
+
+/** Returns a line of a log as a terminal shows it: without escape sequences, and without the CR of a CRLF. */
 export function plainLine(line: string): string {
-  return line.replace(ESCAPES, "").replace(/\r+$/, "");
+  const text = line.replace(CONTROLS, "");
+  let end = text.length;
+  while (text[end - 1] === "\r") end--;
+  return text.slice(0, end);
+}
+
+/** Yields {@link plainLine} of each line. */
+export function* plainLines(lines: Iterable<string>): Generator<string> {
+  for (const line of lines) yield plainLine(line);
 }
 
 /** A panic further from the end than this didn't end the node. It leaves room for a backtrace. */

@@ -4,6 +4,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { Cluster, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import { refuseNarrowLinks } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
+import { plainLines } from "../../model/log-text.ts";
 import { type Transport } from "../../model/node-client.ts";
 import type { NodeAccess, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
@@ -74,7 +75,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly links = (): readonly LinkCondition[] => (this.isRelayed ? this.#relayed.links : this.#links);
   readonly log = (name: string): Iterable<string> => {
     this.member(name);
-    return logLines(nodeLog(this.#folder, name));
+    return plainLines(logLines(nodeLog(this.#folder, name)));
   };
 
   /**

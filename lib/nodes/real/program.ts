@@ -3,6 +3,7 @@ import process from "node:process";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import type { ToolAnswer } from "../../host/programs/ask-tool.ts";
 import { linuxProgram } from "../../host/programs/elf.ts";
+import { plainLine } from "../../model/log-text.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import { ANSWER_MS, type AskProgram } from "./ask-program.ts";
 
@@ -25,7 +26,10 @@ const NEWER_SYSTEM = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or 
  */
 export async function versionOf(path: string, ask: AskProgram, wanted: WantedProgram): Promise<string> {
   const answer = await ask(["--version"]);
-  const line = answer?.stdout.split("\n").find((each) => each.startsWith(`${wanted.name} `));
+  const line = answer?.stdout
+    .split("\n")
+    .map(plainLine)
+    .find((each) => each.startsWith(`${wanted.name} `));
   if (line === undefined) throw await diagnose(path, answer, wanted);
   return line.slice(wanted.name.length + 1).trim();
 }
@@ -74,7 +78,7 @@ async function diagnose(path: string, answer: ToolAnswer, { name, givePath }: Wa
 }
 
 function firstLine({ stdout, stderr }: NonNullable<ToolAnswer>): string {
-  return (stderr.trim() || stdout.trim()).split("\n")[0] ?? "";
+  return plainLine((stderr.trim() || stdout.trim()).split("\n")[0] ?? "");
 }
 
 /** The magic numbers of each system's executables. */

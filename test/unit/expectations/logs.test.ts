@@ -97,3 +97,12 @@ test("the logs check matches and quotes lines without their colour codes and CR"
   await logs.collect?.(context, options);
   assert.deepEqual(logs.judge(recording.evidence(), options).findings, ["validator-1, line 1: ERROR node: no disk"]);
 });
+
+test("the logs check finds a line that overwrites a progress bar", async () => {
+  const recording = new Recording(plan).boot();
+  const events = { emit: recording.at.bind(recording, 9_000) };
+  const log = () => ["syncing 40 %\r\u001b[2KERROR\u001b(B store\r"];
+  const options = optionsOf(logs, { rules: [{ pattern: "^ERROR store$", flags: "", must: false, nodes: null }] });
+  await logs.collect?.({ plan, events, cluster: { log } } as unknown as RunContext, options);
+  assert.equal(logs.judge(recording.evidence(), options).findings[0], "validator-0, line 1: ERROR store");
+});
