@@ -101,6 +101,10 @@ const VARIABLES = {
     "an http or https URL",
     "URL to which real nodes push metrics over HTTP (the plan's URL, or this program)",
   ),
+  plainMetricNames: toggle(
+    "NOMOS_METRICS_PLAIN_NAMES",
+    "real nodes push metrics to your server under their names alone, without the run's id (off)",
+  ),
   metricsInterval: text(
     "OTEL_METRIC_EXPORT_INTERVAL",
     "a whole number of milliseconds",

@@ -4,7 +4,7 @@ import type { Json, Plan } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { timeServerFor } from "../real/time.ts";
-import type { Tracing } from "../real/tracing.ts";
+import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { filesOf, START } from "./files.ts";
@@ -39,7 +39,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
 
     render({ name, neighbours, configPatch }) {
       const bound = boundNode(binding, name);
-      const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(name) }) };
+      const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;
       const own = merge(machineConfig(bound, server, pushed, program), clockConfig(server, program));
       const files = (dialled: readonly string[]) => {

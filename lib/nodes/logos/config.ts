@@ -1,5 +1,6 @@
 import type { BoundNode } from "../../model/binding.ts";
 import type { Json } from "../../model/plan.ts";
+import { traceTarget } from "../../telemetry/trace-target.ts";
 import { type KeyPair, peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
@@ -87,7 +88,8 @@ export function machineConfig(
   tracing: Tracing,
   { dialect, metricsForm }: ProgramForms,
 ): Json {
-  const { level, filters, tracesUrl, metricsUrl } = tracing;
+  const { level, filters, tracesUrl, tracesProtocol, metricsUrl, metricsName = name } = tracing;
+  const target = tracesUrl && dialect.choosesProtocol ? traceTarget(tracesUrl, tracesProtocol) : null;
   return {
     ...(server !== null && { time: { backend: { server, client: { listening_interface: listen } } } }),
     tracing: {
@@ -95,13 +97,14 @@ export function machineConfig(
       ...(filters && { filter: tagged("Env", { filters }) }),
       ...(tracesUrl && {
         tracing: tagged("Otlp", {
-          endpoint: tracesUrl,
+          // A node adds no path to the URL.
+          endpoint: target?.url ?? tracesUrl,
           service_name: name,
-          ...(dialect.choosesProtocol && { protocol: "Grpc" }),
+          ...(target && { protocol: target.isGrpc ? "Grpc" : "Http" }),
           sample_ratio: SAMPLE_RATIO,
         }),
       }),
-      ...(metricsUrl && metricsForm && metricsConfig(metricsForm, metricsUrl, name)),
+      ...(metricsUrl && metricsForm && metricsConfig(metricsForm, metricsUrl, metricsName)),
     },
   };
 }

@@ -25,7 +25,7 @@ export async function prepareLogos(
   path: string | undefined,
 ): Promise<PreparedNodes> {
   const environment = readEnvironment(env);
-  const tracing = tracingOf(environment, plan);
+  const tracing = tracingOf(environment, plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
   const { nodeBinary, nodeVersion: version } = environment.values;
   const source = logosSource(plan, env, path);
   const image = source.type === "image" ? { name: source.name, runId, run } : undefined;

@@ -5,7 +5,7 @@ import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { timeServerFor } from "../real/time.ts";
-import type { Tracing } from "../real/tracing.ts";
+import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { type Common, createNomosClient } from "./client.ts";
 import { machineConfig, samplingDelayConfig } from "./config.ts";
 import { CONFIG_FILE, filesOf } from "./files.ts";
@@ -53,7 +53,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
     blobCode: blobCodeOf(await readFile(installation.kzgFile)),
 
     render(node) {
-      const pushed = { ...tracing, ...(receiver && { metricsUrl: receiver(node.name) }) };
+      const pushed = tracingOfNode(tracing, node.name, binding.runId, receiver);
       const ofMachine = merge(machineConfig(boundNode(binding, node.name), timeServer, pushed), sampling);
       const patch = merge(ofMachine, node.configPatch);
       const options = { name: node.name, kzgFile, patch, proofs };

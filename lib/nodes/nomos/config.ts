@@ -149,7 +149,9 @@ export function machineConfig(bound: BoundNode, ntp_server: string | null, traci
       ...(tracesUrl && {
         tracing: tagged("Otlp", { endpoint: tracesUrl, service_name: name, sample_ratio: SAMPLE_RATIO }),
       }),
-      ...(metricsUrl && { metrics: tagged("Otlp", { endpoint: metricsUrl, host_identifier: name }) }),
+      ...(metricsUrl && {
+        metrics: tagged("Otlp", { endpoint: metricsUrl, host_identifier: tracing.metricsName ?? name }),
+      }),
     },
   };
 }

@@ -1,5 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
+import type { MetricsUrlOf } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import { type Environment, httpUrl } from "../../plan/environment.ts";
 
@@ -18,19 +19,30 @@ export interface Tracing {
   readonly level: Level;
   /** The log level per target. If undefined, the node uses its default filters. */
   readonly filters: Readonly<Record<string, Level>> | undefined;
-  /** Receives traces by OTLP over gRPC. */
+  /** Receives traces by OTLP. */
   readonly tracesUrl: string | undefined;
+  /** The protocol that the user chose for traces. Nodes that know only gRPC ignore it. */
+  readonly tracesProtocol: string | undefined;
   /** Receives metrics by OTLP over HTTP. */
   readonly metricsUrl: string | undefined;
+  /** True if pushed metrics must not have the run's id. */
+  readonly hasPlainNames: boolean;
+  /** The service name of one node's metrics; by default the node's name. */
+  readonly metricsName?: string;
   /** Variables that the node's libraries for logs and OpenTelemetry read. */
   readonly env: Readonly<Record<string, string>>;
 }
 
 /**
  * Reads the logging and OTLP variables. They are validated here because only real nodes use them.
+ * @param tracesProtocol the value of OTEL_EXPORTER_OTLP_PROTOCOL
  * @throws CodedError NR-PLAN-ENVIRONMENT
  */
-export function tracingOf({ values, from }: Environment, { observability }: Pick<Plan, "observability">): Tracing {
+export function tracingOf(
+  { values, from }: Environment,
+  { observability }: Pick<Plan, "observability">,
+  tracesProtocol?: string,
+): Tracing {
   const read = <Value>(key: keyof typeof values, parse: (text: string) => Value | undefined, form: string) => {
     if (values[key] === undefined) return undefined;
     const text = String(values[key]);
@@ -49,10 +61,21 @@ export function tracingOf({ values, from }: Environment, { observability }: Pick
     level: read("logLevel", levelOf, "error, warn, info, debug or trace") ?? asked ?? "INFO",
     filters,
     tracesUrl: read("tracesUrl", httpUrl, url),
+    tracesProtocol,
+    hasPlainNames: values.plainMetricNames === true,
     metricsUrl: read("metricsUrl", httpUrl, url) ?? observability?.metricsOtlpIngestUrl,
     // Nodes write colour codes even to a file, where they get in the way of every search.
     env: { OTEL_METRIC_EXPORT_INTERVAL: interval ?? INTERVAL_MS, NO_COLOR: "1" },
   };
+}
+
+/**
+ * Returns the settings of one node. Its metrics go to this run's receiver, or else to the user's server. There, they would
+ * continue the series of other runs, so they get the run's id. The service name is the only label that nodes let us set.
+ */
+export function tracingOfNode(tracing: Tracing, node: string, runId: string, receiver: MetricsUrlOf | null): Tracing {
+  if (receiver) return { ...tracing, metricsUrl: receiver(node) };
+  return tracing.hasPlainNames ? tracing : { ...tracing, metricsName: `${runId}/${node}` };
 }
 
 function levelOf(text: string): Level | undefined {

@@ -4,7 +4,7 @@ import { must } from "../../../lib/core/errors.ts";
 import { machineConfig as logosConfig } from "../../../lib/nodes/logos/config.ts";
 import { dialectsOf } from "../../../lib/nodes/logos/dialect.ts";
 import { machineConfig as nomosConfig } from "../../../lib/nodes/nomos/config.ts";
-import { tracingOf } from "../../../lib/nodes/real/tracing.ts";
+import { tracingOf, tracingOfNode } from "../../../lib/nodes/real/tracing.ts";
 import { readEnvironment } from "../../../lib/plan/environment.ts";
 
 const NODE = { name: "validator-1", host: "127.0.0.2", apiPort: 1, testingPort: 2, peerPort: 3 };
@@ -34,6 +34,35 @@ test("writes log filters and OTLP endpoints in the format of each node generatio
       metrics: { "!Otlp": { endpoint: METRICS, service_name: NODE.name, protocol: "Http" } },
     },
   });
+});
+
+test("a node sends traces by the protocol that the port or the user chooses, if its release can", () => {
+  const sent = (url: string, protocol?: string, version = "0.3.1") => {
+    const tracing = tracingOf(readEnvironment({ NOMOS_OTLP_ENDPOINT: url }), {}, protocol);
+    const dialect = must(dialectsOf(version)?.[0], "a dialect");
+    const config = JSON.stringify(logosConfig(NODE, null, tracing, { dialect, metricsForm: null }));
+    const { endpoint, protocol: written } = JSON.parse(config).tracing.tracing["!Otlp"];
+    return [endpoint, written];
+  };
+  assert.deepEqual(sent("http://127.0.0.1:4318"), ["http://127.0.0.1:4318/v1/traces", "Http"]);
+  assert.deepEqual(sent("http://127.0.0.1/otlp/v1/traces"), ["http://127.0.0.1/otlp/v1/traces", "Http"]);
+  assert.deepEqual(sent(TRACES, "http/protobuf"), [`${TRACES}/v1/traces`, "Http"]);
+  assert.deepEqual(sent("http://127.0.0.1:5000", "grpc"), ["http://127.0.0.1:5000", "Grpc"]);
+  assert.deepEqual(sent("http://127.0.0.1:5000", undefined, "0.2.0"), ["http://127.0.0.1:5000", undefined]);
+});
+
+test("metrics that go to the user's server have the run's id in their service name", () => {
+  const dialect = must(dialectsOf("0.3.1")?.[0], "a dialect");
+  const namesOf = (env: Record<string, string>) => {
+    const tracing = tracingOfNode(read(env), NODE.name, "run-7", null);
+    const configs = [
+      logosConfig(NODE, null, tracing, { dialect, metricsForm: "mapping" }),
+      nomosConfig(NODE, null, tracing),
+    ];
+    return configs.map((config) => /"(?:service_name|host_identifier)":"([^"]*)"/.exec(JSON.stringify(config))?.[1]);
+  };
+  assert.deepEqual(namesOf({}), ["run-7/validator-1", "run-7/validator-1"]);
+  assert.deepEqual(namesOf({ NOMOS_METRICS_PLAIN_NAMES: "1" }), ["validator-1", "validator-1"]);
 });
 
 test("environment variables override the defaults and the plan", () => {
