@@ -1,12 +1,16 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { errorText } from "../core/errors.ts";
-import { atTime, duration } from "../evidence/text.ts";
+import { foldQueryCoverage, QUERY_INTERVAL_MS } from "../evidence/folds/query-coverage.ts";
+import type { Window } from "../evidence/folds/window.ts";
+import { atTime, duration, seconds } from "../evidence/text.ts";
 import type { EventData, EventOf } from "../model/events.ts";
-import type { Prometheus } from "../model/prometheus.ts";
+import type { Plan } from "../model/plan.ts";
+import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts";
+import type { RunContext } from "../model/run-context.ts";
 import type { Outcome } from "../model/verdict.ts";
 import type { Objection } from "../model/workload.ts";
-import { notNegative } from "../plan/bounds.ts";
+import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
 import { comparisonMargins } from "./margins.ts";
@@ -21,9 +25,15 @@ const rule = v.strictObject({
 type Rule = v.InferOutput<typeof rule>;
 
 /** Limits on the results of PromQL queries. */
-const schema = v.strictObject({ rules: v.optional(v.array(rule), []) });
+const schema = v.strictObject({
+  rules: v.optional(v.array(rule), []),
+  /** The share of the time that may pass without a complete answer, in percent. */
+  maxBlindPercent: v.optional(percent, 10),
+  /** True to judge series whose newest sample is from before the run. */
+  olderSamples: v.optional(v.boolean(), false),
+});
+type Options = v.InferOutput<typeof schema>;
 
-const INTERVAL_MS = 1_000;
 /** Maximum number of series in a query result. Each one is recorded every second. */
 const MAX_SERIES = 1_000;
 
@@ -35,6 +45,7 @@ export const promql: BuiltInExpectation<typeof schema> = {
   isReplaceable: true,
   needsChain: false,
   dependsOnPace: true,
+  formerly: { maxBlindPercent: 100, olderSamples: true },
   isMachineTime: () => true,
   figures: ({ rules }) => rules.map(({ query }) => query),
   margins: comparisonMargins,
@@ -55,19 +66,22 @@ export const promql: BuiltInExpectation<typeof schema> = {
     return refuse("promql needs the URL of a Prometheus", "Set NOMOS_METRICS_QUERY_URL, or call withMetricsQueryUrl.");
   },
 
-  async observe({ clock, events, signal, telemetry: { prometheus } }, { rules }) {
-    const queries = [...new Set(rules.map(({ query }) => query))];
-    while (prometheus) {
-      const answers = await Promise.all(queries.map((query) => answerTo(query, prometheus)));
-      signal.throwIfAborted();
-      for (const answer of answers) events.emit("promql.answered", answer);
-      await clock.sleep(INTERVAL_MS, signal);
-    }
+  whyFixed: ([option]) =>
+    option === "olderSamples"
+      ? { message: "older samples were left out during the run", hint: "Set it for a new run." }
+      : null,
+
+  async observe(ctx, { rules, olderSamples }) {
+    // Each query has its own loop, so that one that hangs doesn't hold up the others.
+    await Promise.all([...new Set(rules.map(({ query }) => query))].map((query) => follow(query, olderSamples, ctx)));
   },
 
-  judge: inWindow(({ events }, { closedSeq }, { rules }) => {
-    const answers = events.filter((event) => event.type === "promql.answered").filter(({ seq }) => seq <= closedSeq);
-    const checked = rules.map((one) => ({ ...one, ...check(one, answers) }));
+  judge: inWindow(({ events }, window, options) => {
+    const { rules } = options;
+    const answers = events
+      .filter((event) => event.type === "promql.answered")
+      .filter(({ seq }) => seq <= window.closedSeq);
+    const checked = rules.map((one) => ({ ...one, ...check(one, answers, window, options) }));
     const outcome = worstOutcome(checked);
     const decisive = checked.filter((one) => one.outcome === outcome);
     return {
@@ -80,32 +94,108 @@ export const promql: BuiltInExpectation<typeof schema> = {
   }),
 };
 
-async function answerTo(query: string, prometheus: Prometheus): Promise<EventData<"promql.answered">> {
-  try {
-    const samples = (await prometheus.query(query)).filter(({ value }) => !Number.isNaN(value));
-    if (samples.length > MAX_SERIES)
-      return { query, values: {}, error: `it returned ${samples.length} series; the limit is ${MAX_SERIES}` };
-    const values = samples.map(({ labels: { __name__: name = "", ...labels }, value }) => [
-      `${name}{${Object.entries(labels)
-        .map(([label, text]) => `${label}=${JSON.stringify(text)}`)
-        .join()}}`,
-      // JSON has no infinity.
-      Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value)),
-    ]);
-    return { query, values: Object.fromEntries(values), error: null };
-  } catch (thrown) {
-    return { query, values: {}, error: errorText(thrown) };
+/** Returns the queries of a plan, each with its path in the plan. */
+export function queriesOf({ expectations }: Plan): readonly { readonly query: string; readonly path: string }[] {
+  return expectations
+    .filter(({ kind, custom }) => kind === "promql" && !custom)
+    .flatMap(({ name, options }) =>
+      v
+        .parse(schema, options)
+        .rules.map(({ query }, i) => ({ query, path: `expectations.${name}.options.rules.${i}` })),
+    );
+}
+
+async function follow(query: string, olderSamples: boolean, ctx: RunContext): Promise<void> {
+  const { clock, events, signal } = ctx;
+  const { prometheus } = ctx.telemetry;
+  let hasWarned = false;
+  while (prometheus) {
+    const answer = await prometheus.answer(query, { olderSamples }).then(recorded, (thrown: unknown) => ({
+      values: {},
+      error: errorText(thrown),
+    }));
+    signal.throwIfAborted();
+    events.emit("promql.answered", { query, ...answer });
+    if (answer.error !== null && !hasWarned) events.emit("warning", { text: `promql ${query}: ${answer.error}` });
+    hasWarned ||= answer.error !== null;
+    await clock.sleep(QUERY_INTERVAL_MS, signal);
   }
 }
 
+function recorded({ samples, warnings, stale }: PrometheusAnswer): Omit<EventData<"promql.answered">, "query"> {
+  const series = Map.groupBy(
+    samples.filter(({ value }) => !Number.isNaN(value)),
+    seriesName,
+  );
+  if (series.size > MAX_SERIES)
+    return { values: {}, error: `it returned ${series.size} series; the limit is ${MAX_SERIES}` };
+  const values = [...series].flatMap(([name, own]): [string, number][] => {
+    // JSON has no infinity.
+    const numbers = own.map(({ value }) => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value)));
+    const [lowest, highest] = [worstValue(numbers, ">") ?? 0, worstValue(numbers, "<") ?? 0];
+    if (numbers.length === 1) return [[name, lowest]];
+    // If any sample of a range breaks a limit, one of these two does.
+    return [
+      [`${name} at its lowest`, lowest],
+      [`${name} at its highest`, highest],
+    ];
+  });
+  const error = warnings.length === 0 ? null : `the answer was incomplete: ${warnings.slice(0, 3).join("; ")}`;
+  return { values: Object.fromEntries(values), error, ...(stale > 0 && { stale }) };
+}
+
+function seriesName({ labels: { __name__: name = "", ...labels } }: PrometheusSample): string {
+  return `${name}{${Object.entries(labels)
+    .map(([label, text]) => `${label}=${JSON.stringify(text)}`)
+    .join()}}`;
+}
+
+type Answer = EventOf<"promql.answered">;
+
 function check(
-  { query, op, limit, forMs }: Rule,
-  allAnswers: readonly EventOf<"promql.answered">[],
+  checked: Rule,
+  allAnswers: readonly Answer[],
+  window: Window,
+  { maxBlindPercent }: Options,
 ): { readonly outcome: Outcome; readonly worst: number | null; readonly texts: readonly string[] } {
-  const answers = allAnswers.filter((answer) => answer.query === query);
+  const answers = allAnswers.filter(({ query }) => query === checked.query);
+  const useful = answers.filter(({ values }) => Object.keys(values).length > 0);
+  const worst = worstValue(
+    useful.flatMap(({ values }) => Object.values(values)),
+    checked.op,
+  );
+  const inconclusive = (why: string) => ({ outcome: "inconclusive" as const, worst, texts: [why] });
+  const complete = answers.filter(({ error }) => error === null);
+  const broken = violations(checked, complete);
+  if (broken.length > 0) return { outcome: "failed", worst, texts: broken };
+
+  const error = answers.findLast((answer) => answer.error !== null)?.error ?? "its last query got no answer";
+  // A missing store can make a value too low or too high, so an incomplete answer proves no failure either.
+  const [suspected] = violations(
+    checked,
+    answers.filter((answer) => answer.error === null || Object.keys(answer.values).length > 0),
+  );
+  if (suspected !== undefined) return inconclusive(`${suspected}, but ${error}`);
+  const { wholeMs, blindMs, answeredMs, valuedMs } = foldQueryCoverage(answers, window);
+  if (Math.floor((100 * blindMs) / wholeMs) > maxBlindPercent) {
+    const hint = useful.length === 0 ? "" : " (--set expectations.promql.options.maxBlindPercent=100 allows that)";
+    return inconclusive(`there was no complete answer for ${seconds(blindMs)} of ${seconds(wholeMs)}: ${error}${hint}`);
+  }
+  if (2 * valuedMs <= answeredMs) {
+    const why = complete.length === 0 ? error : whyEmpty(checked, complete);
+    return inconclusive(`it had a value for only ${seconds(valuedMs)} of ${seconds(wholeMs)}: ${why}`);
+  }
+  const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
+  if (seenMs < checked.forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);
+  return { outcome: "passed", worst, texts: [`it was ${worst} at worst`] };
+}
+
+/** Describes each series that stayed beyond the limit for too long. */
+function violations({ op, limit, forMs }: Rule, answers: readonly Answer[]): string[] {
   const broken = new Map<string, string>();
   let beyondSince = new Map<string, number>();
-  for (const { t, values } of answers.filter(({ error }) => error === null)) {
+  // An answer that was left out as a whole says nothing about whether a series came back within its limit.
+  for (const { t, values } of answers.filter((one) => !one.stale || Object.keys(one.values).length > 0)) {
     const beyond = Object.entries(values).filter(([, value]) => !keepsTo(value, op, limit));
     beyondSince = new Map(beyond.map(([series]) => [series, beyondSince.get(series) ?? t]));
     for (const [series, since] of beyondSince) {
@@ -114,18 +204,16 @@ function check(
         broken.set(series, `${series} was ${values[series]} ${atTime(t)}${after}`);
     }
   }
-  const useful = answers.filter(({ values }) => Object.keys(values).length > 0);
-  const all = useful.flatMap(({ values }) => Object.values(values));
-  const worst = worstValue(all, op);
-  const inconclusive = (why: string) => ({ outcome: "inconclusive" as const, worst, texts: [why] });
-  if (broken.size > 0) return { outcome: "failed", worst, texts: [...broken.values()] };
-  if (2 * useful.length <= answers.length) {
-    const why = answers.findLast(({ error }) => error !== null)?.error ?? "no series matched";
-    return inconclusive(`only ${useful.length} of ${answers.length} queries returned a value: ${why}`);
-  }
-  const seenMs = (useful.at(-1)?.t ?? 0) - (useful[0]?.t ?? 0);
-  if (seenMs < forMs) return inconclusive(`it was observed for only ${duration(seenMs)}`);
-  return { outcome: "passed", worst, texts: [`it was ${worst} at worst`] };
+  return [...broken.values()];
+}
+
+function whyEmpty({ query }: Rule, answers: readonly Answer[]): string {
+  if (answers.some(({ stale }) => stale !== undefined))
+    return "its values came from samples from before the run (--set expectations.promql.options.olderSamples=true allows that)";
+  const job = /\bjob\s*=~?\s*["'`](?:validator|executor)/.test(query)
+    ? '; real nodes push as job="$RUN_ID/NODE", unless NOMOS_METRICS_PLAIN_NAMES is set'
+    : "";
+  return `no series matched, or none was a number${job}`;
 }
 
 function ruleText({ query, op, limit, forMs }: Rule): string {

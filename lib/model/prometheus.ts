@@ -6,7 +6,16 @@ export interface PrometheusSample {
   readonly value: number;
 }
 
-/** A server with the query API of Prometheus. */
+/** The result of a query, with everything that speaks against relying on it. */
+export interface PrometheusAnswer {
+  readonly samples: readonly PrometheusSample[];
+  /** The server's reasons why data may be missing; empty if the answer is complete. */
+  readonly warnings: readonly string[];
+  /** The number of series that were left out, because their values come from samples from before the run. */
+  readonly stale: number;
+}
+
+/** A server with the query API of Prometheus. In a query, `$RUN_ID` stands for the id of the run. */
 export interface Prometheus {
   readonly baseUrl: string;
   /**
@@ -14,4 +23,10 @@ export interface Prometheus {
    * @throws CodedError NR-RUN-PROMETHEUS if the server refuses it, or doesn't answer within five seconds
    */
   query(promql: string): Promise<readonly PrometheusSample[]>;
+  /**
+   * Like `query`, but says whether the answer is complete, and leaves out series that have no sample from this run.
+   * @param options `olderSamples`: true to keep those series
+   * @throws CodedError NR-RUN-PROMETHEUS, also for a result that isn't made of numbers
+   */
+  answer(promql: string, options?: { readonly olderSamples?: boolean | undefined }): Promise<PrometheusAnswer>;
 }

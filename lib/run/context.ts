@@ -20,7 +20,7 @@ export function contextFor(
   piece: string,
   signal: AbortSignal,
 ): RunContext {
-  const { clock, fetch, nodeKind, plan, recorder } = run;
+  const { clock, fetch, nodeKind, plan, recorder, runId } = run;
   const { chainStart, cluster, feed, health, wallets } = network;
   const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
@@ -55,7 +55,7 @@ export function contextFor(
       shell ??= run.shell(signal);
       return shell;
     },
-    telemetry: { prometheus: fetch && queryUrl ? prometheusAt(queryUrl, { fetch, clock, signal }) : null },
+    telemetry: { prometheus: fetch && queryUrl ? prometheusAt(queryUrl, { fetch, clock, runId, signal }) : null },
     ...signingAhead(run),
     metric: (name, value, node) => {
       if (!declared.includes(name))

@@ -79,7 +79,9 @@ export function addPromql(draft: Draft, rule: object, options: { readonly for?: 
   const forMs = part.take(
     parseDuration(given.for ?? 0) === 0 ? { value: 0 } : readDuration("expectPromql for", given.for),
   );
-  if (forMs !== undefined) append(draft, "promql", "rules", [{ ...rule, forMs }], at);
+  if (forMs === undefined) return;
+  const index = append(draft, "promql", "rules", [{ ...rule, forMs }], at);
+  part.child(`rules.${index}`).wrote();
 }
 
 /** Switches off an expectation by name. A later check verifies that it exists. */
