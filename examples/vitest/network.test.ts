@@ -26,7 +26,9 @@ describe("payments", () => {
     expect(status).toBeDefined();
     expect(cluster.balance(bob)).toBe(bob.value + 5n);
 
+    // The end of the scope would also close the network, and fail the test if the run failed.
     const report = await cluster.close();
+    expect(report.verdict, report.why).toMatch(/passed|inconclusive/);
     expect(report.inventory.removed).toBe(report.inventory.created);
   });
 });

@@ -1,8 +1,8 @@
 import { requireNode } from "../host/runtime/runtime.ts";
 import type { WrittenPlan } from "../plan/written.ts";
+import type { FinishedRun } from "../run/library/deploy.ts";
 import type { DeployedCluster } from "../run/library/deployed-cluster.ts";
 import type { LibraryOptions } from "../run/library/options.ts";
-import type { RunReport } from "../run/run-report.ts";
 import type { Parts } from "../run/start.ts";
 
 /**
@@ -25,7 +25,7 @@ export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): P
  * const { verdict, why } = await run(plan, { seed: "7" });
  * @throws CodedError NR-LIB-*, NR-PLAN-REFUSED, NR-HOST-NODE before anything starts
  */
-export async function run(plan: WrittenPlan, options: LibraryOptions = {}): Promise<RunReport> {
+export async function run(plan: WrittenPlan, options: LibraryOptions = {}): Promise<FinishedRun> {
   requireNode();
   const { runPlan } = await import("../run/library/deploy.ts");
   return await runPlan(await parts(), plan, options);

@@ -1,6 +1,7 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
+import type { RunEvent } from "../../model/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -9,10 +10,11 @@ import type { Network, Run } from "../run.ts";
 import type { RunReport } from "../run-report.ts";
 import { type Conducted, judge } from "../stages/judge.ts";
 import { settle } from "../stages/settle.ts";
-import { type Parts, startRun } from "../start.ts";
+import { type Parts, type StartedRun, type StartOptions, startRun } from "../start.ts";
 import { openWindow } from "../window.ts";
 import { type DeployedCluster, deployedCluster } from "./deployed-cluster.ts";
 import { type LibraryOptions, readOptions } from "./options.ts";
+import { withFolder } from "./verdict-guard.ts";
 
 /** Timeout for a network that the caller drives: the longest that a timer can wait, 2^31 - 1 ms (24 days). */
 const DRIVE_MS = 2 ** 31 - 1;
@@ -35,20 +37,46 @@ export async function deployPlan(
   }
   const opened = Promise.withResolvers<DeployedCluster>();
   const closing = Promise.withResolvers<void>();
+  const resolved = undriven(start.resolved, parts.registry);
   let closed = false;
+  let events: readonly RunEvent[] = [];
   const close = () => {
     closed = true;
     closing.resolve();
-    return started.report;
+    return ended;
   };
-  const started = await startRun({
-    ...start,
-    resolved: undriven(start.resolved, parts.registry),
-    act: (run) =>
-      handOver(run, closing.promise, (network) => opened.resolve(deployedCluster(run, network, close, () => closed))),
+  const act = (run: Run) => {
+    events = run.recorder.events;
+    return handOver(run, closing.promise, (network) =>
+      opened.resolve(deployedCluster(run, network, close, () => closed)),
+    );
+  };
+  const { folder, report: judged } = await checkAndStart({ ...start, resolved, act }, release);
+  const ended: Promise<RunReport> = judged.then(async (report) => {
+    await parts.writePage?.({ folder, plan: resolved.plan, events, report });
+    return report;
   });
-  void started.report.then(release);
-  return await Promise.race([opened.promise, started.report.then((report) => Promise.reject(bootError(report)))]);
+  return await Promise.race([
+    opened.promise,
+    ended.then((report) => Promise.reject(withFolder(bootError(report), folder))),
+  ]);
+}
+
+/** Starts a run, unless Prometheus refuses its queries. Calls `release` when the run has ended or was refused. */
+async function checkAndStart(options: StartOptions, release: () => void): Promise<StartedRun> {
+  try {
+    if (options.resolved.plan.observability?.metricsQueryUrl) {
+      const { checkQueries } = await import("../telemetry/check-queries.ts");
+      // The library prints nothing. If the server stays silent, the run records a warning.
+      await checkQueries([options.resolved], options.parts.place().env);
+    }
+    const started = await startRun(options);
+    void started.report.then(release);
+    return started;
+  } catch (thrown) {
+    release();
+    throw thrown;
+  }
 }
 
 /**
@@ -90,16 +118,17 @@ function bootError({ errors, why, verdict }: RunReport): CodedError {
   return new CodedError(code, first.message, first.hint === null ? {} : { hint: first.hint });
 }
 
+/** The content of a run's `run.json`, and the absolute path of its folder. */
+export type FinishedRun = RunReport & { readonly folder: string };
+
 /**
  * Runs a plan from boot to teardown.
  * @throws CodedError NR-LIB-PLAN, NR-LIB-OPTION, RefusedPlan, NR-HOST-* before anything starts; later errors become the
  *   report's verdict
  */
-export async function runPlan(parts: Parts, written: WrittenPlan, options: LibraryOptions): Promise<RunReport> {
+export async function runPlan(parts: Parts, written: WrittenPlan, options: LibraryOptions): Promise<FinishedRun> {
   const { release, ...start } = readOptions(parts, written, options);
-  try {
-    return await (await startRun(start)).report;
-  } finally {
-    release();
-  }
+  const { folder, report } = await checkAndStart(start, release);
+  // It isn't enumerable, so that the report stays equal to run.json.
+  return Object.defineProperty({ ...(await report), folder }, "folder", { enumerable: false });
 }

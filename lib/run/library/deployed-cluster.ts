@@ -12,13 +12,17 @@ import { shown } from "../../plan/shown.ts";
 import type { Network, Run } from "../run.ts";
 import type { RunReport } from "../run-report.ts";
 import { Purse } from "./purse.ts";
+import { VerdictGuard, withFolder } from "./verdict-guard.ts";
 
 /** The timeout of a wait. The profile doesn't scale it. */
 export interface Within {
   readonly within: Duration;
 }
 
-/** A deployed network, for programs that drive it themselves. `await using` takes it down at the end of the scope. */
+/**
+ * A deployed network, for programs that drive it themselves. `await using` takes it down at the end of the scope, and
+ * throws NR-LIB-VERDICT there if the run failed and the program hasn't read that from `close()`.
+ */
 export interface DeployedCluster extends AsyncDisposable {
   readonly runId: string;
   /** The plan as deployed, including its seed. */
@@ -126,6 +130,10 @@ export function deployedCluster(
     return found === undefined ? `no block has it; ${height}` : `${found} blocks are on top of it; ${height}`;
   };
 
+  let guarding: Promise<VerdictGuard> | undefined;
+  const guard = () => (guarding ??= close().then((report) => new VerdictGuard(report)));
+  const named = <Args extends unknown[], Result>(call: (...args: Args) => Promise<Result>) => naming(folder, call);
+
   return {
     runId: run.runId,
     plan,
@@ -141,12 +149,12 @@ export function deployedCluster(
       return cluster.running();
     },
     node: (name) => cluster.node(name),
-    control: whileOpen(cluster.control, checkOpen),
+    control: whileOpen(cluster.control, checkOpen, folder),
     feed,
     wallets,
     balance: (wallet) => purse.balance(wallet),
 
-    async transfer({ from, to, value, via }) {
+    transfer: named(async ({ from, to, value, via }) => {
       checkOpen();
       const node = via === undefined ? cluster.running()[0] : cluster.node(via);
       if (node?.state !== "running") {
@@ -169,14 +177,14 @@ export function deployedCluster(
         throw thrown;
       }
       return { tx: payment.tx, node: node.planned.name };
-    },
+    }),
 
-    async waitForTransaction(tx, { within, depth = 0 }) {
+    waitForTransaction: named(async (tx, { within, depth = 0 }) => {
       const on = depth === 0 ? "" : ` with ${depth} blocks on top of it`;
       await wait(`transaction ${tx} to be in the chain${on}`, () => hasTx(tx, depth), durationMs(within));
-    },
+    }),
 
-    async waitForHeight(height, { within, nodes }) {
+    waitForHeight: named(async (height, { within, nodes }) => {
       if (!Number.isInteger(height)) {
         throw new CodedError("NR-LIB-OPTION", `the height is ${shown(height)}`, { hint: "It must be a whole number." });
       }
@@ -191,23 +199,31 @@ export function deployedCluster(
         );
       };
       await wait(`${nodes?.join(", ") ?? "every running node"} to be at height ${height}`, check, durationMs(within));
-    },
+    }),
 
-    waitFor: (what, look, { within }) => wait(what, look, durationMs(within)),
-    close,
-    [Symbol.asyncDispose]: async () => void (await close()),
+    waitFor: named(async (what, look, { within }) => await wait(what, look, durationMs(within))),
+    close: async () => (await guard()).watched,
+    [Symbol.asyncDispose]: async () => (await guard()).check(folder),
   };
 }
 
+/** Wraps a call so that its errors name the run folder, which a test's output shows nowhere else. */
+function naming<Args extends unknown[], Result>(folder: string, call: (...args: Args) => Promise<Result>) {
+  return (...args: Args) =>
+    call(...args).catch((thrown: unknown) => {
+      throw withFolder(thrown, folder);
+    });
+}
+
 /** Wraps all calls so that they are refused once the network is closed. */
-function whileOpen(control: NodeControl, checkOpen: () => void): NodeControl {
+function whileOpen(control: NodeControl, checkOpen: () => void, folder: string): NodeControl {
   const calls = Object.entries<(...args: never[]) => Promise<void>>({ ...control });
   const guarded = calls.map(([name, call]) => [
     name,
-    async (...args: never[]) => {
+    naming(folder, async (...args: never[]) => {
       checkOpen();
       await call(...args);
-    },
+    }),
   ]);
   return Object.fromEntries(guarded);
 }

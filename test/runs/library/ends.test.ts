@@ -86,7 +86,7 @@ it("an event listener that throws ends the run with an error", async (t) => {
   };
   await assert.rejects(deploy(plan, { profile: "fast", out, onEvent }), {
     code: "NR-LIB-EVENT",
-    message: "onEvent threw at node.started: not expected",
+    message: /^onEvent threw at node\.started: not expected\nRun folder: \/.*\/runs\/[\w-]+$/,
   });
   const report = readReport(join(out, "latest"));
   assert.deepEqual([report.verdict, report.inventory.created], ["error", report.inventory.removed]);

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { describe, it } from "node:test";
+import { type DeployedCluster, deploy, type Outcome, run, scenario } from "../../../lib/index.ts";
+import { scratch } from "../../support/program.ts";
+
+const judgedAs = (outcome: Outcome) =>
+  scenario("judged")
+    .topologyWith((t) => t.validators(1))
+    .withExpectation({
+      name: "mine",
+      dependsOnPace: false,
+      judge: () => ({ outcome, summary: "as told", figures: {}, limits: {}, findings: [] }),
+    })
+    .build();
+
+describe("the end of an await using scope", { concurrency: 2 }, () => {
+  const unread: Record<string, (cluster: DeployedCluster) => Promise<unknown> | null> = {
+    "never closed the network": () => null,
+    "read only the inventory": async (cluster) => (await cluster.close()).inventory,
+  };
+  for (const [what, body] of Object.entries(unread)) {
+    it(`throws a failed verdict if the test ${what}`, async (t) => {
+      let folder = "";
+      const scope = async () => {
+        await using cluster = await deploy(judgedAs("failed"), { out: scratch(t), profile: "fast" });
+        folder = cluster.folder;
+        await body(cluster);
+      };
+      await assert.rejects(scope, (error: Error & { code: string }) => {
+        assert.equal(error.code, "NR-LIB-VERDICT");
+        assert.match(error.message, /^the run judged failed: mine: as told\n/);
+        assert.ok(error.message.includes(`Run folder: ${folder}\n`));
+        return true;
+      });
+      assert.ok(existsSync(join(folder, "report.html")));
+    });
+  }
+
+  it("throws nothing if the test has read the failure", async (t) => {
+    await using cluster = await deploy(judgedAs("failed"), { out: scratch(t), profile: "fast" });
+    const namesFolder = ({ message }: Error) => message.endsWith(`Run folder: ${cluster.folder}`);
+    await assert.rejects(cluster.waitForHeight(10_000, { within: "1ms" }), namesFolder);
+    await assert.rejects(cluster.control.start("validator-0"), namesFolder);
+    assert.equal((await cluster.close()).verdict, "failed");
+  });
+
+  it("throws nothing for an inconclusive run", async (t) => {
+    const cluster = await deploy(judgedAs("inconclusive"), { out: scratch(t), profile: "fast" });
+    await cluster[Symbol.asyncDispose]();
+    assert.equal((await cluster.close()).verdict, "inconclusive");
+  });
+});
+
+it("run names the folder that has the report", async (t) => {
+  const { verdict, folder } = await run(judgedAs("failed"), { out: scratch(t), deployer: "sim" });
+  assert.equal(verdict, "failed");
+  assert.ok(existsSync(join(folder, "report.html")));
+});
