@@ -14,7 +14,7 @@ export const BATCH_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
   },
   { flags: "--jobs <n>", summary: "Run up to n scenarios concurrently, at most one per processor" },
-  { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass; takes no files" },
+  { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass or finish; takes no files" },
 ];
 
 /** Describes how often each plan runs, and with which variations. */

@@ -1,12 +1,11 @@
-import { appendFileSync } from "node:fs";
 import { relative } from "node:path";
-import { writeError } from "../host/files/disk-errors.ts";
-import { systemClock } from "../host/machine/system-clock.ts";
+import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { createReporter, type ReporterName } from "../report/create.ts";
 import { createGithubReporter } from "../report/github.ts";
 import { createJunitReporter } from "../report/junit.ts";
-import type { Reporter, RunHeader } from "../report/reporter.ts";
+import { type CallReporter, countRuns, type Reporter, type RunHeader } from "../report/reporter.ts";
 import { isDumb } from "../report/screen.ts";
+import { openJobSummary } from "./job-summary.ts";
 import { checkTarget, openTarget, ownOutput } from "./report-target.ts";
 import type { World } from "./world.ts";
 
@@ -18,13 +17,9 @@ export interface ReporterRequest {
 }
 
 /** The reporters that all runs of one command share. */
-export interface Reporting {
+export interface Reporting extends CallReporter {
   /** True if standard output carries JSON or XML, which other text would corrupt. */
   readonly isDocument: boolean;
-  /** Opens the reporters for one run. */
-  open(header: RunHeader): Reporter;
-  /** Finishes files and documents. @throws CodedError if one of them couldn't be written */
-  close(): void;
 }
 
 /** Width of reports in files. */
@@ -43,6 +38,9 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
   return {
     isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
     open: (header) => together(channels.map((channel) => channel.open(header))),
+    progress(unfinished) {
+      for (const channel of channels) channel.progress(unfinished);
+    },
     close() {
       for (const channel of channels) channel.close();
     },
@@ -65,20 +63,36 @@ function relativeTo(folder: string, path: string): string {
   return written === "" || written.startsWith("..") ? path : written;
 }
 
-function openChannel({ name, file }: ReporterRequest, world: World): Pick<Reporting, "open" | "close"> {
+function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {
   const { append, replace, close } = openTarget(file, world);
-  // The document is rewritten after each run, so an interrupted command still leaves a report of its finished runs.
-  if (name === "junit") {
-    const reporter = createJunitReporter(replace);
-    return { open: () => reporter, close };
-  }
+  if (name === "junit") return { ...createJunitReporter(replace, wallNow), close };
   if (name === "github") {
-    return { open: (header) => createGithubReporter(withRelativeSites(header, world), append, summary(world)), close };
+    const github = createGithubReporter(append, openJobSummary(world));
+    return {
+      open: (header) => github.open(withRelativeSites(header, world)),
+      progress: (unfinished) => github.progress(unfinished),
+      close() {
+        github.close();
+        close();
+      },
+    };
   }
   const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
   // The panel needs a terminal that can move its cursor.
   const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
-  return { open: (header) => createReporter(drawn, header, screen, systemClock), close };
+  let hasBegun = false;
+  return {
+    open(header) {
+      hasBegun = true;
+      return createReporter(drawn, header, screen, systemClock);
+    },
+    progress(unfinished) {
+      // Programs take a result in the last line for the end of the command.
+      if (name !== "json" || !hasBegun || unfinished.length === 0) return;
+      screen.write(`${JSON.stringify({ type: "unfinished", runs: countRuns(unfinished) })}\n`);
+    },
+    close,
+  };
 }
 
 /** Makes source paths relative to the checkout, as GitHub's annotations need them. */
@@ -89,19 +103,6 @@ function withRelativeSites({ siteOf }: RunHeader, { env, folder }: World): Pick<
       const site = siteOf?.(expectation);
       return site?.startsWith("/") ? relative(root, site) : site;
     },
-  };
-}
-
-/** Returns a function that appends to the job summary of GitHub Actions; null outside of it. */
-function summary({ env, errors }: World): ((markdown: string) => void) | null {
-  const path = env["GITHUB_STEP_SUMMARY"];
-  if (path === undefined || path === "") return null;
-  return (markdown) => {
-    try {
-      appendFileSync(path, markdown);
-    } catch (error) {
-      errors.write(`warning: the job summary wasn't written: ${writeError(path, error, "file").message}\n`);
-    }
   };
 }
 

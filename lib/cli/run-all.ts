@@ -2,8 +2,7 @@ import { once } from "node:events";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { CodedError, errorText, must } from "../core/errors.ts";
-import { writeFileAtomically } from "../host/files/atomic-files.ts";
-import { systemClock } from "../host/machine/system-clock.ts";
+import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { cleanRun } from "../host/processes/runs.ts";
 import { logLines } from "../host/run-folder/log-lines.ts";
 import { JOB_RUN_ID } from "../host/run-folder/run-id.ts";
@@ -13,28 +12,29 @@ import { renderError } from "../report/error-text.ts";
 import type { PageServer } from "../report/page/server.ts";
 import { printable } from "../report/printable.ts";
 import type { Outlet, Reporter } from "../report/reporter.ts";
-import { type Ended, type Fields, fieldsText, headlinesOf, summaryHtml, summaryText } from "../report/summary.ts";
+import { type Ended, type Fields, headlinesOf, labelled, summaryText } from "../report/summary.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
+import { type CallRecord, openCallRecord } from "./call-record.ts";
 import { type EndSignal, verdictExit } from "./exit-codes.ts";
-import { warnOfIdleVariables } from "./idle-variables.ts";
+import { IS_CHILD, warnOfIdleVariables } from "./idle-variables.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
-import { type FailedRun, writeLastFailed } from "./last-call.ts";
+import type { OwedRun } from "./last-call.ts";
 import { notes } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
 import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
+import { Schedule, titleOf } from "./schedule.ts";
 import type { World } from "./world.ts";
 
 /** A plan that is ready to run. */
 export interface PreparedRun
-  extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources"> {
-  /** The command-line arguments that repeat just this run. */
-  readonly again: readonly string[];
+  extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
+    Pick<OwedRun, "again" | "title" | "rounds"> {
   readonly fields?: Fields;
   /** Resolves the same plan with another seed, for repeats. */
   withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;
@@ -52,6 +52,8 @@ export interface Call {
   readonly interrupts: Interrupts;
   readonly reporting: Reporting;
   readonly outlets: readonly Outlet[];
+  /** Null for commands that make a single run. */
+  readonly record: CallRecord | null;
   /** The reporter of the run in progress in this process. */
   watched: Reporter | null;
 }
@@ -61,8 +63,6 @@ export interface Outcome {
   readonly report: RunReport;
   readonly folder: string;
 }
-
-type Finished = Ended & FailedRun;
 
 /**
  * Grace period for writing the report after a second signal. Writing takes a second or two on an idle machine.
@@ -88,9 +88,13 @@ export async function runAll(
   );
   const rounds = batch ?? ONCE;
   if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
-  const planned = prepared.length * rounds.times;
+  const schedule = new Schedule(prepared, rounds.times);
+  const { planned } = schedule;
   const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
+  await askPrometheus(prepared, settings, world);
   const reporting = openReporting(settings.reporters, world);
+  reporting.progress(schedule.unfinished());
+  const record = batch ? openCallRecord(settings, schedule, jobs > 1) : null;
   // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;
@@ -100,16 +104,36 @@ export async function runAll(
     if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);
   });
-  const call: Call = { settings, parts, world, interrupts, reporting, outlets, watched: null };
-  const { ended, verdict } = await runRounds(prepared, { ...rounds, jobs }, call).finally(interrupts.release);
-  reporting.close();
-  if (batch && ended.length > 0) await writeSummary(ended, planned, call);
-  if (planned > 1 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
+  const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
+  const { ended, verdict, failure } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
+  const page = await record?.writeSummary(ended);
+  try {
+    reporting.close();
+  } catch (thrown) {
+    if (!failure) throw thrown;
+    notes.warn(errorText(thrown));
+  }
+  if (page && !reporting.isDocument) world.output.write(`\nsummary: ${printable(page)}\n`);
+  if (planned > 1 && ended.length > 0 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
+  if (failure) throw failure.reason;
   server?.finish();
   if (server && !interrupts.first.aborted)
     await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
   for (const outlet of outlets) await outlet.close();
   return verdictExit(verdict, interrupts.signal);
+}
+
+/** @throws RefusedPlan if Prometheus refuses a query or the login */
+async function askPrometheus(
+  prepared: readonly PreparedRun[],
+  { inCluster }: RunSettings,
+  { env }: World,
+): Promise<void> {
+  const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
+  // A runner in the cluster asks by itself, and the parent of a job has already asked.
+  if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
+  const { checkQueries } = await import("../run/telemetry/check-queries.ts");
+  for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
 }
 
 /** @throws CodedError NR-CLI-OPTION */
@@ -137,55 +161,46 @@ async function untilSignal(text: string, world: World): Promise<void> {
   await once(first, "abort").finally(release);
 }
 
+/** `failure` is the first error that left a run without a verdict. No run begins after it. */
 async function runRounds(
-  prepared: readonly PreparedRun[],
+  schedule: Schedule,
   rounds: Rounds,
   call: Call,
-): Promise<{ readonly ended: readonly Finished[]; readonly verdict: Verdict }> {
-  const { interrupts, world } = call;
+): Promise<{
+  readonly ended: Ended[];
+  readonly verdict: Verdict;
+  readonly failure?: PromiseRejectedResult | undefined;
+}> {
+  const { interrupts, record, reporting, world } = call;
   const verdicts: Verdict[] = [];
-  const started: Promise<Finished>[] = [];
-  // The first worker that leaves its loop closes the generator, which stops the others too.
-  const waiting = inRounds(prepared, rounds);
+  const started: Promise<Ended>[] = [];
+  let isStopped = false;
   const work = async () => {
-    for (const run of waiting) {
-      if (interrupts.first.aborted) {
-        verdicts.push(interrupts.signal ? "interrupted" : "error");
-        break;
-      }
+    while (!isStopped && !interrupts.first.aborted) {
+      const run = schedule.take();
+      if (!run) return;
       const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
       started.push(running);
       const { verdict } = await running;
       verdicts.push(verdict);
-      if (rounds.untilFailure && verdict !== "passed") break;
+      schedule.end(run, verdict);
+      isStopped ||= rounds.untilFailure && verdict !== "passed";
+      if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
+      reporting.progress(schedule.unfinished());
+      record?.save();
     }
   };
-  for (const worker of await Promise.allSettled(Array.from({ length: rounds.jobs }, work))) {
-    if (worker.status === "fulfilled") continue;
-    if (!interrupts.signal) throw worker.reason;
-    world.errors.write(renderError(worker.reason, { debug: false }));
-    verdicts.push("interrupted");
-  }
+  const stop = () => {
+    isStopped = true;
+  };
+  const workers = await Promise.allSettled(Array.from({ length: rounds.jobs }, () => work().finally(stop)));
+  const errors = workers.filter((worker) => worker.status === "rejected");
+  const failure = interrupts.signal ? undefined : errors.shift();
+  for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
+  if (interrupts.first.aborted && schedule.unfinished().length > 0)
+    verdicts.push(interrupts.signal ? "interrupted" : "error");
   const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
-  return { ended, verdict: worstVerdict(verdicts) };
-}
-
-/** Writes the files that summarise all runs. A failure is only a warning, because it doesn't affect the verdicts. */
-async function writeSummary(
-  ended: readonly Finished[],
-  planned: number,
-  { settings, reporting, world }: Call,
-): Promise<void> {
-  try {
-    const failed = ended.filter(({ verdict }) => verdict !== "passed");
-    await writeLastFailed(settings.out, failed);
-    if (planned === 1 || !settings.page) return;
-    const path = join(settings.out, "summary.html");
-    await writeFileAtomically(path, summaryHtml(ended, planned));
-    if (!reporting.isDocument) world.output.write(`\nsummary: ${printable(path)}\n`);
-  } catch (thrown) {
-    notes.warn(errorText(thrown));
-  }
+  return { ended, verdict: worstVerdict(verdicts), failure };
 }
 
 /**
@@ -203,40 +218,28 @@ function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings,
   }
 }
 
-/** Yields the runs in order. Each repeat has its own seed, which `--seed` accepts. */
-function* inRounds(prepared: readonly PreparedRun[], { times }: Rounds): Generator<PreparedRun> {
-  for (let round = 1; round <= times; round++) {
-    for (const run of prepared) {
-      const seed = `${run.resolved.plan.seed}-${round}`;
-      const others = (run.fields ?? []).filter(([name]) => name !== "seed");
-      yield times > 1 && run.withSeed ? { ...run, ...run.withSeed(seed), fields: [...others, ["seed", seed]] } : run;
-    }
-  }
-}
-
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
-function reporterOf(
-  { resolved: { plan, sources }, again, fields = [] }: PreparedRun,
-  place: RunPlace,
-  { reporting, outlets, world }: Call,
-): Reporter {
+function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, { reporting, outlets, world }: Call): Reporter {
+  const { resolved, again, fields = [] } = run;
+  const { plan, sources } = resolved;
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
-  const header = { ...place, plan, siteOf, command: commandLine(again, world.env) };
+  const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandLine(again, world.env) };
   const reporter = together([reporting, ...outlets].map((each) => each.open(header)));
-  const label = fields.length === 0 ? "" : ` [${fieldsText(fields)}]`;
-  return { ...reporter, end: (report) => reporter.end({ ...report, name: report.name + label }) };
+  return { ...reporter, end: (report) => reporter.end({ ...report, name: labelled(report.name, fields) }) };
 }
 
-function finished({ again, fields = [] }: PreparedRun, report: RunReport, folder: string, { env }: World): Finished {
+function finished({ again, fields = [] }: PreparedRun, report: RunReport, folder: string, { env }: World): Ended {
   const { name, verdict, why, seed } = report;
   const command = commandLine(again, env);
-  return { name, verdict, why, seed, folder, fields, again, command, headlines: headlinesOf(report) };
+  return { name, verdict, why, seed, folder, fields, command, headlines: headlinesOf(report) };
 }
 
-async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
+async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
   const { settings, parts, world } = call;
+  const begunAt = wallNow();
   const onStart: StartOptions["onStart"] = (place) => {
-    call.watched = reporterOf(run, place, call);
+    call.record?.save();
+    call.watched = reporterOf(run, place, begunAt, call);
     return call.watched.event;
   };
   const here = async () => {
@@ -263,11 +266,12 @@ async function runHere(run: PreparedRun, call: Call): Promise<Finished> {
  * Executes a run in a child process. Its events are replayed after it ends, so that the output of concurrent runs
  * doesn't interleave.
  */
-async function runConcurrently(run: PreparedRun, call: Call): Promise<Finished> {
+async function runConcurrently(run: PreparedRun, call: Call): Promise<Ended> {
   const { world } = call;
   world.errors.write(`started: ${printable(commandLine(run.again, world.env))}\n`);
+  const begunAt = wallNow();
   const { report, folder } = await runAsJob(run.again, call);
-  const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, call);
+  const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
   return finished(run, report, folder, world);

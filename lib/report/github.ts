@@ -1,31 +1,94 @@
+import { counted } from "../evidence/text.ts";
+import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { printable, printableLines } from "./printable.ts";
-import { type Reporter, type RunHeader, SILENT } from "./reporter.ts";
+import { type CallReporter, countRuns, type Reporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 
 /** Maximum number of findings in an annotation; the rest are in run.json. */
 const FINDINGS_SHOWN = 5;
+const UNFINISHED_SHOWN = 5;
+/** GitHub shows ten errors and ten warnings of a step. The tenth is kept for saying what is missing. */
+const MOST_ANNOTATIONS = 9;
+/** GitHub drops a summary of more than 1 MiB whole. Passed runs stop earlier, to leave room for the others. */
+const MOST_BYTES = 960 * 1_024;
+const MOST_BYTES_FOR_PASSED = 512 * 1_024;
+
+/** The Markdown file that GitHub shows as the summary of a step. */
+export interface JobSummary {
+  /** Returns its size in bytes. */
+  size(): number;
+  append(markdown: string): void;
+  /** Replaces the previous notice with one at the end. */
+  setNotice(markdown: string, isLast: boolean): void;
+}
+
+interface Annotation {
+  readonly kind: "error" | "warning";
+  readonly line: string;
+}
 
 /**
  * Creates a reporter that writes workflow commands, which GitHub Actions shows as annotations. Errors and failed
  * expectations become errors, and inconclusive ones become warnings. Each points to the line that declared it.
  * @param write takes the commands, one per line
- * @param summarise takes Markdown for the summary of the step; null if there is no summary
  */
 export function createGithubReporter(
-  header: Pick<RunHeader, "siteOf">,
   write: (text: string) => void,
-  summarise: ((markdown: string) => void) | null,
-): Reporter {
+  summary: JobSummary | null,
+): Omit<CallReporter, "open"> & { open(header: Pick<RunHeader, "siteOf">): Reporter } {
+  const annotated = { error: 0, warning: 0 };
+  const leftOut = new Map<Verdict, number>();
+  let unfinished: readonly Unfinished[] = [];
+  const summarise = (report: RunReport, to: JobSummary) => {
+    const { verdict } = report;
+    const [text, most] =
+      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report), MOST_BYTES];
+    if (to.size() + Buffer.byteLength(text) <= most) to.append(text);
+    else leftOut.set(verdict, (leftOut.get(verdict) ?? 0) + 1);
+  };
   return {
-    ...SILENT,
-    end(report) {
-      for (const line of annotations(report, header)) write(`${line}\n`);
-      summarise?.(stepSummary(report));
+    open: (header) => ({
+      ...SILENT,
+      end(report) {
+        for (const { kind, line } of annotations(report, header))
+          if (++annotated[kind] <= MOST_ANNOTATIONS) write(line);
+        if (summary) summarise(report, summary);
+      },
+    }),
+    progress(runs) {
+      unfinished = runs;
+      summary?.setNotice(noticeOf(unfinished, leftOut), false);
+    },
+    close() {
+      summary?.setNotice(noticeOf(unfinished, leftOut), true);
+      for (const kind of ["error", "warning"] as const) {
+        const more = annotated[kind] - MOST_ANNOTATIONS;
+        const texts = [
+          ...(kind === "error" && unfinished.length > 0 ? [unfinishedText(unfinished)] : []),
+          ...(more > 0 ? [`The log has ${counted(more, `more ${kind}`)}; GitHub shows only ten.`] : []),
+        ];
+        if (texts.length > 0) write(command(kind, "nomos-run", undefined, texts.join("\n")).line);
+      }
     },
   };
 }
 
-function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">): string[] {
+/** Says what the summary lacks; empty if it is complete. */
+function noticeOf(unfinished: readonly Unfinished[], leftOut: ReadonlyMap<Verdict, number>): string {
+  const counts = [...leftOut].map(([verdict, count]) => `${count} ${verdict}`).join(", ");
+  return [
+    counts === "" ? "" : `\n### Not listed: ${counts}\n\nThe summary has no room for these runs; the log has them.\n`,
+    unfinished.length === 0 ? "" : `\n### Unfinished\n\n${cell(unfinishedText(unfinished))}\n`,
+  ].join("");
+}
+
+function unfinishedText(unfinished: readonly Unfinished[]): string {
+  const titles = unfinished.slice(0, UNFINISHED_SHOWN).map(({ title }) => title);
+  const list = [...titles, ...(unfinished.length > titles.length ? ["..."] : [])].join(", ");
+  return `The command ended before ${counted(countRuns(unfinished), "run")} had a verdict: ${list}`;
+}
+
+function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">): Annotation[] {
   const judged = report.expectations
     .filter(({ outcome }) => outcome !== "passed")
     .map(({ expectation, outcome, summary, findings }) => {
@@ -41,10 +104,10 @@ function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">): 
   return [...judged, ...errors, ...verdict];
 }
 
-function command(kind: "error" | "warning", title: string, site: string | undefined, text: string): string {
+function command(kind: Annotation["kind"], title: string, site: string | undefined, text: string): Annotation {
   const [, file, line] = /^(.+):(\d+)$/.exec(site ?? "") ?? [];
   const place = file === undefined || line === undefined ? [] : [`file=${escapeProperty(file)}`, `line=${line}`];
-  return `::${kind} ${[...place, `title=${escapeProperty(title)}`].join(",")}::${escapeData(text)}`;
+  return { kind, line: `::${kind} ${[...place, `title=${escapeProperty(title)}`].join(",")}::${escapeData(text)}\n` };
 }
 
 /** Escapes text as @actions/core does. */
@@ -56,15 +119,22 @@ function escapeProperty(text: string): string {
   return escapeData(text).replaceAll(":", "%3A").replaceAll(",", "%2C");
 }
 
-function stepSummary(report: RunReport): string {
+function lineOf(report: RunReport): string {
+  return `\n**${cell(report.name)}: passed.** ${cell(report.why)}. ${runText(report)}\n`;
+}
+
+function runText({ runId, seed }: RunReport): string {
+  return `Run ${runId}, seed \`${printable(seed).replaceAll("`", "'")}\``;
+}
+
+function sectionOf(report: RunReport): string {
   const rows = report.expectations.map(
     ({ expectation, outcome, summary }) => `| ${cell(expectation)} | ${outcome} | ${cell(summary)} |`,
   );
   const table = rows.length === 0 ? [] : ["| Expectation | Outcome | Found |", "|---|---|---|", ...rows, ""];
   const errors = report.errors.map(({ code, stage, message }) => `- ${code} in ${stage}: ${cell(message)}`);
-  const again = `Run ${report.runId}, seed \`${printable(report.seed).replaceAll("`", "'")}\``;
   const heading = `### ${cell(report.name)}: ${report.verdict}`;
-  return ["", heading, "", cell(report.why), "", ...table, ...errors, "", again, ""].join("\n");
+  return ["", heading, "", cell(report.why), "", ...table, ...errors, "", runText(report), ""].join("\n");
 }
 
 /** Escapes text for a cell of a Markdown table. */

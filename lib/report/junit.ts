@@ -1,48 +1,79 @@
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
-import { type Reporter, SILENT } from "./reporter.ts";
+import { type CallReporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 
 interface TestCase {
   readonly name: string;
-  /** `passed`, another verdict, or an error code. */
+  /** `passed`, another verdict, `unfinished`, or an error code. */
   readonly type: string;
   readonly message: string;
   readonly details: string;
 }
 
-/** Creates the reporter for all runs of one command. After each run, `write` gets the document of all runs so far. */
-export function createJunitReporter(write: (document: string) => void): Reporter {
-  const reports: RunReport[] = [];
-  return {
-    ...SILENT,
-    end(report) {
-      reports.push(report);
-      write(junitDocument(reports));
-    },
-  };
+interface Suite {
+  readonly name: string;
+  /** Absent for a run that didn't finish. */
+  readonly timestamp?: string;
+  readonly ms: number;
+  readonly properties: Readonly<Record<string, string>>;
+  readonly cases: readonly TestCase[];
 }
 
 /**
- * Renders runs as JUnit XML, with a suite per run and a case per expectation. An inconclusive expectation counts as an
- * error, so that it can't turn a build green. A run gets an extra case if it had errors, or if no expectation explains
- * its verdict.
+ * Creates the reporter for all runs of one command. `write` gets the whole document before the first run and after each.
+ * @param now returns the real time in ms since 1970
  */
-export function junitDocument(reports: readonly RunReport[]): string {
+export function createJunitReporter(write: (document: string) => void, now: () => number): Omit<CallReporter, "close"> {
+  const reports: RunReport[] = [];
+  return {
+    open: (header) => ({ ...SILENT, end: (report) => void reports.push(forHistory(report, header, now())) }),
+    progress: (unfinished) => write(junitDocument(reports, unfinished)),
+  };
+}
+
+/** Gives a report the name and the times by which a build server compares it with earlier builds. */
+function forHistory(report: RunReport, { title = report.name, begunAt }: RunHeader, now: number): RunReport {
+  // A simulation's own times are virtual, and start in 1970.
+  if (Date.parse(report.startedAt) !== 0 || begunAt === undefined) return { ...report, name: title };
+  const [startedAt, endedAt] = [new Date(begunAt).toISOString(), new Date(Math.max(begunAt, now)).toISOString()];
+  return { ...report, name: title, startedAt, endedAt };
+}
+
+/**
+ * Renders runs as JUnit XML, with a suite per run and a case per expectation. Inconclusive expectations and unfinished
+ * runs count as errors, so that they can't turn a build green. A run gets an extra case if it had errors, or if no
+ * expectation explains its verdict.
+ */
+export function junitDocument(reports: readonly RunReport[], unfinished: readonly Unfinished[] = []): string {
+  const suites = [...reports.map(suiteOf), ...unfinished.map(unfinishedSuite)];
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites${attributes({ name: "nomos-run", ...countsOf(reports), time: timeOf(reports) })}>`,
-    ...reports.map(suiteXml),
+    `<testsuites${attributes({ name: "nomos-run", ...totalsOf(suites) })}>`,
+    ...suites.map(suiteXml),
     "</testsuites>",
     "",
   ].join("\n");
 }
 
-function countsOf(reports: readonly RunReport[]) {
-  const types = reports.flatMap(casesOf).map(({ type }) => type);
+function suiteOf(report: RunReport): Suite {
+  const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
+  const properties = { runId, verdict, seed, deployer, nodeKind, profile, build };
+  const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
+  return { name, timestamp: startedAt, ms, properties, cases: casesOf(report) };
+}
+
+function unfinishedSuite({ title, runs }: Unfinished): Suite {
+  const message = `the command ended before ${runs === 1 ? "this run" : `these ${runs} runs`} had a verdict`;
+  return { name: title, ms: 0, properties: {}, cases: [{ name: "run", type: "unfinished", message, details: "" }] };
+}
+
+function totalsOf(suites: readonly Suite[]) {
+  const types = suites.flatMap(({ cases }) => cases).map(({ type }) => type);
   return {
     tests: types.length,
     failures: types.filter((type) => type === "failed").length,
     errors: types.filter((type) => type !== "failed" && type !== "passed").length,
+    time: secondsOf(suites.reduce((sum, { ms }) => sum + ms, 0)),
   };
 }
 
@@ -64,30 +95,31 @@ function expectationCase({ expectation, outcome, summary, findings, figures, lim
   return { name: expectation, type: outcome, message: summary, details };
 }
 
-function suiteXml(report: RunReport): string {
-  const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt } = report;
-  const properties = Object.entries({ runId, verdict, seed, deployer, nodeKind, profile, build });
+function suiteXml(suite: Suite): string {
+  const { name, timestamp, ms, cases } = suite;
+  const properties = Object.entries(suite.properties).map(
+    ([key, value]) => `      <property${attributes({ name: key, value })}/>`,
+  );
   return [
-    `  <testsuite${attributes({ name, ...countsOf([report]), skipped: 0, time: timeOf([report]), timestamp: startedAt })}>`,
-    "    <properties>",
-    ...properties.map(([key, value]) => `      <property${attributes({ name: key, value })}/>`),
-    "    </properties>",
-    ...casesOf(report).map((testCase) => caseXml(name, testCase)),
+    `  <testsuite${attributes({ name, ...totalsOf([suite]), skipped: 0, ...(timestamp && { timestamp }) })}>`,
+    ...(properties.length === 0 ? [] : ["    <properties>", ...properties, "    </properties>"]),
+    // All expectations watch the same run, and build servers add up the cases' times, so each gets an equal share.
+    ...cases.map((testCase) => caseXml(name, testCase, ms / cases.length)),
     "  </testsuite>",
   ].join("\n");
 }
 
-function caseXml(classname: string, { name, type, message, details }: TestCase): string {
-  const open = `    <testcase${attributes({ classname, name, time: "0.000" })}>`;
+function caseXml(classname: string, { name, type, message, details }: TestCase, ms: number): string {
+  const open = `    <testcase${attributes({ classname, name, time: secondsOf(ms) })}>`;
   if (type === "passed") return `${open}<system-out>${escapeXml(message)}</system-out></testcase>`;
   const element = type === "failed" ? "failure" : "error";
-  return `${open}\n      <${element}${attributes({ type, message })}>${escapeXml(details)}</${element}>\n    </testcase>`;
+  // GitLab shows only the text, and not the attribute `message`.
+  const text = escapeXml(details === "" ? message : `${message}\n${details}`);
+  return `${open}\n      <${element}${attributes({ type, message })}>${text}</${element}>\n    </testcase>`;
 }
 
-/** Returns the total duration of the runs in seconds. */
-function timeOf(reports: readonly RunReport[]): string {
-  const seconds = reports.map(({ startedAt, endedAt }) => (Date.parse(endedAt) - Date.parse(startedAt)) / 1_000 || 0);
-  return seconds.reduce((total, each) => total + each, 0).toFixed(3);
+function secondsOf(ms: number): string {
+  return (ms / 1_000).toFixed(3);
 }
 
 function attributes(values: Readonly<Record<string, string | number>>): string {

@@ -14,6 +14,10 @@ export interface RunHeader {
   readonly folder: string;
   /** The nodes' program, if it is known already. */
   readonly program?: FoundProgram | undefined;
+  /** A name that tells the run from the command's other runs, and has no random seed in it. */
+  readonly title?: string | undefined;
+  /** The real time at which the command began the run, in ms since 1970. */
+  readonly begunAt?: number | undefined;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   /** Returns where an expectation was declared: `file:line`, a flag or a variable; undefined if unknown. */
@@ -30,6 +34,25 @@ export interface Reporter {
   end(report: RunReport): void;
   /** Called instead of `end` when there will be no report. */
   abandon(): void;
+}
+
+/** Runs of one plan that have no verdict. */
+export interface Unfinished {
+  readonly title: string;
+  readonly runs: number;
+}
+
+/** Reports all runs of one command. It can be killed at any time, so its output must always show what is missing. */
+export interface CallReporter {
+  open(header: RunHeader): Reporter;
+  /** Called before the first run and after the end of each. */
+  progress(unfinished: readonly Unfinished[]): void;
+  /** Called once, last. @throws CodedError if the output couldn't be written */
+  close(): void;
+}
+
+export function countRuns(unfinished: readonly Unfinished[]): number {
+  return unfinished.reduce((sum, { runs }) => sum + runs, 0);
 }
 
 /** Publishes the runs of one command to other programs, for example as metrics, traces or a live page. */

@@ -32,7 +32,12 @@ export function headlinesOf({ expectations }: RunReport): Fields {
   });
 }
 
-export function fieldsText(fields: Fields): string {
+/** Adds the fields to a run's name: `chaos [wallets.count=50]`. */
+export function labelled(name: string, fields: Fields): string {
+  return fields.length === 0 ? name : `${name} [${fieldsText(fields)}]`;
+}
+
+function fieldsText(fields: Fields): string {
   return fields.map((field) => field.join("=")).join(" ");
 }
 

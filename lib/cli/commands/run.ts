@@ -1,19 +1,20 @@
 import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
 import { allRefused, RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
-import type { Fields } from "../../report/summary.ts";
 import type { Parts } from "../../run/start.ts";
 import { decidingWords, flagWords } from "../again.ts";
 import { type Arguments, readArguments, readFlag } from "../arguments.ts";
 import { BATCH_OPTIONS, type Batch, readBatch } from "../batch.ts";
 import type { CommandDetail } from "../command.ts";
-import { readLastFailed } from "../last-call.ts";
+import { IS_CHILD } from "../idle-variables.ts";
+import { forgetLastSuccess, type OwedRun, readLastFailed } from "../last-call.ts";
 import { loadPlanFor } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { type PreparedRun, runAll } from "../run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
+import { outFolder } from "../run-places.ts";
 import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
@@ -33,6 +34,9 @@ export const runCommand: CommandDetail = {
     ["run chaos.scenario.ts --matrix wallets.count=50,80", "run once for each number of wallets"],
   ],
   async run(args, world) {
+    // With --jobs, the parent keeps the record of the command.
+    const isChild = world.env[IS_CHILD] !== undefined;
+    if (!isChild && !args.has("last-failed") && args.positionals.length > 0) forgetLastSuccess(outFolder(args, world));
     const how = runSettings(args, world);
     const batch = readBatch(args);
     const calls = args.has("last-failed") ? failedCalls(args, how.out) : [{ args, fields: [] }];
@@ -44,14 +48,13 @@ export const runCommand: CommandDetail = {
     const parts = builtIn(first.args.value("node-bin"));
     // Plan everything before the first run starts, so that invalid plans are refused before anything happens.
     const prepared = await allOrRefused(calls, (call) => prepare(call, batch, parts, world));
-    return runAll(prepared.flat(), how, parts, world, batch);
+    return runAll(prepared.flat(), how, parts, world, isChild ? undefined : batch);
   },
 };
 
 /** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
-interface Call {
+interface Call extends Omit<OwedRun, "again"> {
   readonly args: Arguments;
-  readonly fields: Fields;
 }
 
 function failedCalls(args: Arguments, out: string): readonly Call[] {
@@ -65,11 +68,11 @@ function failedCalls(args: Arguments, out: string): readonly Call[] {
     );
   }
   const command = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
-  return readLastFailed(out).map(({ again, fields }) => ({ args: readArguments(command, again.slice(1)), fields }));
+  return readLastFailed(out).map(({ again, ...rest }) => ({ ...rest, args: readArguments(command, again.slice(1)) }));
 }
 
 async function prepare(
-  { args, fields }: Call,
+  { args, fields, title, rounds }: Call,
   { cells }: Batch,
   { registry }: Parts,
   world: World,
@@ -89,7 +92,7 @@ async function prepare(
       };
       const seed = cell.find(({ path }) => path === "seed")?.value ?? settings.seed;
       const cellFields = cell.map(({ path, value }) => [path, value] as const);
-      return { ...common, ...withSeed(seed), withSeed, target, fields: [...fields, ...cellFields] };
+      return { ...common, ...withSeed(seed), withSeed, target, title, rounds, fields: [...fields, ...cellFields] };
     });
   });
   const byName = Map.groupBy(byFile, ([run]) => run?.resolved.plan.name);

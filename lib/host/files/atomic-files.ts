@@ -1,11 +1,17 @@
+import { renameSync, rmSync, writeFileSync } from "node:fs";
 import { lstat, rename, rm, symlink, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { attempt } from "./attempt.ts";
 import { orWriteError, writeError } from "./disk-errors.ts";
 import { ifExists } from "./paths.ts";
 
+/** The temporary file is in the same folder, because a rename can't cross file systems. */
+function temporaryFor(path: string): string {
+  return join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
+}
+
 async function moveIntoPlace(path: string, make: (temporary: string) => Promise<void>): Promise<void> {
-  // Put the temporary file in the same folder, because a rename can't cross file systems.
-  const temporary = join(dirname(path), `.${basename(path)}.${process.pid}.${crypto.randomUUID().slice(0, 8)}`);
+  const temporary = temporaryFor(path);
   try {
     await make(temporary);
     await rename(temporary, path);
@@ -22,6 +28,18 @@ async function moveIntoPlace(path: string, make: (temporary: string) => Promise<
  */
 export async function writeFileAtomically(path: string, content: string | Uint8Array, mode = 0o644): Promise<void> {
   await moveIntoPlace(path, (temporary) => writeFile(temporary, content, { mode }));
+}
+
+/** Like {@link writeFileAtomically}, for callers that can't wait. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export function writeFileAtomicallySync(path: string, content: string): void {
+  const temporary = temporaryFor(path);
+  try {
+    writeFileSync(temporary, content);
+    renameSync(temporary, path);
+  } catch (error) {
+    attempt(() => rmSync(temporary));
+    throw writeError(path, error);
+  }
 }
 
 /**

@@ -4,18 +4,22 @@ import { createGithubReporter } from "../../../lib/report/github.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { report } from "./fixture.ts";
 
-function told(run: RunReport, site?: string): { readonly commands: string; readonly summary: string } {
-  const said = { commands: "", summary: "" };
-  const reporter = createGithubReporter(
-    { siteOf: () => site },
-    (text) => {
-      said.commands += text;
-    },
-    (markdown) => {
+function told(runs: RunReport | readonly RunReport[], site?: string) {
+  const said = { commands: "", summary: "", notice: "" };
+  const write = (text: string) => {
+    said.commands += text;
+  };
+  const reporter = createGithubReporter(write, {
+    size: () => said.summary.length,
+    append(markdown) {
       said.summary += markdown;
     },
-  );
-  reporter.end(run);
+    setNotice(markdown) {
+      said.notice = markdown;
+    },
+  });
+  for (const run of [runs].flat()) reporter.open({ siteOf: () => site }).end(run);
+  reporter.close();
   return said;
 }
 
@@ -73,4 +77,23 @@ a\\|b &lt;i> c
 Run run-1, seed \`s33d\`
 `,
   );
+});
+
+test("the GitHub step summary stays below 1 MiB, keeps room for failures, and counts what it leaves out", () => {
+  const passed = { ...report, verdict: "passed" as const, why: "x".repeat(900), errors: [], expectations: [] };
+  assert.match(told(passed).summary, /^\n\*\*conformance: passed\.\*\* x+\. Run run-1, seed `s33d`\n$/);
+  const failed = { ...report, why: "y".repeat(7_000) };
+  const { summary, notice } = told([
+    ...Array.from({ length: 1_200 }, () => passed),
+    ...Array.from({ length: 100 }, () => failed),
+  ]);
+  assert.ok(Buffer.byteLength(summary + notice) < 2 ** 20);
+  const [green, red] = [/: passed\./g, /: failed\n/g].map((pattern) => summary.match(pattern)?.length ?? 0);
+  assert.ok(green && red);
+  assert.ok(notice.includes(`Not listed: ${1_200 - green} passed, ${100 - red} failed`), notice);
+});
+
+test("the tenth GitHub error counts those that GitHub wouldn't show", () => {
+  const lines = told(new Array(8).fill(report)).commands.trimEnd().split("\n");
+  assert.deepEqual(lines.slice(9), ["::error title=nomos-run::The log has 7 more errors; GitHub shows only ten."]);
 });

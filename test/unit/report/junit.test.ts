@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { XMLParser, XMLValidator } from "fast-xml-parser";
 import { createJunitReporter, junitDocument } from "../../../lib/report/junit.ts";
-import { report } from "./fixture.ts";
+import { header, report } from "./fixture.ts";
 
 const parser = new XMLParser({
   ignoreAttributes: false,
@@ -26,7 +26,7 @@ test("JUnit XML has a suite per run, a case per expectation, and an extra case f
   assert.equal(exit.failure.message, "1 node ended although nobody asked it to");
   assert.match(
     exit.failure["#text"],
-    /^validator-2, start 1: SIGKILL, not by us\nmore 0\n[^]*\nended: 1\nlimit ended: 0$/,
+    /^1 node ended although nobody asked it to\nvalidator-2, start 1: SIGKILL, not by us\nmore 0\n[^]*\nended: 1\nlimit ended: 0$/,
   );
   assert.deepEqual([run.name, run.error.type, run.error.message], ["run", "NR-RUN-STAGE", "stage heal failed"]);
   assert.ok(
@@ -49,7 +49,11 @@ test("JUnit XML reports inconclusive and interrupted runs as errors", () => {
   const { testsuites } = parser.parse(junitDocument([undecided, interrupted]));
   assert.deepEqual([testsuites.tests, testsuites.failures, testsuites.errors], ["2", "0", "2"]);
   assert.equal(testsuites.testsuite[0].testcase[0].error.type, "inconclusive");
-  assert.deepEqual(testsuites.testsuite[1].testcase[0].error, { type: "interrupted", message: "by SIGINT" });
+  assert.deepEqual(testsuites.testsuite[1].testcase[0].error, {
+    type: "interrupted",
+    message: "by SIGINT",
+    "#text": "by SIGINT",
+  });
 });
 
 test("JUnit XML escapes arbitrary text, and preserves every character that XML allows", () => {
@@ -76,20 +80,43 @@ test("JUnit XML escapes arbitrary text, and preserves every character that XML a
   const { failure } = exact.parse(document).testsuites.testsuite.testcase;
   const kept = ["\u0000", "\u0007", "\ud800"].reduce((text, lost) => text.replace(lost, "\ufffd"), nasty);
   assert.equal(failure.message, kept);
-  assert.equal(failure["#text"], kept);
+  assert.equal(failure["#text"], `${kept}\n${kept}`);
 });
 
-test("the JUnit file is rewritten after each run, with all runs so far", () => {
+test("the JUnit file is rewritten after each run, with all runs so far and an error for each that is missing", () => {
   const documents: string[] = [];
-  const reporter = createJunitReporter((document) => documents.push(document));
-  for (const name of ["one", "two"]) reporter.end({ ...report, name });
-  assert.deepEqual(documents, [
-    junitDocument([{ ...report, name: "one" }]),
-    junitDocument([
-      { ...report, name: "one" },
-      { ...report, name: "two" },
-    ]),
-  ]);
+  const reporter = createJunitReporter(
+    (document) => documents.push(document),
+    () => 0,
+  );
+  const two = [{ title: "two", runs: 3 }];
+  reporter.open({ ...header, title: "one" }).end(report);
+  reporter.progress(two);
+  reporter.open(header).end(report);
+  reporter.progress([]);
+  const one = { ...report, name: "one" };
+  assert.deepEqual(documents, [junitDocument([one], two), junitDocument([one, report])]);
+  const { testsuites } = parser.parse(junitDocument([], two));
+  assert.deepEqual([testsuites.tests, testsuites.errors], ["1", "1"]);
+  assert.equal(testsuites.testsuite.testcase[0].error["#text"], "the command ended before these 3 runs had a verdict");
+});
+
+test("a simulated run has its real date and duration in JUnit XML, and its cases add up to that", () => {
+  const begunAt = Date.parse("2026-11-23T10:00:00.000Z");
+  let document = "";
+  const write = (text: string) => {
+    document = text;
+  };
+  const reporter = createJunitReporter(write, () => begunAt + 1_500);
+  const virtual = { startedAt: "1970-01-01T00:00:00.000Z", endedAt: "1970-01-01T01:00:00.000Z" };
+  reporter.open({ ...header, begunAt }).end({ ...report, ...virtual });
+  reporter.progress([]);
+  const { timestamp, time, testcase } = parser.parse(document).testsuites.testsuite;
+  assert.deepEqual([timestamp, time], ["2026-11-23T10:00:00.000Z", "1.500"]);
+  assert.deepEqual(
+    testcase.map((one: { time: string }) => one.time),
+    ["0.500", "0.500", "0.500"],
+  );
 });
 
 /** Elements in the schema of Jenkins's xunit plugin (junit-10): required attributes, optional attributes, children. */
@@ -141,7 +168,7 @@ test("the XML for every outcome matches Jenkins's JUnit schema", () => {
     { ...report, verdict: "interrupted" as const, why: "by SIGINT", errors: [], expectations: [] },
     { ...report, startedAt: "2026-11-23T00:00:00.000Z", endedAt: "2026-11-23T01:00:00.000Z" },
   ];
-  const document = junitDocument(runs);
+  const document = junitDocument(runs, [{ title: "missing", runs: 1 }]);
   const [, suites, ...rest] = ordered.parse(document) as Node[];
   assert.ok(suites);
   assert.deepEqual([rest, faultsOf(suites)], [[], []]);

@@ -97,13 +97,11 @@ test("text from scenarios and nodes can't inject lines or CI commands into a rep
 test("a GitHub annotation keeps the full text but neutralises any workflow commands in it", () => {
   for (const text of NASTY) {
     let commands = "";
-    createGithubReporter(
-      {},
-      (line) => {
-        commands += line;
-      },
-      null,
-    ).end(saying(text));
+    createGithubReporter((line) => {
+      commands += line;
+    }, null)
+      .open({})
+      .end(saying(text));
     assert.equal(commands.split("\n").length, 4, commands);
     for (const line of commands.trimEnd().split("\n")) assert.match(line, /^::error title=[^:,]*::./);
   }

@@ -1,0 +1,59 @@
+import { existsSync, mkdirSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { errorText } from "../core/errors.ts";
+import { writeFileAtomically } from "../host/files/atomic-files.ts";
+import { attempt } from "../host/files/attempt.ts";
+import { type Ended, summaryHtml } from "../report/summary.ts";
+import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
+import { notes } from "./notes.ts";
+import type { RunSettings } from "./run-flags.ts";
+import type { Schedule } from "./schedule.ts";
+
+/** The files that cover all runs of a command. A failure to write them is only a warning: it changes no verdict. */
+export interface CallRecord {
+  /** Saves the runs that haven't passed so far, for `--last-failed`. */
+  save(): void;
+  /** Writes the summary page of several runs, and resolves with its path. */
+  writeSummary(ended: readonly Ended[]): Promise<string | undefined>;
+}
+
+/**
+ * Replaces the previous command's record with one in which no run has passed yet.
+ * @param hasJobs true if other processes make the run folders
+ */
+export function openCallRecord({ out, page }: RunSettings, schedule: Schedule, hasJobs: boolean): CallRecord {
+  const summary = join(out, SUMMARY_FILE);
+  const write = () => {
+    try {
+      writeLastFailed(out, schedule.owed());
+      return null;
+    } catch (thrown) {
+      // An outdated list would leave out runs.
+      forgetLastFailed(out);
+      return errorText(thrown);
+    }
+  };
+  attempt(() => rmSync(summary));
+  if (hasJobs) attempt(() => mkdirSync(out, { recursive: true }));
+  // A command that is refused leaves no folder behind. If the folder can't be written, the first run says so.
+  if (existsSync(out)) write();
+  let hasWarned = false;
+  return {
+    save() {
+      const failure = write();
+      if (failure === null || hasWarned) return;
+      hasWarned = true;
+      notes.warn(failure);
+    },
+    async writeSummary(ended) {
+      if (schedule.planned === 1 || ended.length === 0 || !page) return undefined;
+      try {
+        await writeFileAtomically(summary, summaryHtml(ended, schedule.planned));
+        return summary;
+      } catch (thrown) {
+        notes.warn(errorText(thrown));
+        return undefined;
+      }
+    },
+  };
+}
