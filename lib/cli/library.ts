@@ -16,7 +16,9 @@ import type { Parts } from "../run/start.ts";
 export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): Promise<DeployedCluster> {
   requireNode();
   const { deployPlan } = await import("../run/library/deploy.ts");
-  return await deployPlan(await parts(), plan, options);
+  return await deployPlan(await parts(), plan, options, (text) =>
+    process.emitWarning(text, { code: "NR-LIB-VERDICT" }),
+  );
 }
 
 /**

@@ -29,6 +29,7 @@ export async function deployPlan(
   parts: Parts,
   written: WrittenPlan,
   options: LibraryOptions,
+  warn: (text: string) => void,
 ): Promise<DeployedCluster> {
   const { release, ...start } = readOptions(parts, written, options);
   if (parts.deployers.get(start.resolved.plan.deployer)?.simulate) {
@@ -48,7 +49,7 @@ export async function deployPlan(
   const act = (run: Run) => {
     events = run.recorder.events;
     return handOver(run, closing.promise, (network) =>
-      opened.resolve(deployedCluster(run, network, close, () => closed)),
+      opened.resolve(deployedCluster(run, network, close, () => closed, warn)),
     );
   };
   const { folder, report: judged } = await checkAndStart({ ...start, resolved, act }, release);

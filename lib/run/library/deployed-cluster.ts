@@ -90,12 +90,14 @@ const NOTE_SLOTS = 30;
 /**
  * Creates the handle of a network that is up.
  * @param close ends the run
+ * @param warn gets a failure that the program hasn't read
  */
 export function deployedCluster(
   run: Run,
   network: Network,
   close: () => Promise<RunReport>,
   isClosed: () => boolean,
+  warn: (text: string) => void,
 ): DeployedCluster {
   const { cluster, feed, wallets } = network;
   const { clock, plan, signal } = run;
@@ -203,7 +205,7 @@ export function deployedCluster(
 
     waitFor: named(async (what, look, { within }) => await wait(what, look, durationMs(within))),
     close: async () => (await guard()).watched,
-    [Symbol.asyncDispose]: async () => (await guard()).check(folder),
+    [Symbol.asyncDispose]: async () => (await guard()).check(folder, warn),
   };
 }
 

@@ -30,7 +30,7 @@ export class VerdictGuard {
    * An inconclusive run passes, because a test may well end before the first block is final.
    * @throws CodedError NR-LIB-VERDICT if the run failed or had an error, and the program hasn't read that
    */
-  check(folder: string): void {
+  check(folder: string, warn: (text: string) => void): void {
     const { name, verdict, why } = this.#report;
     if (this.#wasRead || (verdict !== "failed" && verdict !== "error")) return;
     const lines = [
@@ -40,6 +40,8 @@ export class VerdictGuard {
       // Test runners show only the message.
       "If the test expects this, read the verdict before the scope ends: const { verdict } = await cluster.close().",
     ];
+    // If the test has thrown too, the language wraps both errors in a SuppressedError, and node:test shows neither.
+    warn(lines.slice(0, 2).join("\n"));
     throw new CodedError("NR-LIB-VERDICT", lines.join("\n"));
   }
 }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, it } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { type DeployedCluster, deploy, type Outcome, run, scenario } from "../../../lib/index.ts";
 import { scratch } from "../../support/program.ts";
 
@@ -23,6 +24,10 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
   for (const [what, body] of Object.entries(unread)) {
     it(`throws a failed verdict if the test ${what}`, async (t) => {
       let folder = "";
+      const warnings: string[] = [];
+      const onWarning = ({ message }: Error) => void warnings.push(message);
+      process.on("warning", onWarning);
+      t.after(() => process.off("warning", onWarning));
       const scope = async () => {
         await using cluster = await deploy(judgedAs("failed"), { out: scratch(t), profile: "fast" });
         folder = cluster.folder;
@@ -35,6 +40,8 @@ describe("the end of an await using scope", { concurrency: 2 }, () => {
         return true;
       });
       assert.ok(existsSync(join(folder, "report.html")));
+      await setImmediate();
+      assert.ok(warnings.some((text) => text.endsWith(folder)));
     });
   }
 
