@@ -1,7 +1,6 @@
 import { digestOf } from "../../core/canonical-json.ts";
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { RunEvent } from "../../model/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
@@ -40,26 +39,19 @@ export async function deployPlan(
   const closing = Promise.withResolvers<void>();
   const resolved = undriven(start.resolved, parts.registry);
   let closed = false;
-  let events: readonly RunEvent[] = [];
   const close = () => {
     closed = true;
     closing.resolve();
-    return ended;
+    return report;
   };
-  const act = (run: Run) => {
-    events = run.recorder.events;
-    return handOver(run, closing.promise, (network) =>
+  const act = (run: Run) =>
+    handOver(run, closing.promise, (network) =>
       opened.resolve(deployedCluster(run, network, close, () => closed, warn)),
     );
-  };
-  const { folder, report: judged } = await checkAndStart({ ...start, resolved, act }, release);
-  const ended: Promise<RunReport> = judged.then(async (report) => {
-    await parts.writePage?.({ folder, plan: resolved.plan, events, report });
-    return report;
-  });
+  const { folder, report }: StartedRun = await checkAndStart({ ...start, resolved, act, page: true }, release);
   return await Promise.race([
     opened.promise,
-    ended.then((report) => Promise.reject(withFolder(bootError(report), folder))),
+    report.then((ended) => Promise.reject(withFolder(bootError(ended), folder))),
   ]);
 }
 
