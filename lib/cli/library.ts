@@ -1,8 +1,8 @@
 import { requireNode } from "../host/runtime/runtime.ts";
 import type { WrittenPlan } from "../plan/written.ts";
+import type { FinishedRun } from "../run/library/deploy.ts";
 import type { DeployedCluster } from "../run/library/deployed-cluster.ts";
 import type { LibraryOptions } from "../run/library/options.ts";
-import type { RunReport } from "../run/run-report.ts";
 import type { Parts } from "../run/start.ts";
 
 /**
@@ -16,7 +16,9 @@ import type { Parts } from "../run/start.ts";
 export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): Promise<DeployedCluster> {
   requireNode();
   const { deployPlan } = await import("../run/library/deploy.ts");
-  return await deployPlan(await parts(), plan, options);
+  return await deployPlan(await parts(), plan, options, (text) =>
+    process.emitWarning(text, { code: "NR-LIB-VERDICT" }),
+  );
 }
 
 /**
@@ -25,7 +27,7 @@ export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): P
  * const { verdict, why } = await run(plan, { seed: "7" });
  * @throws CodedError NR-LIB-*, NR-PLAN-REFUSED, NR-HOST-NODE before anything starts
  */
-export async function run(plan: WrittenPlan, options: LibraryOptions = {}): Promise<RunReport> {
+export async function run(plan: WrittenPlan, options: LibraryOptions = {}): Promise<FinishedRun> {
   requireNode();
   const { runPlan } = await import("../run/library/deploy.ts");
   return await runPlan(await parts(), plan, options);
