@@ -12,23 +12,50 @@ import type { RecheckReport } from "../../../lib/report/recheck-text.ts";
 import { ask } from "../../support/ask.ts";
 import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
 
-const BUILD = "5ceec8b";
-const RELEASED = join(import.meta.dirname, BUILD);
+/** The runs, with the verdicts of their build. A run without `scenario` has its own copy in `sources/`. */
+const RUNS: readonly Released[] = [
+  ...builtBy("5ceec8b", [
+    { run: "local-pass", name: "smoke", verdict: "passed", seed: "9fd907812e2dfa8f", scenario: "smoke", nodes: 3 },
+    { run: "local-chaos", name: "chaos", verdict: "failed", seed: "fixture-3", scenario: "chaos", nodes: 5 },
+    { run: "sim-fail", name: "equivocate", verdict: "failed", seed: "fixture-1", scenario: "equivocate", nodes: 4 },
+    { run: "sim-chaos", name: "mixed", verdict: "passed", seed: "fixture-2", scenario: "mixed", nodes: 5 },
+  ]),
+  ...builtBy("d27e257", [
+    { run: "sim-additions", name: "additions", verdict: "passed", seed: "released", nodes: 6 },
+    { run: "sim-red", name: "red", verdict: "failed", seed: "released", nodes: 4 },
+  ]),
+];
 
-/** The runs, with the verdicts of their build. */
-const RUNS = [
-  { run: "local-pass", name: "smoke", verdict: "passed", seed: "9fd907812e2dfa8f", scenario: "smoke", nodes: 3 },
-  { run: "local-chaos", name: "chaos", verdict: "failed", seed: "fixture-3", scenario: "chaos", nodes: 5 },
-  { run: "sim-fail", name: "equivocate", verdict: "failed", seed: "fixture-1", scenario: "equivocate", nodes: 4 },
-  { run: "sim-chaos", name: "mixed", verdict: "passed", seed: "fixture-2", scenario: "mixed", nodes: 5 },
-] as const satisfies readonly { verdict: Verdict; [fact: string]: unknown }[];
+interface Made {
+  readonly run: string;
+  readonly name: string;
+  readonly verdict: Verdict;
+  readonly seed: string;
+  readonly scenario?: string;
+  readonly nodes: number;
+}
 
-const scenarioOf = (name: string) => join(RELEASED, "scenarios", `${name}.scenario.ts`);
+interface Released extends Made {
+  readonly build: string;
+  readonly folder: string;
+  /** The flags with which `recheck` and `replay` find the run's scenario. */
+  readonly flags: readonly string[];
+}
+
+function builtBy(build: string, runs: readonly Made[]): readonly Released[] {
+  const root = join(import.meta.dirname, build);
+  return runs.map((made) => ({
+    ...made,
+    build,
+    folder: join(root, made.run),
+    flags: made.scenario ? ["--scenario", join(root, "scenarios", `${made.scenario}.scenario.ts`)] : [],
+  }));
+}
 
 /** Copies the runs into a new folder, laid out as users have them, which commands may write to. */
 function stored(t: TestContext): string {
   const cwd = scratch(t);
-  for (const { run } of RUNS) cpSync(join(RELEASED, run), join(cwd, ".nomos-run/runs", run), { recursive: true });
+  for (const { run, folder } of RUNS) cpSync(folder, join(cwd, ".nomos-run/runs", run), { recursive: true });
   return cwd;
 }
 
@@ -36,11 +63,11 @@ function outcomes(expectations: readonly { expectation: string; outcome: Outcome
   return new Map(expectations.map(({ expectation, outcome }) => [expectation, outcome]));
 }
 
-for (const { run, name, verdict, scenario } of RUNS) {
-  test(`recheck ${BUILD}/${run} gives the recorded verdict, ${verdict}, or explains the change`, async (t) => {
+for (const { build, run, folder, name, verdict, flags } of RUNS) {
+  test(`recheck ${build}/${run} gives the recorded verdict, ${verdict}, or explains the change`, async (t) => {
     const cwd = stored(t);
-    const recorded = readReport(join(RELEASED, run));
-    const command = ["recheck", run, "--scenario", scenarioOf(scenario)];
+    const recorded = readReport(folder);
+    const command = ["recheck", run, ...flags];
     const [asJson, asText] = await Promise.all([
       nomosRun(t, [...command, "--json"], { cwd }),
       nomosRun(t, command, { cwd }),
@@ -106,27 +133,28 @@ test("list, diff and logs read the runs of an earlier build", async (t) => {
   assert.match(diff.stdout, /^seed +fixture-1 +fixture-3$/m);
   assert.match(diff.stdout, /^expectations\.no-contradiction\.outcome +failed +passed$/m);
 
-  for (const { run, nodes } of RUNS) {
+  for (const { run, folder, nodes } of RUNS) {
     const logs = await nomosRun(t, ["logs", run], { cwd });
     assert.deepEqual([logs.code, logs.stderr], [0, ""]);
     const lines = logs.stdout.trimEnd().split("\n");
     assert.equal(new Set(lines.map((line) => line.split(" ")[0])).size, nodes);
     const one = await nomosRun(t, ["logs", run, "validator-1"], { cwd });
-    assert.equal(one.stdout, readFileSync(join(RELEASED, run, "logs/validator-1.log"), "utf8"));
+    assert.equal(one.stdout, readFileSync(join(folder, "logs/validator-1.log"), "utf8"));
   }
 });
 
 test("replay repeats the plan, the seed and the faults of an earlier build's simulated runs", async (t) => {
   const cwd = stored(t);
-  for (const { run, scenario, verdict } of RUNS.filter((each) => each.run.startsWith("sim-"))) {
-    const again = await nomosRun(t, ["replay", run, "--scenario", scenarioOf(scenario)], { cwd });
+  for (const { run, folder, flags, verdict } of RUNS.filter((each) => each.run.startsWith("sim-"))) {
+    const again = await nomosRun(t, ["replay", run, ...flags], { cwd });
     const report = readReport(latestRun(cwd));
     assert.equal(again.code, verdictExit(report.verdict, null));
     if (verdict === "failed") assert.equal(report.verdict, "failed", "a planted fault is found again");
     else assert.notEqual(report.verdict, "failed", again.stdout);
-    assert.match(again.stderr, /the run was recorded by version 0\.1\.0 \(5ceec8b489ec, .*the faults are the same/);
-    assert.equal(report.seed, readReport(join(RELEASED, run)).seed);
-    assert.deepEqual(plannedFaults(latestRun(cwd)), plannedFaults(join(RELEASED, run)));
+    assert.ok(again.stderr.includes(`the run was recorded by version ${readReport(folder).build}, but`), again.stderr);
+    assert.match(again.stderr, /the faults are the same/);
+    assert.equal(report.seed, readReport(folder).seed);
+    assert.deepEqual(plannedFaults(latestRun(cwd)), plannedFaults(folder));
   }
 });
 
@@ -186,16 +214,19 @@ test("list shows name and seed of a cut-off run, replay repeats it, and other co
   assert.match(replay.stdout, /validator-2 signed two blocks for one slot/);
 });
 
-function cutOff({ run, name, seed }: (typeof RUNS)[number]) {
-  const started = { "local-pass": "2026-12-18T14:57:55.930Z", "local-chaos": "2026-12-18T15:07:43.093Z" };
-  const startedAt = run === "sim-chaos" ? null : run === "sim-fail" ? new Date(0).toISOString() : started[run];
+function cutOff({ run, name, seed }: Released) {
+  const started: Record<string, string> = {
+    "local-pass": "2026-12-18T14:57:55.930Z",
+    "local-chaos": "2026-12-18T15:07:43.093Z",
+  };
+  const startedAt = run === "sim-chaos" ? null : (started[run] ?? new Date(0).toISOString());
   return [run, { verdict: "cut off", name: run === "local-pass" ? null : name, startedAt, seed }] as const;
 }
 
 test("a recorded plan keeps its digest unless a workload or expectation has gained options", () => {
   const { registry } = builtIn();
-  for (const { run } of RUNS) {
-    const { plan, digest } = JSON.parse(readFileSync(join(RELEASED, run, "plan.lock.json"), "utf8")) as PlanLock;
+  for (const { folder } of RUNS) {
+    const { plan, digest } = JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8")) as PlanLock;
     const complete = withLaterOptions(plan, registry);
     for (const list of ["workloads", "expectations"] as const) {
       for (const [i, piece] of plan[list].entries()) {
@@ -210,8 +241,8 @@ test("a recorded plan keeps its digest unless a workload or expectation has gain
   }
 });
 
-for (const { run, name, verdict } of RUNS) {
-  test(`why, report and export open ${BUILD}/${run}`, async (t) => {
+for (const { build, run, folder, name, verdict } of RUNS) {
+  test(`why, report and export open ${build}/${run}`, async (t) => {
     const cwd = stored(t);
     const answer = async (...args: string[]) => {
       const { code, stdout, stderr } = await ask(args, { cwd });
@@ -222,7 +253,7 @@ for (const { run, name, verdict } of RUNS) {
     assert.ok(
       readFileSync((await answer("report", run)).trim(), "utf8").includes(`<title>${name}: ${verdict}</title>`),
     );
-    const events = readEvents(join(RELEASED, run));
+    const events = readEvents(folder);
     const { blocks, transactions, blobs, faults } = JSON.parse(await answer("export", run, "--json"));
     assert.deepEqual(
       [transactions.length, blobs.length, faults.length],
