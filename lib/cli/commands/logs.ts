@@ -12,6 +12,8 @@ import type { World } from "../world.ts";
 
 /** Polling interval for `--follow`. */
 const FOLLOW_MS = 200;
+/** The size of a pipe's buffer on Linux. */
+const BATCH_CHARACTERS = 65_536;
 
 export const logsCommand: CommandDetail = {
   options: [
@@ -41,25 +43,34 @@ export const logsCommand: CommandDetail = {
     const shown = node === undefined ? names : [node];
     const width = Math.max(...shown.map((name) => name.length));
     const readers = shown.map((name) => new LogReader(runFolder, name));
-    const print = (isLast: boolean) => {
+    const print = async (isLast: boolean) => {
+      let batch = "";
       for (const line of byTime(readers.map((reader) => reader.lines(isLast)))) {
         const prefix = node === undefined ? `${line.node.padEnd(width)} | ` : "";
-        output.write(`${prefix}${printableOutput(line.text)}\n`);
+        batch += `${prefix}${printableOutput(line.text)}\n`;
+        if (batch.length < BATCH_CHARACTERS) continue;
+        output.write(batch);
+        batch = "";
+        // A pipe queues in memory whatever its reader hasn't taken yet.
+        await output.drained();
+        if (output.closed.aborted) return;
       }
+      output.write(batch);
+      await output.drained();
     };
     if (args.has("follow")) await follow(runFolder, () => print(false), world);
-    print(true);
+    await print(true);
   },
 };
 
 /** Keeps reading until the run has no processes left, the reader of the output is gone, or the user interrupts. */
-async function follow(runFolder: string, printNew: () => void, world: World): Promise<void> {
+async function follow(runFolder: string, printNew: () => Promise<void>, world: World): Promise<void> {
   const runId = runFolder.split("/").at(-1);
   const interrupts = listenForInterrupts(world);
   const stop = AbortSignal.any([interrupts.first, world.output.closed]);
   try {
     while (!stop.aborted && listRuns().some((run) => run.runId === runId)) {
-      printNew();
+      await printNew();
       await pause(systemClock, FOLLOW_MS, stop);
     }
   } finally {
