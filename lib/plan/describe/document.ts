@@ -7,6 +7,7 @@ import { shortestRunMs } from "../forecast.ts";
 import { knownWorkloads } from "../pieces.ts";
 import type { Problem } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
+import { runnerBytes } from "../runner-memory.ts";
 
 /** The document that `plan --json` prints. */
 export interface PlanDocument {
@@ -18,6 +19,8 @@ export interface PlanDocument {
   readonly forecast: Forecast;
   /** Shortest drive in which liveness can be judged, in ms. */
   readonly shortestRunMs: number;
+  /** Predicted peak of the runner's heap, in bytes. */
+  readonly runnerMemoryBytes: number;
   /** The scenario's durations before the profile scaled them, in ms, by path in the plan. */
   readonly writtenMs: Readonly<Record<string, number>>;
   readonly capabilities: readonly CapabilityRow[];
@@ -34,6 +37,7 @@ export function planDocument(resolved: ResolvedPlan, registry: Registry, found?:
     ...(found && { nodeProgram: found }),
     forecast,
     shortestRunMs: shortestRunMs(plan, forecast),
+    runnerMemoryBytes: runnerBytes(resolved, registry),
     writtenMs: Object.fromEntries(writtenMs),
     capabilities,
     faults: knownWorkloads(plan, registry).flatMap(({ kind, options }) => kind.timetable?.(options, plan) ?? []),

@@ -8,6 +8,7 @@ import { shortestRunMs } from "../forecast.ts";
 import { knownExpectations, knownWorkloads, nodeKindOf } from "../pieces.ts";
 import { problemText } from "../problem.ts";
 import type { ResolvedPlan } from "../resolve.ts";
+import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, figure, wrapped } from "../shown.ts";
 import { stakeOf } from "../topology.ts";
 
@@ -27,7 +28,11 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
     ...(found ? [`program ${found.program}, version ${found.version}`] : []),
     ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
-    ...section("network", [...networkEntries(resolved), ...forecastEntries(resolved)]),
+    ...section("network", [
+      ...networkEntries(resolved),
+      ...forecastEntries(resolved),
+      ...memoryEntries(resolved, registry),
+    ]),
     ...section("setup, before the network is deployed", setupEntries(plan)),
     ...section("workloads", workloadEntries(resolved, registry)),
     ...section("expectations", expectationEntries(resolved, registry)),
@@ -164,6 +169,12 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
       ],
     ],
   ];
+}
+
+function memoryEntries(resolved: ResolvedPlan, registry: Registry): Entry[] {
+  const bytes = runnerBytes(resolved, registry);
+  if (bytes < NOTABLE_BYTES) return [];
+  return [["memory", [`the runner needs about ${bytesText(bytes)}, because it keeps all events until the verdict`]]];
 }
 
 function setupEntries({ setup = [] }: Plan): Entry[] {

@@ -44,6 +44,11 @@ export const dataAvailability: WorkloadKind<DataAvailabilityOptions> = {
     return [{ code: "NR-ATTACH-WRITES", path: "", message, hint }];
   },
 
+  volume: ({ blobRate, blobSize }, plan, forecast) => ({
+    blobs: (plan.durationMs * blobRate) / forecast.blockIntervalMs,
+    size: blobSize,
+  }),
+
   describe(options, plan, { blockIntervalMs, p, driveSlots: slots }, { chain }) {
     const predictableIds = chain?.predictableMessageIds ?? false;
     const count = Math.ceil((plan.durationMs * options.blobRate) / blockIntervalMs);

@@ -46,6 +46,12 @@ export const transactions: WorkloadKind<TransactionsOptions> = {
     return [{ code: "NR-ATTACH-WALLETS", path: "", message, hint }];
   },
 
+  volume(options, plan, { blockIntervalMs }) {
+    // A search may end at any rate, and only its lowest is certain.
+    const load = options.limit ? { ...options, rate: options.limit.from, stages: [], limit: null } : options;
+    return { transactions: intendedWithin(loadStages(load), plan.durationMs, blockIntervalMs) };
+  },
+
   describe(options, plan, { blockIntervalMs }, nodeKind) {
     const wallets = options.users ?? plan.wallets.count;
     const most = nodeKind.chain?.keptWallets ? keptTxRate(wallets) : sustainableTxRate(wallets);
