@@ -4,7 +4,7 @@ import type { PlannedNode } from "../model/plan.ts";
 import { type NodeAct, wrongState } from "./cluster.ts";
 
 /** The base class of every node that a run controls. A node has at most one process at a time. */
-export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "start" | "handle">> {
+export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "start" | "handle" | "process">> {
   protected readonly planned: PlannedNode;
   protected readonly bound: BoundNode;
   /** The current process; null while the node isn't running. */
@@ -21,7 +21,8 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
   view(): Node {
     const { planned, bound, life, why } = this;
     if (!life) return { state: "stopped", planned, bound, ...(why === undefined ? {} : { why }) };
-    return { state: "running", planned, bound, client: life.client, start: life.start, handle: life.handle };
+    const { client, start, handle, process } = life;
+    return { state: "running", planned, bound, client, start, handle, ...(process && { process }) };
   }
 
   /** Starts the node for the first time, unless it joins late. */

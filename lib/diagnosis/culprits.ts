@@ -1,8 +1,17 @@
-import { counted } from "../evidence/text.ts";
+import type { Span } from "../evidence/folds/away.ts";
 import type { Margin, Topic } from "../model/verdict.ts";
-import { blobFate, nodeFate, txFate } from "./fates.ts";
-import { faultsDuring, type Gap, type History, latencyOf, type Scheduled } from "./history.ts";
-import { during, shortId } from "./words.ts";
+import { culpritText } from "./culprit-text.ts";
+import {
+  type BlobHistory,
+  blockOf,
+  type Culprit,
+  faultsDuring,
+  type Gap,
+  type History,
+  latencyOf,
+  type Scheduled,
+  type TxHistory,
+} from "./history.ts";
 
 /** Maximum number of culprits per topic. */
 const MAX_CULPRITS = 3;
@@ -21,41 +30,79 @@ const slowness = (history: History) => (one: Scheduled) => latencyOf(one, histor
 /** Among gaps of equal length, those that chance explains come last. */
 const weightOf = ({ fromSlot, toSlot, cause }: Gap) => toSlot - fromSlot + (cause === "chance" ? 0.5 : 1);
 
-/** Describes the culprits of each topic, one sentence each, worst first. */
-export const CULPRITS: Readonly<Record<Topic, (history: History) => readonly string[]>> = {
-  "slow-transactions": (history) => worst(valid(history), slowness(history)).map((tx) => txFate(tx, history)),
+/** Finds the culprits of each topic, worst first. */
+export const CULPRITS: Readonly<Record<Topic, (history: History) => readonly Culprit[]>> = {
+  "slow-transactions": (history) =>
+    worst(valid(history), slowness(history)).map((tx) => ofTx("slow-transactions", tx, history)),
   "lost-transactions": (history) =>
     valid(history)
       .filter(({ acceptances, block }) => acceptances.length > 0 && block === null)
       .slice(0, MAX_CULPRITS)
-      .map((tx) => txFate(tx, history)),
+      .map((tx) => ofTx("lost-transactions", tx, history)),
   refusals,
-  "slow-blobs": (history) => worst(history.blobs, slowness(history)).map((blob) => blobFate(blob, history)),
+  "slow-blobs": (history) => worst(history.blobs, slowness(history)).map((blob) => ofBlob("slow-blobs", blob, history)),
   "lost-blobs": (history) =>
     history.blobs
       .filter(({ sentAt, block, read }) => sentAt !== null && (block === null || read?.ok === false))
       .slice(0, MAX_CULPRITS)
-      .map((blob) => blobFate(blob, history)),
-  gaps: ({ gaps }) => worst(gaps, weightOf).map(({ text }) => text),
+      .map((blob) => ofBlob("lost-blobs", blob, history)),
+  gaps: (history) =>
+    worst(history.gaps, weightOf).map((gap) => {
+      return {
+        topic: "gaps",
+        subject: `slot ${gap.fromSlot}`,
+        node: null,
+        faults: activeIn(gap, history),
+        of: { gap },
+      };
+    }),
   lag: (history) =>
-    worst(history.nodes, ({ lag }) => (lag ? lag.to - lag.from : 0)).map((node) => nodeFate(node, history)),
+    worst(history.nodes, ({ lag }) => (lag ? lag.to - lag.from : 0)).map((node) => {
+      const faults = node.lag ? activeIn(node.lag, history) : [];
+      return { topic: "lag", subject: node.name, node: node.name, faults, of: { node } };
+    }),
 };
 
-/** Names the nodes that refused the most transactions, each with its most frequent reason. */
-function refusals(history: History): readonly string[] {
+function activeIn(span: Span, { faults }: History, nodes?: readonly string[]): readonly string[] {
+  return faultsDuring(span, faults, nodes).map(({ name }) => name);
+}
+
+/** Returns the time in which a transaction or blob was on its way to a block. */
+function underWay(one: Scheduled, history: History): Span {
+  return { from: one.intended, to: blockOf(one, history)?.seenAt ?? history.end };
+}
+
+function ofTx(topic: Topic, tx: TxHistory, history: History): Culprit {
+  const node = tx.acceptances[0]?.node ?? null;
+  return { topic, subject: tx.name, node, faults: activeIn(underWay(tx, history), history), of: { tx } };
+}
+
+function ofBlob(topic: Topic, blob: BlobHistory, history: History): Culprit {
+  const node = blob.askedOf[0] ?? null;
+  return { topic, subject: blob.name, node, faults: activeIn(underWay(blob, history), history), of: { blob } };
+}
+
+/** Finds the nodes that refused the most transactions, each with its most frequent reason. */
+function refusals(history: History): readonly Culprit[] {
   const all = valid(history).flatMap((tx) => tx.refusals.map((refusal) => ({ ...refusal, id: tx.id ?? "" })));
   return worst([...Map.groupBy(all, ({ node }) => node)], ([, own]) => own.length).flatMap(([node, own]) => {
     // Strip numbers and ids, so that similar reasons are grouped together.
     const byReason = Map.groupBy(own, ({ reason }) => reason.replaceAll(/\w*\d\w*/g, ""));
-    const [[example] = []] = worst([...byReason.values()], ({ length }) => length);
+    const [commonest] = worst([...byReason.values()], ({ length }) => length);
+    const example = commonest?.[0];
     if (!example) return [];
-    const faults = during(faultsDuring({ from: example.t, to: example.t }, history.faults, [node]));
-    const count = counted(new Set(own.map(({ id }) => id)).size, "transaction");
-    return [`${node} refused ${count}, such as ${shortId(example.id)}${faults}: ${example.reason}`];
+    const faults = activeIn({ from: example.t, to: example.t }, history, [node]);
+    const refused = { count: new Set(own.map(({ id }) => id)).size, example: example.id, reason: example.reason };
+    return [{ topic: "refusals", subject: node, node, faults, of: { refused } } as const];
   });
 }
 
-/** Describes what caused each of these margins. @param history called only if a margin has a topic */
-export function culpritsOf(margins: readonly Margin[], history: () => History): readonly string[] {
+/** Finds what caused these margins. @param history called only if a margin has a topic */
+export function findCulprits(margins: readonly Margin[], history: () => History): readonly Culprit[] {
   return [...new Set(margins.flatMap(({ topic }) => topic ?? []))].flatMap((topic) => CULPRITS[topic](history()));
+}
+
+/** Describes what caused these margins, one sentence for each culprit. */
+export function culpritsOf(margins: readonly Margin[], history: () => History): readonly string[] {
+  return findCulprits(margins, history).map((culprit) => culpritText(culprit, history()));
 }

@@ -118,12 +118,14 @@ function faultsOf(events: readonly RunEvent[], end: number): readonly FaultHisto
   const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
   return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
     const own = byFault.get(name) ?? [];
+    const started = own.find((event) => event.type === "fault.started");
     const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
     return {
       name,
       kind,
       // Some faults don't choose their target until they start.
-      target: own.find((event) => event.type === "fault.started")?.target ?? target,
+      target: started?.target ?? target,
+      targets: started?.targets ?? [],
       intended,
       state,
       seen,

@@ -2,6 +2,7 @@
 
 import { type Absence, overlap, type Span } from "../evidence/folds/away.ts";
 import type { FaultState } from "../evidence/folds/faults.ts";
+import type { Topic } from "../model/verdict.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {
@@ -96,6 +97,8 @@ export interface FaultHistory {
   readonly name: string;
   readonly kind: string;
   readonly target: string;
+  /** The nodes that it hit; empty if it never started. */
+  readonly targets: readonly string[];
   readonly intended: number;
   readonly state: FaultState;
   /** The last observation, or the reason why the fault was skipped. */
@@ -112,6 +115,23 @@ export interface Gap extends Span {
   readonly cause: "machine" | "withheld" | "fault" | "missing stake" | "fork" | "chance" | "unknown";
   /** A sentence that names the slots and the cause. */
   readonly text: string;
+}
+
+/** One of the things that made a figure bad. */
+export interface Culprit {
+  readonly topic: Topic;
+  /** Its name, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
+  readonly subject: string;
+  /** The node that lagged, that refused, or that took the transaction or blob first. */
+  readonly node: string | null;
+  /** The faults that were in force at the time. That alone doesn't make them its cause. */
+  readonly faults: readonly string[];
+  readonly of:
+    | { readonly tx: TxHistory }
+    | { readonly blob: BlobHistory }
+    | { readonly node: NodeHistory }
+    | { readonly gap: Gap }
+    | { readonly refused: { readonly count: number; readonly example: string; readonly reason: string } };
 }
 
 /** Returns the canonical block that contains a transaction or blob. */
@@ -131,6 +151,6 @@ export function faultsDuring(
   faults: readonly FaultHistory[],
   nodes?: readonly string[],
 ): readonly FaultHistory[] {
-  const hits = ({ target }: FaultHistory) => !nodes || target.split(/[^\w-]+/).some((name) => nodes.includes(name));
+  const hits = ({ targets }: FaultHistory) => !nodes || targets.some((name) => nodes.includes(name));
   return faults.filter((fault) => fault.inForce && overlap(fault.inForce, span) && hits(fault));
 }

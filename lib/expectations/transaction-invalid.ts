@@ -31,7 +31,9 @@ export function judgeInvalid({ plan, events }: Evidence, lives: readonly TxLife[
   const included = sent.filter(({ block, orphanedIn }) => block !== null || orphanedIn.length > 0);
   const taken = sent.filter(({ acceptances }) => acceptances.length > 0);
   const wrongly = wronglyAccepted(events, sent, window.closedSeq);
-  const answered = sent.filter(({ acceptances, refusals }) => acceptances.length > 0 || refusals.some(isAnswer));
+  const answered = sent.filter(
+    ({ acceptances, refusals }) => acceptances.length > 0 || refusals.some((one) => one.answered),
+  );
   return {
     failed: included.length > 0 || wrongly.length > 0,
     undecided:
@@ -93,14 +95,6 @@ function notRefused(life: TxLife, { node, t }: EventOf<"tx.accepted">, libHeight
       ? "which is invalid in every state of the ledger"
       : `whose note was already spent at height ${refusedFrom}, while its LIB was at height ${libHeight}`;
   return `${node} accepted the invalid transaction ${tx} (${workload} ${n}, ${invalid}) ${atTime(t)}, ${why}`;
-}
-
-/**
- * Returns whether a refusal came from the node. A reason that starts with one of our error codes means that the node
- * didn't respond.
- */
-function isAnswer({ reason }: { readonly reason: string }): boolean {
-  return !reason.startsWith("NR-");
 }
 
 function includedText(life: TxLife): string {

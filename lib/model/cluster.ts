@@ -1,4 +1,5 @@
 import type { BoundNode } from "./binding.ts";
+import type { EventData, NodeProcess } from "./events.ts";
 import type { NodeClient } from "./node-client.ts";
 import type { PlannedNode } from "./plan.ts";
 
@@ -12,6 +13,8 @@ export interface RunningNode {
   readonly start: number;
   /** The backend's name for the process: `pid 4711`, a container or a pod. */
   readonly handle: string;
+  /** Absent if the node is simulated or its process is unknown. */
+  readonly process?: NodeProcess | undefined;
 }
 
 /** A node that isn't running: not started yet, stopped by the run, or dead. */
@@ -26,7 +29,7 @@ export interface StoppedNode {
 export type Node = RunningNode | StoppedNode;
 
 /** Reports that a node's process exited. `expected` is true if a control call caused the exit. */
-export interface NodeEnd {
+export interface NodeEnd extends Pick<EventData<"node.ended">, "signal" | "code" | "cause"> {
   readonly node: string;
   readonly start: number;
   readonly expected: boolean;

@@ -16,6 +16,10 @@ const judgement = {
 /** Schema of the value that an expectation's `judge` returns. */
 export const JudgementSchema = v.object(judgement);
 
+const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
+/** The process or container in which a node runs. */
+export type NodeProcess = v.InferOutput<typeof nodeProcess>;
+
 /** A message on a channel: an inscription, or a blob's reference. */
 const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
 
@@ -63,12 +67,29 @@ export const EVENT_SCHEMAS = {
   /** The time at which slot 0 starts, on the run's clock. */
   "chain.scheduled": v.object({ chainStart: ms, slotMs: ms }),
   /** A node's process started. `by` shows whether the deployment, a fault or something outside the run started it. */
-  "node.started": v.object({ node: id, start: int, handle: v.string(), by: v.picklist(["run", "fault", "foreign"]) }),
+  "node.started": v.object({
+    node: id,
+    start: int,
+    handle: v.string(),
+    /** What `handle` says, for programs. Absent if the node is simulated or its process is unknown. */
+    process: v.optional(nodeProcess),
+    by: v.picklist(["run", "fault", "foreign"]),
+  }),
   /** The node answered for the first time since that start. */
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */
   "node.ready": v.object({ node: id, start: int, peers: int }),
-  "node.ended": v.object({ node: id, start: int, expected: v.boolean(), why: v.string() }),
+  "node.ended": v.object({
+    node: id,
+    start: int,
+    expected: v.boolean(),
+    why: v.string(),
+    /** The signal that ended its process. Absent, like `code`, if the node is simulated or attached. */
+    signal: v.optional(v.nullable(v.string())),
+    code: v.optional(v.nullable(int)),
+    /** `memory` if the node exceeded its own memory limit, `backend` if the backend knows another cause. */
+    cause: v.optional(v.picklist(["memory", "backend"])),
+  }),
   /** The node stopped answering, or answers again. */
   "node.reachable": v.object({ node: id, reachable: v.boolean(), why: v.string() }),
   /** A control call paused or resumed the node. */
@@ -198,7 +219,14 @@ export const EVENT_SCHEMAS = {
     made: v.optional(id),
   }),
   /** A node refused the transaction. `final` is true when no other node will be asked. */
-  "tx.refused": v.object({ tx: id, node: id, reason: v.string(), final: v.boolean() }),
+  "tx.refused": v.object({
+    tx: id,
+    node: id,
+    reason: v.string(),
+    final: v.boolean(),
+    /** False if the request failed before the node answered. Recorded for transactions that are invalid on purpose. */
+    answered: v.optional(v.boolean()),
+  }),
   /**
    * A scheduled transaction was not sent because no wallet was free or it was more than a slot late. `generator` is
    * true when the generator itself was late, which says nothing about the network.
@@ -269,7 +297,13 @@ export const EVENT_SCHEMAS = {
   "fault.planned": v.object({ fault: v.string(), kind: v.string(), target: v.string(), at: ms }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
-  "fault.started": v.object({ fault: v.string(), kind: v.string(), target: v.string() }),
+  "fault.started": v.object({
+    fault: v.string(),
+    kind: v.string(),
+    target: v.string(),
+    /** The nodes that `target` names. */
+    targets: v.optional(v.array(id)),
+  }),
   /** An observer saw the effect of the fault, independently of the call that caused it. */
   "fault.effective": v.object({ fault: v.string(), seen: v.string() }),
   "fault.ineffective": v.object({ fault: v.string(), seen: v.string() }),

@@ -1,11 +1,13 @@
-import { CULPRITS, culpritsOf } from "../diagnosis/culprits.ts";
-import type { History } from "../diagnosis/history.ts";
+import { culpritText } from "../diagnosis/culprit-text.ts";
+import { CULPRITS, culpritsOf, findCulprits } from "../diagnosis/culprits.ts";
+import type { Culprit, History } from "../diagnosis/history.ts";
 import type { Life } from "../diagnosis/lives.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Margin } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { isUnfinished } from "../run/unfinished.ts";
 import { printable } from "./printable.ts";
 import { wrap } from "./screen.ts";
 
@@ -25,7 +27,7 @@ export function marginsIn(judged: JudgedExpectation): readonly Margin[] {
  * exceeded, and the run's extreme values.
  */
 export function reasonsFor(
-  report: Pick<RunReport, "errors" | "expectations">,
+  report: Pick<RunReport, "errors" | "expectations"> & { readonly verdict?: string },
   trouble: readonly string[],
   history: History,
 ): readonly Reason[] {
@@ -43,9 +45,26 @@ export function reasonsFor(
   const mentioned = new Set(reasons.flatMap(({ culprits }) => culprits));
   const extremes = Object.values(CULPRITS)
     .flatMap((find) => find(history).slice(0, 1))
+    // In a run that ended early, whatever was in flight would count as lost.
+    .filter(({ topic }) => !isUnfinished(report) || (topic !== "lost-transactions" && topic !== "lost-blobs"))
+    .map((culprit) => culpritText(culprit, history))
     .filter((text) => !mentioned.has(text));
   if (extremes.length === 0) return reasons;
   return [...reasons, { title: "extremes of this run", culprits: [...new Set(extremes)] }];
+}
+
+/** Returns the culprits of the expectations that didn't pass, as values for other programs. */
+export function culpritsIn(
+  expectations: readonly JudgedExpectation[],
+  history: History,
+): readonly (Omit<Culprit, "of"> & { readonly expectation: string })[] {
+  return expectations
+    .filter(({ outcome }) => outcome !== "passed")
+    .flatMap((judged) =>
+      findCulprits(tight(marginsIn(judged)), () => history).map(({ topic, subject, node, faults }) => {
+        return { expectation: judged.expectation, topic, subject, node, faults };
+      }),
+    );
 }
 
 function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {

@@ -6,7 +6,7 @@ import { conduct } from "./conduct.ts";
 import { leftovers } from "./inventory.ts";
 import { leaveToGuardian } from "./part-from-guardian.ts";
 import { beginRun, type Run, type RunOptions } from "./run.ts";
-import { describeError, type ReportedError, type RunReport } from "./run-report.ts";
+import { deciding, describeError, type ReportedError, type RunReport } from "./run-report.ts";
 import { stageDeadlines } from "./stage-runner.ts";
 import type { Conducted } from "./stages/judge.ts";
 import { inVirtualTime } from "./virtual-time.ts";
@@ -63,6 +63,7 @@ async function execute(options: RunOptions): Promise<RunReport> {
     runId: run.runId,
     name: plan.name,
     ...ending(),
+    decidedBy: deciding({ ...end, ...ending() }),
     startedAt: new Date(run.wallAtStart).toISOString(),
     // Derived from the run's clock, because the wall clock may have been adjusted during the run.
     endedAt: new Date(run.wallAtStart + clock.now()).toISOString(),
@@ -109,7 +110,13 @@ async function writeReport({ folder, redact }: Run, report: RunReport): Promise<
   } catch (thrown) {
     const error = describeError(thrown, "tear down");
     const verdict = worstVerdict([document.verdict, "error"]);
-    return { ...document, verdict, why: error.message, errors: [...document.errors, error] };
+    return {
+      ...document,
+      verdict,
+      decidedBy: deciding({ ...document, verdict }),
+      why: error.message,
+      errors: [...document.errors, error],
+    };
   }
 }
 

@@ -31,6 +31,8 @@ export interface RunReport {
   readonly verdict: Verdict;
   /** Reason for the verdict, in one sentence. */
   readonly why: string;
+  /** The expectations that gave the run its verdict; empty if it passed. {@link readReport} adds it to older reports. */
+  readonly decidedBy?: readonly string[] | undefined;
   /** Start time, in ISO 8601. */
   readonly startedAt: string;
   readonly endedAt: string;
@@ -89,6 +91,7 @@ export const RunReportSchema = v.object({
   name: text,
   verdict: EVENT_SCHEMAS["run.verdict"].entries.verdict,
   why: text,
+  decidedBy: v.optional(v.array(text)),
   startedAt: text,
   endedAt: text,
   seed: text,
@@ -125,9 +128,15 @@ export function readReport(folder: string): RunReport | null {
   const value = readRunFile(at);
   if (value === undefined) return null;
   const report = v.safeParse(RunReportSchema, value);
-  if (report.success) return report.output;
+  if (report.success) return { ...report.output, decidedBy: report.output.decidedBy ?? deciding(report.output) };
   const [issue] = report.issues;
   throw alteredError(`${v.getDotPath(issue) ?? "it"} is ${issue.received}, not ${issue.expected}`, at);
+}
+
+/** Returns the names of the expectations that gave a run its verdict. */
+export function deciding({ verdict, expectations }: Pick<RunReport, "verdict" | "expectations">): readonly string[] {
+  const decisive = expectations.filter(({ outcome }) => outcome === verdict && outcome !== "passed");
+  return decisive.map(({ expectation }) => expectation);
 }
 
 /** Reads a JSON file of a run folder; returns undefined if it doesn't exist. */

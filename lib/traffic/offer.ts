@@ -14,6 +14,8 @@ type Network = Pick<RunContext, "clock" | "cluster" | "plan">;
 /** The reason why a node didn't accept a transaction. Network errors and timeouts count as refusals. */
 export interface Refusal {
   readonly refused: string;
+  /** Set if the request failed before the node answered. */
+  readonly isUnanswered?: true;
 }
 
 /** The delivery state of a transaction that may have to be resent. */
@@ -82,7 +84,7 @@ export async function submitTo(
     const answer = await node.client.submit(tx, { timeoutMs: CALL_TIMEOUT_MS, signal });
     return answer.accepted ? { duplicate: answer.duplicate } : { refused: `${answer.status}: ${answer.reason}` };
   } catch (thrown) {
-    return { refused: requestError(thrown, signal) };
+    return { refused: requestError(thrown, signal), isUnanswered: true };
   }
 }
 

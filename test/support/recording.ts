@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { Migration } from "../../lib/evidence/stream/migration.ts";
 import type { EventData, EventType, RunEvent } from "../../lib/model/events.ts";
 import type { Evidence } from "../../lib/model/expectation.ts";
 import type { Plan, PlannedPiece } from "../../lib/model/plan.ts";
@@ -55,6 +56,8 @@ export function optionsOf<Schema extends v.GenericSchema>(
 
 /** Writes recorded events, with their numbers and times. */
 export class Recording {
+  /** Completes events as the reader does, so that a test can leave out what their sentences say. */
+  readonly #migration = new Migration();
   readonly events: RunEvent[] = [];
   readonly plan: Plan;
 
@@ -63,7 +66,7 @@ export class Recording {
   }
 
   at<T extends EventType>(t: number, type: T, data: EventData<T>): this {
-    this.events.push({ v: 1, seq: this.events.length, t, type, ...data } as unknown as RunEvent);
+    this.events.push(this.#migration.of({ v: 1, seq: this.events.length, t, type, ...data } as unknown as RunEvent));
     return this;
   }
 

@@ -102,13 +102,8 @@ function addresses(node: Node, hasTestingApi = true) {
     testing: hasTestingApi ? `http://${host}:${place.testingPort}` : null,
     /** The backend's handle, such as `pid 4711` or `container 3f2a9c...`; null if the node isn't running. */
     handle: node.state === "running" ? node.handle : null,
-    pid: node.state === "running" ? pidOf(node.handle) : null,
+    pid: node.state === "running" && node.process?.kind === "pid" ? Number(node.process.id) : null,
   };
-}
-
-function pidOf(handle: string): number | null {
-  const pid = /^pid (\d+)$/.exec(handle)?.[1];
-  return pid === undefined ? null : Number(pid);
 }
 
 function text(

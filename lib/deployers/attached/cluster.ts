@@ -12,7 +12,7 @@ import {
   type RunningNode,
 } from "../../model/cluster.ts";
 import { type DeployContext } from "../../model/deployer.ts";
-import type { EventSink } from "../../model/events.ts";
+import type { EventSink, NodeProcess } from "../../model/events.ts";
 import { BackendCluster, controlOf, observationOf } from "../cluster.ts";
 import { nodeLog } from "../managed/node-files.ts";
 
@@ -35,6 +35,7 @@ export type AttachedNode = Pick<RunningNode, "planned" | "bound" | "client">;
 interface Member extends AttachedNode {
   /** Cached, because scanning the process table takes milliseconds and `view` is called often. */
   readonly handle: string;
+  readonly process?: NodeProcess;
   /** Number of starts. A node that responds again after an outage counts as restarted. */
   start: number;
   downReason: string | null;
@@ -61,10 +62,11 @@ export class AttachedCluster extends BackendCluster<Member> {
     for (const { planned, bound, client } of nodes) {
       const pid = this.#process(bound.name)?.pid;
       const handle = pid === undefined ? (bound.apiUrl ?? `http://${bound.host}:${bound.apiPort}`) : `pid ${pid}`;
+      const known = pid !== undefined && ({ process: { kind: "pid", id: String(pid) } } as const);
       const state = { start: 1, downReason: null, answeredAt: clock.now() };
-      const node: Member = { planned, bound, client, handle, ...state, view: () => viewOf(node) };
+      const node: Member = { planned, bound, client, handle, ...known, ...state, view: () => viewOf(node) };
       this.add(planned.name, node);
-      events.emit("node.started", { node: planned.name, start: 1, handle, by: "foreign" });
+      events.emit("node.started", { node: planned.name, start: 1, handle, ...known, by: "foreign" });
     }
     if (!own) return;
     this.log = (name) => logLines(nodeLog(own.folder, this.member(name).planned.name));
@@ -132,7 +134,7 @@ export class AttachedCluster extends BackendCluster<Member> {
   }
 }
 
-function viewOf({ planned, bound, client, start, downReason, handle }: Member): Node {
+function viewOf({ planned, bound, client, start, downReason, handle, process }: Member): Node {
   if (downReason !== null) return { state: "stopped", planned, bound, why: downReason };
-  return { state: "running", planned, bound, client, start, handle };
+  return { state: "running", planned, bound, client, start, handle, ...(process && { process }) };
 }

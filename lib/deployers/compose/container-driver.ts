@@ -62,6 +62,7 @@ export class ContainerDriver implements NodeDriver {
     const { exited } = await this.#startFiltered();
     return {
       handle: `container ${shortId(container.id ?? "")}`,
+      process: { kind: "container", id: shortId(container.id ?? "") },
       exited: exited.then(exitOf, (thrown: unknown) => ({ code: null, signal: null, why: errorText(thrown) })),
       signal: (signal) => container.signal(signal),
       look: () => container.look(),

@@ -61,6 +61,7 @@ export class PodDriver implements NodeDriver {
     const exited = pod.exitOf(start).then((exit) => this.#ended(exit));
     return {
       handle: pod.handle,
+      process: pod.containerId === undefined ? undefined : { kind: "container", id: pod.containerId },
       exited,
       signal: async (signal) => this.#isRunning && (await pod.call("signal", { start, signal })),
       look: () => Promise.race([this.#look(), exited.then(() => null)]),

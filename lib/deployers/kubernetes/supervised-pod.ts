@@ -67,10 +67,15 @@ export class SupervisedPod {
     return must(this.#instance?.status.podIP, `the address of ${this.name}`);
   }
 
-  get handle(): string {
-    const id = containerOf(this.#instance?.status)
+  /** The short id of the pod's container; undefined until the cluster has reported it. */
+  get containerId(): string | undefined {
+    return containerOf(this.#instance?.status)
       ?.containerID?.replace(/^.*\/\//, "")
       .slice(0, 12);
+  }
+
+  get handle(): string {
+    const id = this.containerId;
     return `${id === undefined ? "" : `container ${id} of `}pod ${this.supervisor?.pod}`;
   }
 

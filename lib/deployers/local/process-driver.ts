@@ -51,6 +51,7 @@ export class ProcessDriver implements NodeDriver {
     this.#process = process;
     return {
       handle: `pid ${process.pid}`,
+      process: { kind: "pid", id: String(process.pid) },
       exited: process.exited.then((exit) => this.#explained(exit)),
       signal: (signal) => spawner.signal(process.pid, signal),
       look: async () => lookAt(process),

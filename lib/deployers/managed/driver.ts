@@ -1,5 +1,6 @@
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
+import type { NodeProcess } from "../../model/events.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 
 /** Time that a node gets to shut down between SIGTERM and SIGKILL. */
@@ -12,16 +13,19 @@ export interface NodeExit {
   readonly signal: string | null;
   /** The reason, if the backend knows more than the exit code and signal. */
   readonly why?: string;
+  /** Set if the node exceeded its own memory limit. */
+  readonly isOverLimit?: true;
 }
 
 export function outOfMemory(exit: NodeExit, limitMiB: number): NodeExit {
-  return { ...exit, why: `${exit.signal}, out of memory: its container's limit is ${limitMiB} MiB` };
+  return { ...exit, isOverLimit: true, why: `${exit.signal}, out of memory: its container's limit is ${limitMiB} MiB` };
 }
 
 /** A node's process, from its start until it exits. */
 export interface StartedNode {
   /** The backend's name for the process: `pid 4711`, `container 3f2a9c...`. */
   readonly handle: string;
+  readonly process?: NodeProcess | undefined;
   /** Resolves when the program has ended. Never rejects. */
   readonly exited: Promise<NodeExit>;
   /** Sends a signal. Returns false if the program had already ended. */

@@ -119,7 +119,8 @@ export class ManagedNode extends BackendNode<NodeLife> {
     const start = this.#starts + 1;
     const started = await this.driver.start({ start, by });
     this.#starts = start;
-    events.emit("node.started", { node: planned.name, start, handle: started.handle, by });
+    const { handle, process } = started;
+    events.emit("node.started", { node: planned.name, start, handle, ...(process && { process }), by });
     const client = this.#options.connect();
     this.life = new NodeLife({
       name: planned.name,
@@ -141,7 +142,9 @@ export class ManagedNode extends BackendNode<NodeLife> {
     const why = expected ? `${how}, as asked` : (exit.why ?? `${how}, not by us`);
     this.life = null;
     this.why = why;
-    this.#options.onEnd({ node: this.planned.name, start: life.start, expected, why });
+    const { signal, code, isOverLimit } = exit;
+    const cause = !expected && exit.why !== undefined && ({ cause: isOverLimit ? "memory" : "backend" } as const);
+    this.#options.onEnd({ node: this.planned.name, start: life.start, expected, why, signal, code, ...cause });
     await life.client.close();
   }
 }

@@ -56,6 +56,10 @@ export class NodeLife {
     return this.#options.started.handle;
   }
 
+  get process(): StartedNode["process"] {
+    return this.#options.started.process;
+  }
+
   /** Returns true if the run caused the exit. Only meaningful after the node has exited. */
   async endedAsAsked(): Promise<boolean> {
     return (await this.#ending) ?? false;

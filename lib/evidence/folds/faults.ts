@@ -56,9 +56,11 @@ export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
   const ended = new Map(events.flatMap((event) => (event.type === "fault.ended" ? [[event.fault, event.t]] : [])));
   return events.flatMap((event) =>
     event.type === "fault.started" && event.kind === "wipe"
-      ? event.target
-          .split(", ")
-          .map((node) => ({ node, from: event.t, to: ended.get(event.fault) ?? Number.POSITIVE_INFINITY }))
+      ? (event.targets ?? []).map((node) => ({
+          node,
+          from: event.t,
+          to: ended.get(event.fault) ?? Number.POSITIVE_INFINITY,
+        }))
       : [],
   );
 }

@@ -14,6 +14,8 @@ export interface Acceptance {
 }
 
 export interface TxRefusal {
+  /** False if the node didn't answer. Known only for transactions that are invalid on purpose. */
+  readonly answered?: boolean;
   readonly node: string;
   readonly reason: string;
   /** True if no other node was asked afterwards. */
@@ -82,9 +84,10 @@ export function foldTransactions(events: readonly RunEvent[], untilSeq = Number.
       byTx.set(event.made, life);
     }
     if (event.type === "tx.refused") {
-      const { node, reason, final, t } = event;
+      const { node, reason, final, t, answered } = event;
       const life = byTx.get(event.tx);
-      if (life) life.refusals = [...life.refusals, { node, reason, final, t }];
+      if (life)
+        life.refusals = [...life.refusals, { node, reason, final, t, ...(answered !== undefined && { answered }) }];
     }
   }
   place(byTx, foldChain(events, untilSeq));

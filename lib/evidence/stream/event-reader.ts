@@ -3,6 +3,7 @@ import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { EVENT_SCHEMAS, type EventOf, type EventType, type RunEvent } from "../../model/events.ts";
+import { Migration } from "./migration.ts";
 
 /**
  * Reads a recorded stream and checks what the recorder guarantees: each line is an event that matches its schema,
@@ -12,6 +13,7 @@ export class EventReader {
   readonly #at: string;
   readonly #events: RunEvent[] = [];
   readonly #texts = new Map<string, string>();
+  readonly #migration = new Migration();
   #lastT = Number.NEGATIVE_INFINITY;
   #end: EventOf<"run.ended"> | undefined;
 
@@ -25,7 +27,7 @@ export class EventReader {
    * @throws CodedError NR-EVIDENCE-LINE, NR-EVIDENCE-ORDER or NR-EVIDENCE-ALTERED, with the line's number
    */
   take(lines: readonly string[]): void {
-    for (const line of lines) this.#events.push(this.#read(line));
+    for (const line of lines) this.#events.push(this.#migration.of(this.#read(line)));
   }
 
   /**
@@ -40,6 +42,11 @@ export class EventReader {
       throw this.#cut(last ? `line ${this.#events.length}, the last, is ${last.type}, not run.ended` : "it is empty");
     }
     return { events: this.#events, ended: this.#end };
+  }
+
+  /** The events of the lines so far. */
+  get events(): readonly RunEvent[] {
+    return this.#events;
   }
 
   #read(line: string): RunEvent {

@@ -4,7 +4,7 @@ import { uptime } from "node:os";
 import { join } from "node:path";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { EventData, EventSink, RunEvent } from "../../model/events.ts";
+import type { EventData, EventSink, NodeProcess, RunEvent } from "../../model/events.ts";
 import { writeError } from "../files/disk-errors.ts";
 import { measureProcessors, processesOfContainers, threadsOf, waitedMs } from "./machine-load.ts";
 import { systemClock, wallNow } from "./system-clock.ts";
@@ -51,7 +51,7 @@ export function watchMachine(options: {
 }): MachineWatch {
   const { events, folder } = options;
   const over = new AbortController();
-  const nodes = new Map<string, string>();
+  const nodes = new Map<string, NodeProcess>();
   const killsBefore = oomKills();
   const waited = { ms: 0, of: 0 };
   const failWith = (error: CodedError | null) => {
@@ -72,14 +72,14 @@ export function watchMachine(options: {
       };
     },
     see(event) {
-      if (event.type === "node.started") {
-        nodes.set(event.node, event.handle);
-        killFirst(event.handle);
+      if (event.type === "node.started" && event.process) {
+        nodes.set(event.node, event.process);
+        killFirst(event.process);
       }
       if (event.type !== "node.ended") return;
       nodes.delete(event.node);
       // If a node exceeded its own memory limit, the network is at fault, not the machine.
-      const killed = !event.expected && event.why.startsWith("SIGKILL") && !event.why.includes("out of memory");
+      const killed = !event.expected && event.signal === "SIGKILL" && event.cause === undefined;
       if (killed && oomKills() > killsBefore) failWith(outOfMemory(event.node));
     },
     causeOf(thrown) {
@@ -97,7 +97,7 @@ async function follow(
   signal: AbortSignal,
   run: {
     events: EventSink;
-    nodes: ReadonlyMap<string, string>;
+    nodes: ReadonlyMap<string, NodeProcess>;
     /** Collects the average time that nodes waited for a processor, and the time it was measured over. */
     waited: { ms: number; of: number };
     checkDisk: () => void;
@@ -165,24 +165,20 @@ function readClocks(): Clocks {
  * Returns the average time that nodes waited for a processor since the last check.
  * @param known the waiting time of each thread at the last check, updated here
  */
-function meanWaitedMs(handles: readonly string[], known: Map<string, number>): number {
-  const nodes = handles.map((handle) => {
-    const [kind, id = ""] = handle.split(" ");
-    return { handle, id, isContainer: kind === "container" };
-  });
-  const inContainers = processesOfContainers(nodes.filter(({ isContainer }) => isContainer).map(({ id }) => id));
+function meanWaitedMs(nodes: readonly NodeProcess[], known: Map<string, number>): number {
+  const inContainers = processesOfContainers(nodes.filter(({ kind }) => kind === "container").map(({ id }) => id));
   // Threads come and go, so remember only those that still exist.
   const before = new Map(known);
   known.clear();
-  const waits = nodes.map(({ handle, id, isContainer }) => {
-    const pids = isContainer ? (inContainers.get(id) ?? []) : [Number(id)];
+  const waits = nodes.map(({ kind, id }) => {
+    const pids = kind === "container" ? (inContainers.get(id) ?? []) : [Number(id)];
     // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
     return Math.max(
       0,
       ...pids.flatMap(threadsOf).map((thread) => {
         const waited = waitedMs(thread) ?? 0;
-        const since = waited - (before.get(`${handle} ${thread}`) ?? waited);
-        known.set(`${handle} ${thread}`, waited);
+        const since = waited - (before.get(`${id} ${thread}`) ?? waited);
+        known.set(`${id} ${thread}`, waited);
         return since;
       }),
     );
@@ -213,11 +209,10 @@ function oomKills(): number {
 }
 
 /** Makes the kernel kill a node first if memory runs out, so that this program survives to report it. */
-function killFirst(handle: string): void {
-  const [kind, pid] = handle.split(" ");
+function killFirst({ kind, id }: NodeProcess): void {
   if (kind !== "pid" || process.platform !== "linux") return;
   try {
-    writeFileSync(`/proc/${pid}/oom_score_adj`, "1000");
+    writeFileSync(`/proc/${id}/oom_score_adj`, "1000");
   } catch {
     // The node has exited or belongs to another user.
   }

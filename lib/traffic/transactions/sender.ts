@@ -77,7 +77,10 @@ export class Sender extends WorkloadStage {
       events.emit("tx.submitted", { workload, n, tx, node: name, intended });
       const answer = await submitTo(node, signed, signal);
       if ("duplicate" in answer) this.#recordAccepted(tx, name, answer.duplicate);
-      else events.emit("tx.refused", { tx, node: name, reason: answer.refused, final: i === nodes.length - 1 });
+      else {
+        const final = i === nodes.length - 1;
+        events.emit("tx.refused", { tx, node: name, reason: answer.refused, final, answered: !answer.isUnanswered });
+      }
     }
     if (nodes.length > 0) return;
     events.emit("tx.missed", { workload, n, intended, why: "no node was running to receive it" });

@@ -267,3 +267,14 @@ for (const { build, run, folder, name, verdict } of RUNS) {
     );
   });
 }
+
+test("why names the deciding expectations of a stored run, and their culprits as values", async (t) => {
+  const cwd = stored(t);
+  const why = async (...args: string[]) => JSON.parse((await ask(["why", ...args, "--json"], { cwd })).stdout);
+  assert.deepEqual((await why("sim-additions")).decidedBy, []);
+  const { decidedBy, culprits } = await why("sim-red");
+  assert.deepEqual(decidedBy, ["transaction-inclusion"]);
+  const [{ expectation, topic, subject }] = culprits;
+  assert.deepEqual([expectation, topic], ["transaction-inclusion", "slow-transactions"]);
+  assert.equal((await why("sim-red", subject)).lives[0].kind, "transaction");
+});

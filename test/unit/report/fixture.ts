@@ -11,6 +11,8 @@ export function event<T extends EventType>(t: number, type: T, data: EventData<T
   return { v: 1, seq: seq++, t, type, ...data } as unknown as RunEvent;
 }
 
+const inProcess = (pid: number) => ({ handle: `pid ${pid}`, process: { kind: "pid", id: String(pid) } }) as const;
+
 /** The events of a short run, with one of each kind that reporters show. */
 export const story: readonly RunEvent[] = [
   event(0, "run.started", { runId: "run-1", wallTime: null, plan: "digest", seed: "s33d", build: "source" }),
@@ -18,7 +20,7 @@ export const story: readonly RunEvent[] = [
   event(13, "stage.ended", { stage: "reserve", outcome: "done", ms: 12.5 }),
   event(14, "chain.scheduled", { chainStart: 1_014, slotMs: 250 }),
   ...[0, 1, 2].map((i) =>
-    event(100 + i, "node.started", { node: `validator-${i}`, start: 1, handle: `pid ${i}`, by: "run" }),
+    event(100 + i, "node.started", { node: `validator-${i}`, start: 1, ...inProcess(i), by: "run" }),
   ),
   event(1_500, "stage.started", { stage: "drive", deadlineMs: 70_000 }),
   event(1_500, "window.opened", { slot: 2, height: 1 }),
@@ -31,9 +33,21 @@ export const story: readonly RunEvent[] = [
   }),
   event(1_610, "tx.accepted", { tx: "a1".repeat(32), node: "validator-0" }),
   event(1_700, "fault.planned", { fault: "restart-0", kind: "restart", target: "validator-1", at: 2_000 }),
-  event(2_000, "fault.started", { fault: "restart-0", kind: "restart", target: "validator-1" }),
-  event(2_050, "node.ended", { node: "validator-1", start: 1, expected: true, why: "exit code 0, as asked" }),
-  event(2_060, "node.started", { node: "validator-1", start: 2, handle: "pid 9", by: "fault" }),
+  event(2_000, "fault.started", {
+    fault: "restart-0",
+    kind: "restart",
+    target: "validator-1",
+    targets: ["validator-1"],
+  }),
+  event(2_050, "node.ended", {
+    node: "validator-1",
+    start: 1,
+    expected: true,
+    why: "exit code 0, as asked",
+    signal: null,
+    code: 0,
+  }),
+  event(2_060, "node.started", { node: "validator-1", start: 2, ...inProcess(9), by: "fault" }),
   event(2_100, "fault.effective", { fault: "restart-0", seen: "pid 1 became pid 9" }),
   event(2_700, "fault.healed", { fault: "restart-0", seen: "it answers, and its tip moved" }),
   event(3_000, "block.seen", {
@@ -53,7 +67,14 @@ export const story: readonly RunEvent[] = [
     lib: "00",
     libHeight: 0,
   }),
-  event(4_000, "node.ended", { node: "validator-2", start: 1, expected: false, why: "SIGKILL, not by us" }),
+  event(4_000, "node.ended", {
+    node: "validator-2",
+    start: 1,
+    expected: false,
+    why: "SIGKILL, not by us",
+    signal: "SIGKILL",
+    code: null,
+  }),
   event(5_000, "warning", { text: "the network is slow" }),
   event(6_000, "error", { code: "NR-RUN-STAGE", message: "stage heal failed", hint: "Look.", stage: "heal" }),
 ];

@@ -37,8 +37,9 @@ test("reads each process once a second, however many nodes run in containers", a
   const watch = watchMachine({ events: { emit: () => undefined }, folder: tmpdir(), onBroken: assert.ifError });
   t.after(() => watch.stop());
   for (let seq = 0; seq < 8; seq++) {
-    const handle = `container 0123456789a${seq}`;
-    watch.see({ v: 1, seq, t: 0, type: "node.started", node: `validator-${seq}`, start: 1, handle, by: "run" });
+    const id = `0123456789a${seq}`;
+    const place = { handle: `container ${id}`, process: { kind: "container", id } } as const;
+    watch.see({ v: 1, seq, t: 0, type: "node.started", node: `validator-${seq}`, start: 1, ...place, by: "run" });
   }
   const reads = () => read.mock.calls.filter(({ arguments: [path] }) => path === `/proc/${process.pid}/cgroup`).length;
   while (reads() === 0) await systemClock.sleep(50);
@@ -58,8 +59,8 @@ for (let i = 0; i < ${2 * availableParallelism()}; i++) new Worker("for (;;);", 
   const events = { emit: (type: string) => void seen.push(type) };
   const watch = watchMachine({ events, folder: tmpdir(), onBroken: assert.ifError });
   t.after(() => watch.stop());
-  const handle = `pid ${node.pid}`;
-  watch.see({ v: 1, seq: 0, t: 0, type: "node.started", node: "validator-0", start: 1, handle, by: "run" });
+  const place = { handle: `pid ${node.pid}`, process: { kind: "pid", id: String(node.pid) } } as const;
+  watch.see({ v: 1, seq: 0, t: 0, type: "node.started", node: "validator-0", start: 1, ...place, by: "run" });
   await waitFor({
     clock: systemClock,
     what: "the node's wait to be recorded",

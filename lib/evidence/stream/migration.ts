@@ -1,0 +1,45 @@
+import type { EventOf, NodeProcess, RunEvent } from "../../model/events.ts";
+
+/**
+ * Adds the values that earlier builds recorded only within sentences. No other code parses the sentences of events, and
+ * these patterns never change, because they describe released builds.
+ */
+export class Migration {
+  readonly #withProcess = new Set<string>();
+  readonly #invalid = new Set<string>();
+
+  /** Returns the event as this build records it. Needs every event of a stream, in order. */
+  of(event: RunEvent): RunEvent {
+    switch (event.type) {
+      case "node.started": {
+        const process = event.process ?? processIn(event.handle);
+        if (process) this.#withProcess.add(event.node);
+        return process ? { ...event, process } : event;
+      }
+      case "node.ended":
+        return this.#withProcess.has(event.node) && event.signal === undefined ? withExit(event) : event;
+      case "fault.started":
+        return event.targets ? event : { ...event, targets: event.target.split(", ") };
+      case "tx.invalid":
+        this.#invalid.add(event.tx);
+        return event;
+      case "tx.refused":
+        if (event.answered !== undefined || !this.#invalid.has(event.tx)) return event;
+        return { ...event, answered: !event.reason.startsWith("NR-") };
+      default:
+        return event;
+    }
+  }
+}
+
+function processIn(handle: string): NodeProcess | undefined {
+  const [kind, id] = handle.split(" ");
+  return id !== undefined && (kind === "pid" || kind === "container") ? { kind, id } : undefined;
+}
+
+function withExit(event: EventOf<"node.ended">): RunEvent {
+  const [how, signal = null, code] = /^(?:(SIG\w+)|exit code (\d+))/.exec(event.why) ?? [];
+  if (how === undefined) return event;
+  const isOverLimit = event.why.startsWith(`${how}, out of memory`);
+  return { ...event, signal, code: code === undefined ? null : Number(code), ...(isOverLimit && { cause: "memory" }) };
+}
