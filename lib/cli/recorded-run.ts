@@ -1,12 +1,17 @@
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../core/errors.ts";
+import { hiddenVariables, Secrets } from "../core/secrets.ts";
+import { counted } from "../evidence/text.ts";
 import { listRuns } from "../host/processes/runs.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
-import { readEventFile } from "../host/run-folder/event-file.ts";
+import { type RecordedStream, readEventFile, readEventsSoFar } from "../host/run-folder/event-file.ts";
 import type { RunEvent } from "../model/events.ts";
+import type { Plan } from "../model/plan.ts";
 import { type PlanLock, readLock } from "../plan/lock.ts";
 import { alteredError, type RunReport, readReport, readRunFile } from "../run/run-report.ts";
+import { type Unfinished, unfinished } from "../run/unfinished.ts";
+import type { World } from "./world.ts";
 
 /** A run read from its folder, complete and consistent. */
 export interface RecordedRun {
@@ -20,8 +25,38 @@ export interface RecordedRun {
  * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
  */
 export function readRecordedRun(folder: string): RecordedRun {
-  const { lock, report } = readRunDocuments(folder);
-  const { events, ended } = readEventFile(join(folder, "events.ndjson"));
+  return checked(folder, readRunDocuments(folder), readEventFile(join(folder, "events.ndjson")));
+}
+
+/** A run to look at. It may have been cut off, or still be in progress. */
+export interface ViewedRun extends Omit<RecordedRun, "report"> {
+  readonly runId: string;
+  readonly report: RunReport | Unfinished;
+}
+
+/**
+ * Like {@link readRecordedRun}, but also reads a run without a report or with an incomplete event stream.
+ * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
+ */
+export function readRunSoFar(folder: string): ViewedRun {
+  const { lock, report } = readPlannedRun(folder);
+  const { events, ended } = readEventsSoFar(join(folder, "events.ndjson"));
+  if (report && ended) return { ...checked(folder, { lock, report }, { events, ended }), runId: report.runId };
+  const started = events.find((event) => event.type === "run.started");
+  if (started && started.plan !== lock.digest) throw otherPlanError(folder, lock, started.plan);
+  const soFar = unfinished(!report && isRunning(folder) ? "running" : "cut off", events);
+  const runId = started?.runId ?? basename(folder);
+  if (!report) return { lock, events, runId, report: soFar };
+  // The disk was full, or the folder was copied incompletely. The report's errors tell which.
+  const why = `events.ndjson ends after ${counted(events.length, "event")}, so the verdict in run.json can't be checked`;
+  return { lock, events, runId, report: { ...soFar, why, errors: report.errors } };
+}
+
+function checked(
+  folder: string,
+  { lock, report }: Omit<RecordedRun, "events">,
+  { events, ended }: RecordedStream,
+): RecordedRun {
   const at = join(folder, "run.json");
   const started = events.find((event) => event.type === "run.started");
   const recorded = events.findLast((event) => event.type === "run.verdict");
@@ -41,11 +76,27 @@ export function readRecordedRun(folder: string): RecordedRun {
     if (report[what] === lock.plan[what]) continue;
     throw alteredError(`the ${what} is ${lock.plan[what]} in the plan, and ${report[what]} in run.json`, at);
   }
-  if (lock.digest !== report.planDigest) {
-    const message = `the plan's digest is ${lock.digest}, but the run used the plan ${report.planDigest}`;
-    throw alteredError(message, join(folder, "plan.lock.json"));
-  }
+  if (lock.digest !== report.planDigest) throw otherPlanError(folder, lock, report.planDigest);
   return { lock, report, events };
+}
+
+function otherPlanError(folder: string, { digest }: PlanLock, used: string): CodedError {
+  const message = `the plan's digest is ${digest}, but the run used the plan ${used}`;
+  return alteredError(message, join(folder, "plan.lock.json"));
+}
+
+function isRunning(folder: string): boolean {
+  return listRuns().some(({ runId, state }) => runId === basename(folder) && state === "running");
+}
+
+/**
+ * Returns a recorded plan with its secrets, and says which variables they come from.
+ * @throws CodedError NR-PLAN-ENVIRONMENT if one of them is not set
+ */
+export function revealedPlan({ plan }: Pick<PlanLock, "plan">, { env, errors }: World): Plan {
+  const revealed = new Secrets(env).reveal(plan, "the run's plan");
+  if (revealed !== plan) errors.write(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}\n`);
+  return revealed;
 }
 
 /** Checks the parts of the report that repeat the event stream. */
@@ -77,7 +128,7 @@ export function readRunDocuments(folder: string): Pick<RecordedRun, "lock" | "re
   if (report) return { lock, report };
   const at = join(folder, "run.json");
   const name = quoteWord(folder);
-  if (listRuns().some(({ runId, state }) => runId === basename(folder) && state === "running")) {
+  if (isRunning(folder)) {
     const hint = `Wait for it to finish; nomos-run logs ${name} -f follows its nodes' logs.`;
     throw new CodedError("NR-EVIDENCE-CUT", "there is no such file: the run hasn't finished yet", { at, hint });
   }

@@ -5,9 +5,10 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
 import { evidenceOf } from "../../run/recheck.ts";
+import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { PLAN_OPTIONS } from "../plan-flags.ts";
-import { readRecordedRun } from "../recorded-run.ts";
+import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { findRunFolder, OUT_OPTION } from "../run-places.ts";
@@ -48,14 +49,16 @@ export const exportCommand: CommandDetail = {
       throw argumentError(`there is no table ${JSON.stringify(wanted)}`, nearestOrAll(wanted, Object.keys(TABLES)));
     }
     const folder = findRunFolder(run, args, world);
-    const { lock, report, events } = readRecordedRun(folder);
+    const { lock, report, events, runId } = readRunSoFar(folder);
+    const state = isUnfinished(report) ? { verdict: report.verdict, why: report.why } : undefined;
+    if (state) world.errors.write(`${printable(`warning: the tables are incomplete: ${state.why}`)}\n`);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const tables = Object.entries(TABLES)
       .filter(([name]) => name === (wanted ?? name))
       .map(([name, make]) => [name, make(history, events)] as const);
     if (args.has("json")) {
       const records = Object.fromEntries(tables.map(([name, table]) => [name, recordsOf(table)]));
-      return world.output.write(`${printableJson({ v: 1, runId: report.runId, ...records })}\n`);
+      return world.output.write(`${printableJson({ v: 1, runId, ...state, ...records })}\n`);
     }
     for (const [name, table] of tables) {
       if (wanted !== undefined) return world.output.write(csvOf(table));

@@ -2,13 +2,14 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
+import { Secrets } from "../../core/secrets.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import { writePage } from "../../report/page/write.ts";
 import { printable } from "../../report/printable.ts";
 import type { RunRecord } from "../../run/start.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
-import { readRecordedRun } from "../recorded-run.ts";
+import { readRunSoFar } from "../recorded-run.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { findRunFolder, OUT_OPTION } from "../run-places.ts";
@@ -31,10 +32,11 @@ export const reportCommand: CommandDetail = {
       throw valueError(`--to ${to} already exists`, "Name a new file.");
     }
     keepYoungGenerationSmall();
+    const { hide } = new Secrets(world.env);
     const records = args.positionals.map((run): RunRecord => {
       const folder = findRunFolder(run, args, world);
-      const { lock, report, events } = readRecordedRun(folder);
-      return { folder, plan: lock.plan, command: lock.environment.command, events, report };
+      const { lock, report, events } = readRunSoFar(folder);
+      return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
     });
     const path = await writePage(records, builtIn().registry, to && resolve(world.folder, to));
     world.output.write(`${printable(path)}\n`);

@@ -3,13 +3,16 @@ import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
+import { culpritsIn, lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
+import { verdictOf } from "../../run/stages/judge.ts";
+import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
-import { readRecordedRun } from "../recorded-run.ts";
+import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { findRunFolder, OUT_OPTION } from "../run-places.ts";
@@ -26,24 +29,34 @@ export const whyCommand: CommandDetail = {
   async run(args, world) {
     const { output } = world;
     const [run = "", ...words] = args.positionals;
-    const { lock, report, events } = readRecordedRun(findRunFolder(run, args, world));
+    const { lock, report, events, runId } = readRunSoFar(findRunFolder(run, args, world));
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
-    const { runId, name, verdict, why } = report;
+    const { verdict, why } = report;
     const print = (document: object, text: string) =>
       output.write(args.has("json") ? `${printableJson({ v: 1, runId, ...document }, 2)}\n` : text);
     if (words.length === 0) {
       const reasons = reasonsFor(report, foldMachineTrouble(events), history);
-      const title = printable(`${verdict.toUpperCase()}  ${name}, run ${runId}`);
+      const title = printable(`${verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
       // The reasons already cover failed expectations, so `why` is printed only when it says something else.
-      const isRepeated = report.expectations.some(({ expectation }) => why.startsWith(`${expectation}: `));
+      const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
+      const isRepeated = decidedBy.length > 0 && !hasOtherReasons(verdict, events);
       const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
-      return print({ verdict, why, reasons }, head + reasonsText(reasons, output.columns()));
+      const culprits = culpritsIn(report.expectations, history);
+      return print({ verdict, why, decidedBy, reasons, culprits }, head + reasonsText(reasons, output.columns()));
     }
+    if (isUnfinished(report)) world.errors.write(`${printable(`warning: ${why}`)}\n`);
     const lives = lookUp(words.join(" "), history);
     if (lives.length === 0) throw notFound(words.join(" "), history);
     print({ lives }, lives.map((life) => lifeText(life, output.columns())).join("\n"));
   },
 };
+
+/** Returns true if something besides the expectations, such as a workload or the host, has a share in the verdict. */
+function hasOtherReasons(verdict: string, events: readonly RunEvent[]): boolean {
+  return (
+    verdictOf([], events).verdict === verdict || (verdict === "inconclusive" && foldMachineTrouble(events).length > 0)
+  );
+}
 
 function notFound(wanted: string, { nodes, faults }: History): CodedError {
   const names = [...nodes, ...faults].map(({ name }) => name);

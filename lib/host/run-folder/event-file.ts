@@ -25,7 +25,7 @@ export interface RecordedStream {
  */
 export function readEventFile(path: string): RecordedStream {
   try {
-    return withRegular(path, (file) => readEvents(file, path));
+    return withRegular(path, (file) => readEvents(file, path, new EventReader(path)));
   } catch (cause) {
     if (systemCode(cause) !== "ENOENT") throw cause;
     throw new CodedError("NR-EVIDENCE-CUT", "the run folder has no events.ndjson", {
@@ -36,9 +36,25 @@ export function readEventFile(path: string): RecordedStream {
   }
 }
 
-function readEvents(file: number, path: string): RecordedStream {
-  const sealed = lastLineStart(file);
+/**
+ * Like {@link readEventFile}, but also reads a stream that is missing or was cut off. It then has no `ended`, and lacks
+ * an unfinished last line.
+ * @throws CodedError NR-EVIDENCE-LINE, NR-EVIDENCE-ORDER, NR-EVIDENCE-ALTERED
+ */
+export function readEventsSoFar(path: string): Pick<RecordedStream, "events"> & Partial<RecordedStream> {
   const reader = new EventReader(path);
+  try {
+    return withRegular(path, (file) => readEvents(file, path, reader));
+  } catch (thrown) {
+    const isCut =
+      systemCode(thrown) === "ENOENT" || (thrown instanceof CodedError && thrown.code === "NR-EVIDENCE-CUT");
+    if (!isCut) throw thrown;
+    return { events: reader.events };
+  }
+}
+
+function readEvents(file: number, path: string, reader: EventReader): RecordedStream {
+  const sealed = lastLineStart(file);
   const digest = createHash("sha256");
   const decoder = new StringDecoder("utf8");
   const buffer = Buffer.allocUnsafe(CHUNK_BYTES);

@@ -14,7 +14,7 @@ export interface PageData {
 
 export interface RunData {
   readonly name: string;
-  readonly verdict: Verdict | "running";
+  readonly verdict: Verdict | "running" | "cut off";
   readonly why: string;
   readonly facts: readonly (readonly [name: string, value: string])[];
   readonly reasons: readonly { readonly title: string; readonly culprits: readonly string[] }[];

@@ -15,7 +15,7 @@ h3, figcaption { margin: 12px 0 4px; font-size: 15px; font-weight: 600 }
 figure { margin: 0; break-inside: avoid; overflow: hidden }
 .passed, .healed, .done { color: var(--good) }
 .failed, .error, .unhealed { color: var(--bad) }
-.inconclusive, .interrupted, .skipped, .ineffective, .late { color: var(--unsure) }
+.inconclusive, .interrupted, .cut.off, .skipped, .ineffective, .late { color: var(--unsure) }
 .dim, th, dt { color: var(--dim) }
 .scroll { overflow: auto; max-height: 80vh }
 .scroll table { border-collapse: collapse; width: max-content; min-width: 100%; max-width: max(100%, 900px); overflow-wrap: normal; font-variant-numeric: tabular-nums }
