@@ -1,4 +1,5 @@
 import { withoutUrlPasswords } from "../core/redaction.ts";
+import { Secrets } from "../core/secrets.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import { type Arguments, readFlag } from "./arguments.ts";
@@ -24,7 +25,15 @@ export function decidingWords(args: Arguments, options: readonly OptionSpec[], s
 /** Returns a complete shell command, including the variables that affect what a run does. */
 export function commandLine(words: readonly string[], env: World["env"]): string {
   const { seed: _seed, out: _out, keep: _keep, ...from } = readEnvironment(env).from;
-  const quoted = (word = "") => quoteWord(withoutUrlPasswords(word));
+  const { hide } = new Secrets(env);
+  const quoted = (word = "") => withVariables(withoutUrlPasswords(hide(word)));
   const variables = Object.values(from).map((name) => `${name}=${quoted(env[name])}`);
   return [...variables, "nomos-run", ...words.map((word) => quoted(word))].join(" ");
+}
+
+/** Quotes a word for a shell, which takes the word's secrets from their variables: `key="$API_KEY"`. */
+function withVariables(word: string): string {
+  const parts = word.split(/\[secret:(\w+)\]/);
+  if (parts.length === 1) return quoteWord(word);
+  return parts.map((part, i) => (i % 2 === 1 ? `"$${part}"` : part && quoteWord(part))).join("");
 }

@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { resolve as resolvePath } from "node:path";
 import { must } from "../core/errors.ts";
+import { hiddenVariables, Secrets } from "../core/secrets.ts";
 import { COMPOSE_FILE } from "../deployers/compose/compose-file.ts";
 import { composeFiles } from "../deployers/compose/export.ts";
 import { chartFiles, manifestFiles } from "../deployers/kubernetes/export.ts";
@@ -16,8 +17,9 @@ import { printable } from "../report/printable.ts";
 import { networkOnly } from "../run/network-only.ts";
 import type { Arguments } from "./arguments.ts";
 import { loadPlanFor } from "./load-plans.ts";
+import { notes } from "./notes.ts";
 import { planSettings } from "./plan-flags.ts";
-import { readPlannedRun } from "./recorded-run.ts";
+import { readPlannedRun, revealedPlan } from "./recorded-run.ts";
 import { optionError, valueError } from "./refusals.ts";
 import { builtIn } from "./registry.ts";
 import { findRunFolder } from "./run-places.ts";
@@ -64,6 +66,10 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   });
   // Containers run as another user, who must be able to read the files.
   await writeNodeFiles(folder, contents, 0o644);
+  // The nodes can't start without the secrets of their patches, so these files must have them.
+  const secrets = hiddenVariables(new Secrets(env).hide(plan.topology));
+  if (secrets.length > 0)
+    notes.warn(`the exported files have the secrets of ${secrets.join(", ")}: don't publish them`);
   const done = `exported ${plan.name} with seed ${plan.seed}; start it with: ${command(quoteWord(folder))}`;
   world.output.write(`${printable(done)}\n`);
 }
@@ -84,5 +90,5 @@ async function plannedNetwork(deployer: string, args: Arguments, world: World) {
   if (flag) throw optionError(`--${flag} can't change a recorded run`, hint);
   if (plan.customNodeKind) throw optionError(`the node kind ${plan.nodeKind} exists only in its scenario file`, hint);
   const kubernetes = kubernetesSettings(plan.kubernetes, environment);
-  return { plan: networkOnly({ plan: { ...plan, deployer, kubernetes } }).plan, registry };
+  return { plan: revealedPlan(networkOnly({ plan: { ...plan, deployer, kubernetes } }), world), registry };
 }

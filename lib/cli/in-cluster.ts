@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { CodedError } from "../core/errors.ts";
+import { hiddenVariables, Secrets } from "../core/secrets.ts";
 import { orAbort } from "../core/wait.ts";
 import { checkSettings } from "../deployers/kubernetes/deployment.ts";
 import { runRunnerJob } from "../deployers/kubernetes/runner-job.ts";
@@ -110,7 +111,8 @@ export async function runInCluster(
       return await runRunnerJob(tenancy, {
         args,
         files: [{ path: BUNDLE, content }],
-        env: jobVariables(env),
+        // The runner in the Job can hide only the secrets that it knows.
+        env: { ...jobVariables(env), ...secretsAmong(flags, env) },
         folder,
         interrupt: interrupts.first,
         onLine,
@@ -158,4 +160,10 @@ async function packed(target: string, world: World): Promise<{ content: Uint8Arr
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
+}
+
+/** Returns the secret variables whose values are in these arguments. */
+function secretsAmong(args: readonly string[], env: World["env"]): Readonly<Record<string, string>> {
+  const used = hiddenVariables(new Secrets(env).hide(args));
+  return Object.fromEntries(used.map((name) => [name, env[name] ?? ""]));
 }

@@ -8,6 +8,7 @@ import type { Registry } from "../model/registry.ts";
 import type { Settings } from "../plan/choose.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import { refusedForAll } from "../plan/resolve.ts";
+import { forgetOwnSecrets } from "./own-secrets.ts";
 import { SCENARIO_API } from "./scenario-api.ts";
 import type { World } from "./world.ts";
 
@@ -39,6 +40,7 @@ export async function loadPlan(written: string, world: World): Promise<LoadedPla
     };
     return await Promise.race([load(), uncaught.promise]);
   } finally {
+    forgetOwnSecrets();
     removeExitHandler();
     removeUncaughtHandler();
   }

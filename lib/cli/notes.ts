@@ -1,10 +1,10 @@
 import { createConsola } from "consola/basic";
-import { withoutUrlPasswords } from "../core/redaction.ts";
 import type { PresentRuns } from "../host/processes/present-runs.ts";
+import { forOutput } from "./own-secrets.ts";
 
-/** Standard error, with passwords removed from URLs. */
+/** Standard error, without secrets. */
 const stderr = {
-  write: (text: string) => process.stderr.write(withoutUrlPasswords(text)),
+  write: (text: string) => process.stderr.write(forOutput(text)),
 } as unknown as NodeJS.WriteStream;
 
 /** Prints warnings and notices on standard error, because standard output may be piped to another program. */

@@ -1,8 +1,8 @@
 import { writeSync } from "node:fs";
 import { isatty } from "node:tty";
 import { systemCode } from "../core/errors.ts";
-import { withoutUrlPasswords } from "../core/redaction.ts";
 import { isDumb, type Screen, wantsColor } from "../report/screen.ts";
+import { forOutput } from "./own-secrets.ts";
 
 /** Width to assume if the terminal doesn't report one. */
 const DEFAULT_COLUMNS = 120;
@@ -45,9 +45,9 @@ export function outputOf(name: StreamName): Output {
     if (!closed.signal.aborted) process[name].write(text);
   };
   return {
-    write: (text) => write(withoutUrlPasswords(text)),
+    write: (text) => write(forOutput(text)),
     writeNow(text) {
-      const bytes = Buffer.from(withoutUrlPasswords(text));
+      const bytes = Buffer.from(forOutput(text));
       // If the stream is already open, bypassing it could overtake text that it has buffered.
       const left = stream ? bytes : writeDirectly(descriptor, bytes);
       if (left.length > 0) write(left);

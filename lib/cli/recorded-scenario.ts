@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { CodedError } from "../core/errors.ts";
+import { Secrets } from "../core/secrets.ts";
 import { type KeptSources, sourcesOf } from "../host/scenario-files/kept-sources.ts";
 import { readTarget } from "../host/scenario-files/loader.ts";
 import type { PlanLock } from "../plan/lock.ts";
@@ -45,14 +46,20 @@ interface Wanted {
 export async function recordedScenario(wanted: Wanted, world: World): Promise<RecordedScenario> {
   const { folder, lock, place } = wanted;
   const { plan, environment } = lock;
-  const loaded = await loadOriginal(wanted, world).catch(async (thrown: unknown) => {
-    const copy = environment.sources && join(folder, environment.sources);
-    if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
-    world.errors.write(
-      `${printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`)}\n`,
-    );
-    return await loadPlan(copy, world);
-  });
+  const loaded = await loadOriginal(wanted, world)
+    .catch(async (thrown: unknown) => {
+      const copy = environment.sources && join(folder, environment.sources);
+      if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
+      world.errors.write(
+        `${printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`)}\n`,
+      );
+      return await loadPlan(copy, world);
+    })
+    .catch((thrown: unknown) => {
+      // A file that reads a secret may fail without it, and the missing variable is then the better message.
+      new Secrets(world.env).reveal(plan, "the run's scenario file");
+      throw thrown;
+    });
   const { customs } = loaded.plan;
   const missing = (["expectations", "workloads"] as const)
     .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))

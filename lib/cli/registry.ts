@@ -39,14 +39,15 @@ export function builtIn(nodeBinary?: string, env: Variables = process.env): Part
   const deployers = new Map(backends.map((deployer) => [deployer.name, deployer]));
   const parts: Parts = {
     deployers,
+    env,
+    warn: async (text) => (await import("./notes.ts")).notes.warn(text),
     async writePage(record) {
       try {
         const { writePage } = await import("../report/page/write.ts");
         await writePage([record], parts.registry);
       } catch (thrown) {
         // The HTML report is only a view of the evidence, so a failure here doesn't change the verdict.
-        const { notes } = await import("./notes.ts");
-        notes.warn(`the HTML report couldn't be written: ${errorText(thrown)}`);
+        await parts.warn?.(`the HTML report couldn't be written: ${errorText(thrown)}`);
       }
     },
     place: () => ({

@@ -74,12 +74,20 @@ function withoutPasswords<T>(value: T): T {
 }
 
 /** Applies `change` to every string in a value. Returns the same object if nothing changes, which is the usual case. */
-function inTexts<T>(value: T, change: (text: string) => string): T {
+export function inTexts<T>(value: T, change: (text: string) => string): T {
   if (typeof value === "string") return change(value) as T;
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) return value;
-  const differs = (part: unknown) => inTexts(part, change) !== part;
-  if (Array.isArray(value)) return value.some(differs) ? (value.map((part) => inTexts(part, change)) as T) : value;
+  if (Array.isArray(value)) {
+    const parts = value.map((part) => inTexts(part, change));
+    return parts.every((part, i) => Object.is(part, value[i])) ? value : (parts as T);
+  }
   const entries = Object.entries(value);
-  if (!entries.some(([key, part]) => differs(key) || differs(part))) return value;
-  return Object.fromEntries(entries.map(([key, part]) => [change(key), inTexts(part, change)])) as T;
+  let isChanged = false;
+  for (const entry of entries) {
+    const [key, part] = entry;
+    entry[0] = change(key);
+    entry[1] = inTexts(part, change);
+    isChanged ||= entry[0] !== key || !Object.is(entry[1], part);
+  }
+  return isChanged ? (Object.fromEntries(entries) as T) : value;
 }

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { digestOf } from "../core/canonical-json.ts";
 import { CodedError } from "../core/errors.ts";
+import type { Secrets } from "../core/secrets.ts";
 import { type Plan, PlanSchema } from "../model/plan.ts";
 
 /** The schema of {@link LockEnvironment}. */
@@ -32,6 +33,15 @@ export interface PlanLock {
 
 export function lockPlan(plan: Plan, environment: LockEnvironment): PlanLock {
   return { plan, digest: digestOf(plan), environment };
+}
+
+/** Returns a plan as it is shown and recorded. Its digest covers the placeholders, so it says nothing about a secret. */
+export function withoutSecretsIn<Resolved extends Pick<PlanLock, "plan" | "digest">>(
+  resolved: Resolved,
+  { hide }: Secrets,
+): Resolved {
+  const plan = hide(resolved.plan);
+  return plan === resolved.plan ? resolved : { ...resolved, plan, digest: digestOf(plan) };
 }
 
 /**

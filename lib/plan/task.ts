@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { DURATION_HINT, type Duration, parseDuration } from "../core/duration.ts";
 import { CodedError, errorText } from "../core/errors.ts";
+import { isSecretName } from "../core/secret-variables.ts";
 import type { Task, TaskContext, TaskGiven, TaskInputs, TaskOption } from "../model/task.ts";
 import { callSite } from "./call-site.ts";
 import { didYouMean } from "./nearest.ts";
@@ -146,14 +147,10 @@ export function isTask(value: unknown): value is Task {
 /** The placeholder in a plan for the value of a secret option. */
 const SECRET_PLACEHOLDER = /^\[secret( \d+)?\]$/;
 
-/** Names that suggest a secret: `token`, `apiToken`, `DB_PASSWORD`. */
-const SECRET_NAME =
-  /(^|[-_])(token|secret|password|passwd|passphrase|credentials|(api|access|private|secret)[-_]?key)$/i;
-
 /** Returns true if an option is marked as secret or, without a mark, if its name or variable suggests a secret. */
 export function isSecret(name: string, { secret, variable = "" }: TaskOption): boolean {
   if (secret !== undefined) return secret;
-  return [name, variable].some((word) => SECRET_NAME.test(word.replace(/([a-z\d])([A-Z])/g, "$1_$2")));
+  return [name, variable].some(isSecretName);
 }
 
 /** Returns a task's options for the plan. Secret values go only to the task; the plan gets placeholders. */

@@ -9,6 +9,8 @@ interface RecorderOptions {
   readonly writer: LineWriter;
   /** Removes secrets from events. */
   readonly redact: <T>(value: T) => T;
+  /** Hides the environment's secrets from the file and the listeners. `events` keeps them, so that they match the plan. */
+  readonly hide?: (<T>(value: T) => T) | undefined;
   readonly listeners: readonly ((event: RunEvent) => void)[];
 }
 
@@ -35,12 +37,13 @@ export class Recorder implements EventSink {
   emit<T extends EventType>(type: T, data: EventData<T>): void {
     // Abandoned workloads may still emit events after the end of the run, but a line after the last would look forged.
     if (this.#events.at(-1)?.type === "run.ended") return;
-    const { clock, listeners, redact } = this.#options;
+    const { clock, listeners, redact, hide } = this.#options;
     const t = Math.round(clock.now() * 1_000) / 1_000;
     const event = redact({ v: 1, seq: this.#events.length, t, type, ...data }) as unknown as RunEvent;
     this.#events.push(event);
-    this.#write(event);
-    for (const listener of listeners) listener(event);
+    const shown = hide?.(event) ?? event;
+    this.#write(shown);
+    for (const listener of listeners) listener(shown);
   }
 
   /** Writes the last line, which seals the stream. @returns the line count and digest, which run.json repeats */

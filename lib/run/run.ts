@@ -61,6 +61,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly keep: Keep;
   /** Keys that the user supplied. They are removed from everything that is written. */
   readonly secrets?: readonly Uint8Array[] | undefined;
+  /** Hides the environment's secrets in a value before it is written. */
+  readonly hide?: <T>(value: T) => T;
   /** Runs the tasks that the plan needs; absent when it needs none. `events` is null in a simulation. */
   readonly setup?: (events: EventSink | null, signal: AbortSignal) => Promise<void>;
   /** Returns zx's `$` for custom code. Its commands are killed when the signal aborts. */
@@ -96,13 +98,14 @@ export interface Run extends RunOptions {
 
 /** Records the start of a run, and begins monitoring the host. */
 export function beginRun(options: RunOptions): Run {
-  const { clock, deployer, folder, forecast, interrupt, plan, secrets = [] } = options;
+  const { clock, deployer, folder, forecast, interrupt, plan, secrets = [], hide } = options;
   const redact = redactor(secrets);
   let machine: MachineWatch | undefined;
   const recorder = new Recorder({
     clock,
     writer: folder.events,
     redact,
+    hide,
     listeners: [(event) => machine?.see(event), ...options.listeners],
   });
   recorder.emit("run.started", {
@@ -130,7 +133,7 @@ export function beginRun(options: RunOptions): Run {
     nodeKind: { ...options.nodeKind, program: { ...program, prepare } },
     program: () => found,
     recorder,
-    redact,
+    redact: (value) => redact(hide?.(value) ?? value),
     stages: new StageRunner({
       clock,
       events: recorder,

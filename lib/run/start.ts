@@ -2,10 +2,13 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import type { Clock } from "../core/clock.ts";
 import { must } from "../core/errors.ts";
+import { Secrets } from "../core/secrets.ts";
 import { watchMachine } from "../host/machine/machine-watch.ts";
+import { memoryLimit } from "../host/machine/memory-limit.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { markVariables } from "../host/processes/run-marks.ts";
 import { openShell } from "../host/programs/shell.ts";
+import { hideSecretsIn } from "../host/run-folder/hide-secrets.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
 import { createRunFolder, newRunId, reserveSpace } from "../host/run-folder/run-folder.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
@@ -18,21 +21,27 @@ import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
-import { lockPlan } from "../plan/lock.ts";
+import { lockPlan, withoutSecretsIn } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
+import { withinMemory } from "../plan/runner-memory.ts";
 import type { TaskPlace } from "../tasks/prepare.ts";
 import { executeRun } from "./execute.ts";
 import { prepareEarly } from "./node-program.ts";
 import { startGuardianIn } from "./part-from-guardian.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
+import type { Unfinished } from "./unfinished.ts";
 
 /** The registry of everything that a plan can refer to, and the backends that implement it. */
 export interface Parts {
   readonly registry: Registry;
   readonly deployers: ReadonlyMap<string, Deployer>;
+  /** The variables that may have secrets, or limit the runner's memory. */
+  readonly env: TaskPlace["env"];
   /** Returns where tasks and the commands of custom code run. */
   place(): TaskPlace;
+  /** Shows a warning that comes too late for the event stream. Never rejects. */
+  warn?(text: string): Promise<void>;
   /** Writes the HTML report of a finished run. Never rejects. */
   writePage?(record: RunRecord): Promise<void>;
 }
@@ -45,8 +54,10 @@ export interface RunRecord {
   /** The command line that repeats the run; absent if it was started through the library. */
   readonly command?: string | undefined;
   readonly events: readonly RunEvent[];
-  /** Null while the run is in progress. */
-  readonly report: RunReport | null;
+  /** Null while a live page follows the run. */
+  readonly report: RunReport | Unfinished | null;
+  /** Hides secrets in what the nodes have logged. */
+  readonly hide?: Secrets["hide"] | undefined;
 }
 
 /** What is known about a run before its first event. */
@@ -56,6 +67,7 @@ export interface RunPlace {
   readonly folder: string;
   /** The nodes' program; undefined if it is found only later, in an image or after a task. */
   readonly program?: FoundProgram | undefined;
+  readonly hide?: Secrets["hide"] | undefined;
 }
 
 export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "keep" | "secrets"> {
@@ -91,8 +103,15 @@ export interface StartedRun {
  * @throws RefusedPlan if the nodes' program objects to the plan
  */
 export async function startRun(options: StartOptions): Promise<StartedRun> {
-  const { parts, resolved, scenarioDigest, scenario, command, sources, interrupt, keep, act, secrets } = options;
-  const { plan, digest, customs } = resolved;
+  const { parts, scenarioDigest, scenario, command, sources, interrupt, keep, act, secrets } = options;
+  // A network that is only deployed doesn't run for the plan's duration.
+  const resolved = act
+    ? options.resolved
+    : withinMemory(options.resolved, parts.registry, () => memoryLimit(parts.env));
+  const { plan, customs } = resolved;
+  const hidden = new Secrets(parts.env);
+  const { hide } = hidden;
+  const { plan: recordedPlan, digest } = withoutSecretsIn(resolved, hidden);
   const { setup } = plan;
   const registry = withCustomNodeKind(parts.registry, customs);
   const deployer = must(parts.deployers.get(plan.deployer), `backend ${plan.deployer}`);
@@ -107,7 +126,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const runId = simulated ?? folder.runId;
   await folder.writeJson(
     "plan.lock.json",
-    lockPlan(plan, { build: BUILD, scenarioDigest, scenario, command, sources: sources?.scenario }),
+    lockPlan(recordedPlan, { build: BUILD, scenarioDigest, scenario, command, sources: sources?.scenario }),
   );
   if (sources) await writeSources(path, sources);
   const events = await openLineWriter(join(path, "events.ndjson"), { atOnce: simulated !== null });
@@ -115,21 +134,29 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const recorded: RunEvent[] = [];
   const ending = executeRun({
     ...resolved,
+    digest,
     runId,
     registry,
     nodeKind,
     prepared,
     deployer,
     build: BUILD,
-    folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, value) },
+    folder: { path, events, freeReserve, writeJson: (name, value) => folder.writeJson(name, hide(value)) },
     clock: startRunClock(systemClock),
     wallAtStart: wallNow(),
-    startGuardian: () => startGuardianIn(path, runId),
-    listeners: [options.onStart({ runId, folder: path, program }), (event) => void recorded.push(event)],
+    startGuardian: async () => {
+      const guardian = await startGuardianIn(path, runId);
+      // Nodes need their files as they are, so the guardian must hide the secrets if the nodes outlive this process.
+      // A guardian that can't take the request has died, which the run reports.
+      if (!hidden.isEmpty) await guardian.atEnd(["hide-secrets", path], hidden.variables).catch(() => undefined);
+      return guardian;
+    },
+    listeners: [options.onStart({ runId, folder: path, program, hide }), (event) => void recorded.push(event)],
     interrupt,
     keep,
     act,
     secrets,
+    hide,
     shell: (signal) => {
       const { folder: cwd, env } = parts.place();
       const marked = { ...env, ...markVariables({ runId, role: "runner" }) };
@@ -148,9 +175,10 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     }),
   });
   const report = ending.then(async (ended) => {
+    if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     // A network that is only deployed has no verdict to explain.
     if (options.page !== false && !act)
-      await parts.writePage?.({ folder: path, plan, command, events: recorded, report: ended });
+      await parts.writePage?.({ folder: path, plan: recordedPlan, command, events: recorded, report: ended, hide });
     return ended;
   });
   return { runId, folder: path, report };

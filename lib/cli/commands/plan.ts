@@ -1,7 +1,11 @@
+import { Secrets } from "../../core/secrets.ts";
+import { memoryLimit } from "../../host/machine/memory-limit.ts";
 import { withNamedProgram } from "../../plan/check-program.ts";
 import { planDocument } from "../../plan/describe/document.ts";
 import { describePlan } from "../../plan/describe/text.ts";
+import { withoutSecretsIn } from "../../plan/lock.ts";
 import { resolve } from "../../plan/resolve.ts";
+import { withinMemory } from "../../plan/runner-memory.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
 import { warnOfIdleVariables } from "../idle-variables.ts";
@@ -20,13 +24,14 @@ export const planCommand: CommandDetail = {
     const settings = planSettings(args, world);
     const { registry } = builtIn(args.value("node-bin"));
     const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
-    const planned = resolve(plan, settings, registry);
+    const planned = withinMemory(resolve(plan, settings, registry), registry, () => memoryLimit(world.env));
     await warnOfIdleVariables(world.env, [planned.plan]);
     const kind = registry.nodeKinds.get(planned.plan.nodeKind);
     const { found, ...resolved } = kind ? await withNamedProgram(planned, kind) : { ...planned, found: undefined };
+    const shown = withoutSecretsIn(resolved, new Secrets(world.env));
     const text = args.has("json")
-      ? printableJson(planDocument(resolved, registry, found), 2)
-      : describePlan(resolved, registry, found).trimEnd().split("\n").map(printableOutput).join("\n");
+      ? printableJson(planDocument(shown, registry, found), 2)
+      : describePlan(shown, registry, found).trimEnd().split("\n").map(printableOutput).join("\n");
     world.output.writeNow(`${text}\n`);
   },
 };

@@ -1,5 +1,7 @@
+import { hiddenVariables, Secrets } from "../../core/secrets.ts";
 import { BUILD } from "../../host/runtime/build-stamp.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
+import type { RunEvent } from "../../model/events.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { SetField } from "../../plan/choose.ts";
 import { withLaterOptions, withOtherLimits } from "../../plan/later-options.ts";
@@ -51,7 +53,11 @@ export const recheckCommand: CommandDetail = {
     const otherCode = own?.isChanged
       ? { file: own.scenario, expectations: [...customs.expectations.keys()] }
       : undefined;
-    const judged = recheck({ plan, events, registry, customs });
+    const secrets = new Secrets(world.env);
+    const evidence = needsSecrets(plan, events)
+      ? secrets.reveal({ plan, events }, "judging this run")
+      : { plan, events };
+    const judged = secrets.hide(recheck({ ...evidence, registry, customs }));
     const result: RecheckReport = {
       runId: report.runId,
       name: report.name,
@@ -70,6 +76,12 @@ export const recheckCommand: CommandDetail = {
     return verdictExit(judged.verdict, null);
   },
 };
+
+/** Built-in expectations can compare placeholders as well as secrets, but custom code may need the values. */
+function needsSecrets({ expectations }: Plan, events: readonly RunEvent[]): boolean {
+  const own = expectations.filter(({ custom }) => custom);
+  return own.length > 0 && hiddenVariables([own, events.filter(({ type }) => type === "observation")]).length > 0;
+}
 
 /** Returns a phrase for error messages, such as `the expectation x is`; null if there are no custom expectations. */
 function customExpectations({ expectations }: Plan): string | null {

@@ -10,7 +10,7 @@ import { Sources } from "../../plan/sources.ts";
 import type { Customs } from "../../plan/written.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
-import { readPlannedRun } from "../recorded-run.ts";
+import { readPlannedRun, revealedPlan } from "../recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
@@ -31,7 +31,7 @@ export const replayCommand: CommandDetail = {
     const { environment } = lock;
     const parts = builtIn();
     const { registry, deployers } = parts;
-    const plan = withLaterOptions(lock.plan, registry);
+    const plan = withLaterOptions(revealedPlan(lock, world), registry);
     const subject = customPieces(lock.plan);
     const own = subject
       ? await recordedScenario({ folder, lock, subject, place: args.value("scenario") }, world)

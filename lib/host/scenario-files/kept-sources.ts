@@ -2,6 +2,7 @@ import { readFileSync, realpathSync } from "node:fs";
 import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import { textRedactor } from "../../core/redaction.ts";
+import { secretVariables } from "../../core/secret-variables.ts";
 import { isSecret } from "../../plan/task.ts";
 import { attempt } from "../files/attempt.ts";
 import { orWriteError } from "../files/disk-errors.ts";
@@ -62,9 +63,7 @@ function sourceRedactor(
   const declared = new Set(secrets.flatMap(([name, { variable }]) => [name, variable]));
   const isSecretName = (name: string) => declared.has(name) || isSecret(name, { summary: "" });
   const values = [
-    ...Object.keys(env)
-      .filter(isSecretName)
-      .map((name) => env[name]),
+    ...[...declared].map((name) => name && env[name]),
     ...secrets.map(([, option]) => option.default),
     ...tasks.flatMap(({ handed }) => [...handed.values()]),
   ];
@@ -74,6 +73,7 @@ function sourceRedactor(
   });
   const redact = textRedactor([
     ...values.flatMap((value = "") => (value.length < MIN_SECRET_LENGTH ? [] : [value])),
+    ...Object.values(secretVariables(env)),
     ...written,
   ]);
   return (text) =>

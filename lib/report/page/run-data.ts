@@ -19,7 +19,8 @@ const MOST_LOG_BYTES = 4_000_000;
 
 /** Collects the data for a run's HTML report. */
 export function runData(record: RunRecord, registry: Registry): RunData {
-  const { plan, events, report } = record;
+  const { events, report } = record;
+  const plan = record.hide?.(record.plan) ?? record.plan;
   const history = foldHistory(evidenceOf(plan, events, registry));
   const { transactions: all, ...rest } = history;
   const transactions = worstTransactions(history).map(rowOf);
@@ -28,7 +29,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
     ...printable({
       name: plan.name,
       why: report?.why ?? `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`,
-      facts: factsOf(record),
+      facts: factsOf({ ...record, plan }),
       // No reasons are given until the run ends, because transactions in flight would count as lost.
       reasons: report ? reasonsFor(report, foldMachineTrouble(events), history) : [],
       expectations: judged.expectations.map((one) => ({ ...one, margins: marginsIn(one) })),
@@ -72,7 +73,7 @@ function worstTransactions(history: History): readonly TxHistory[] {
 /** Overhead of each log line in the page, in bytes. */
 const LINE_BYTES = 32;
 
-function logsOf({ folder, events }: RunRecord): Pick<RunData, "logs" | "shortenedLogs"> {
+function logsOf({ folder, events, hide = (text) => text }: RunRecord): Pick<RunData, "logs" | "shortenedLogs"> {
   const started = events.find((event) => event.type === "run.started");
   // Virtual time begins in 1970.
   const origin = started?.wallTime ? Date.parse(started.wallTime) : 0;
@@ -89,7 +90,8 @@ function logsOf({ folder, events }: RunRecord): Pick<RunData, "logs" | "shortene
     logs: Array.from(byTime(logs.map(({ lines }) => lines)), ({ time, node, text }) => [
       Math.max(0, Math.round(time - origin)),
       node,
-      printableOutput(text),
+      // Colour codes may split a secret, and escapes may change one.
+      hide(printableOutput(hide(text))),
     ]),
     shortenedLogs: logs.filter(({ isShortened }) => isShortened).map(({ name }) => name),
   };

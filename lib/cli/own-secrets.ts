@@ -1,0 +1,20 @@
+import { withoutUrlPasswords } from "../core/redaction.ts";
+import { Secrets } from "../core/secrets.ts";
+
+let secrets: Secrets | undefined;
+
+/** Returns the secrets in this process's environment. */
+export function ownSecrets(): Secrets {
+  secrets ??= new Secrets(process.env);
+  return secrets;
+}
+
+/** Reads the environment again when it is next needed: a scenario file may have added to it, from `.env` for example. */
+export function forgetOwnSecrets(): void {
+  secrets = undefined;
+}
+
+/** Returns a text as it may be printed: without this process's secrets, and without passwords in URLs. */
+export function forOutput(text: string): string {
+  return withoutUrlPasswords(ownSecrets().hide(text));
+}
