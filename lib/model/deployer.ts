@@ -69,15 +69,18 @@ export interface Deployment {
   sweep(signal: AbortSignal): Promise<readonly Leftover[]>;
 }
 
+/** What a busy loop keeps doing: it sleeps for no time, schedules events for the present, or only reads the clock. */
+export type Standstill = "sleeps" | "events" | "reads";
+
 /** Virtual time of a simulated run. It passes only inside `drive`. */
 export interface SimulatedTime extends Clock {
   /** Lets time pass until `work` has settled. */
   drive<T>(work: Promise<T>): Promise<T>;
   /**
-   * Reports code that keeps sleeping for 0 ms, so that virtual time never advances.
-   * @param listener called once, synchronously, from within such a wait
+   * Reports code that keeps running while virtual time doesn't advance.
+   * @param listener called once, synchronously, from within that code
    */
-  onStandstill(listener: () => void): void;
+  onStandstill(listener: (standstill: Standstill) => void): void;
   /** Runs real I/O, such as writing a file, while virtual time is paused. */
   outside<T>(work: () => Promise<T>): Promise<T>;
 }

@@ -1,6 +1,6 @@
 import { AsyncLocalStorage, createHook } from "node:async_hooks";
 import { CodedError } from "../core/errors.ts";
-import type { SimulatedTime } from "../model/deployer.ts";
+import type { SimulatedTime, Standstill } from "../model/deployer.ts";
 import type { CustomPieces } from "./pieces.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
@@ -16,7 +16,7 @@ export async function inVirtualTime(
   const outside = new AbortController();
   const caller = new AsyncLocalStorage<string | null>();
   const hook = realWaitHook(caller, outside);
-  time.onStandstill(() => outside.abort(standstillError(caller.getStore() ?? "the run")));
+  time.onStandstill((standstill) => outside.abort(standstillError(caller.getStore() ?? "the run", standstill)));
   const { path, events, writeJson, freeReserve } = options.folder;
   hook.enable();
   try {
@@ -79,10 +79,24 @@ function realWaitHook(caller: Caller, outside: AbortController) {
   return createHook(callbacks);
 }
 
-function standstillError(who: string): CodedError {
-  return new CodedError("NR-SIM-STANDSTILL", `${who} keeps sleeping for 0 ms, so no time passes`, {
+const STANDSTILLS: Readonly<Record<Standstill, { readonly does: string; readonly hint: string }>> = {
+  sleeps: {
+    does: "keeps sleeping for 0 ms",
     hint: "In a simulation time passes only while all code sleeps. Give ctx.clock.sleep more than 0 ms.",
-  });
+  },
+  reads: {
+    does: "keeps reading the clock without sleeping",
+    hint: "In a simulation time passes only while all code sleeps. Wait with ctx.clock.sleep.",
+  },
+  events: {
+    does: "keeps scheduling work for the present moment",
+    hint: "This is a bug in the simulation. Report it with the scenario and the seed, and use --deployer local meanwhile.",
+  },
+};
+
+function standstillError(who: string, standstill: Standstill): CodedError {
+  const { does, hint } = STANDSTILLS[standstill];
+  return new CodedError("NR-SIM-STANDSTILL", `${who} ${does}, so no time passes`, { hint });
 }
 
 /** Wraps custom workloads and expectations so that `caller` names them in everything that they do. */

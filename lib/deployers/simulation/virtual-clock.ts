@@ -3,16 +3,19 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { Interruptions } from "../../core/interruptions.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import type { SimulatedTime } from "../../model/deployer.ts";
+import type { SimulatedTime, Standstill } from "../../model/deployer.ts";
 
 /** How long to wait in real time for pending work once no virtual events are left. */
 const GRACE_MS = 2_000;
 
 /**
- * After this many zero-length sleeps at the same virtual time, the code is assumed to be in a busy loop. A normal run
- * needs only one or two, even with 200 nodes.
+ * Code that does more than this within one ms of virtual time is in a busy loop. A normal run with 200 nodes sleeps for
+ * no time once or twice, and schedules one event for the present for each link that a partition cuts.
  */
-const MAX_IDLE_WAITS = 100_000;
+const MOST_IDLE: Readonly<Record<Standstill, number>> = { sleeps: 100_000, events: 1_000_000, reads: 20_000_000 };
+
+/** After this many events in a row, the process gets a turn to handle signals. */
+const EVENTS_PER_TURN = 10_000;
 
 /**
  * A clock that advances only on request. Events run in order of time, and ties in the order they were scheduled, so the
@@ -22,12 +25,12 @@ export class VirtualClock implements SimulatedTime {
   readonly #events = new EventQueue<() => void>();
   #now: number;
   #woken = false;
-  /** The number of zero-length sleeps at the virtual time `#idleSince`. */
-  #idleWaits = 0;
+  /** What code has done in the ms of virtual time that began at `#idleSince`. */
+  #idle = { sleeps: 0, events: 0, reads: 0 };
   #idleSince = Number.NEGATIVE_INFINITY;
-  #onStandstill: () => void = () => undefined;
-  /** The minimum length of a sleep. It is raised once a busy loop is detected, so that the run can still end. */
-  #minSleepMs = 0;
+  #onStandstill: (standstill: Standstill) => void = () => undefined;
+  /** The shortest time until a new event. It is raised once a busy loop is detected, so that the run can still end. */
+  #minDelayMs = 0;
   readonly #sleepers = new Interruptions();
   /** Pending real I/O. Virtual time doesn't advance until it has finished. */
   readonly #outside = new Set<Promise<unknown>>();
@@ -37,21 +40,27 @@ export class VirtualClock implements SimulatedTime {
     this.#now = start;
   }
 
+  /** @throws CodedError NR-SIM-STANDSTILL to a loop that waits for the time without sleeping; nothing else ends it */
   now(): number {
+    if (this.#countIdle("reads")) {
+      this.#idle.reads = 0;
+      throw new CodedError("NR-SIM-STANDSTILL", `the clock was read ${MOST_IDLE.reads} times, but no time passed`);
+    }
     return this.#now;
   }
 
   /** Schedules `event` for `time`, or for now if that time has already passed. */
   at(time: number, event: () => void): void {
-    this.#events.push(Math.max(time, this.#now), event);
+    if (time < this.#now + 1) this.#countIdle("events");
+    this.#events.push(Math.max(time, this.#now + this.#minDelayMs), event);
   }
 
-  onStandstill(listener: () => void): void {
+  onStandstill(listener: (standstill: Standstill) => void): void {
     this.#onStandstill = listener;
   }
 
   sleep(ms: number, signal?: AbortSignal): Promise<void> {
-    if (this.#now + ms <= this.#now) this.#countIdleWait();
+    if (ms < 1) this.#countIdle("sleeps");
     if (signal?.aborted) return Promise.reject(signal.reason);
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     let over = false;
@@ -63,7 +72,7 @@ export class VirtualClock implements SimulatedTime {
       },
     };
     if (signal) this.#sleepers.begin(signal, sleeper);
-    this.at(this.#now + Math.max(ms, this.#minSleepMs), () => {
+    this.at(this.#now + ms, () => {
       if (over) return;
       if (signal) this.#sleepers.end(signal, sleeper);
       this.#woken = true;
@@ -112,11 +121,13 @@ export class VirtualClock implements SimulatedTime {
     };
     work.then(done, done);
     await this.#quiet();
+    let inRow = 0;
     while (!settled && this.#events.nextTime() <= limit) {
       if (this.#events.size === 0) await this.#grace(work);
       else {
         this.#step();
-        if (this.#woken) await this.#quiet();
+        inRow = this.#woken ? 0 : (inRow + 1) % EVENTS_PER_TURN;
+        if (inRow === 0) await this.#quiet();
       }
     }
     if (!settled) {
@@ -129,13 +140,19 @@ export class VirtualClock implements SimulatedTime {
     return work;
   }
 
-  #countIdleWait(): void {
-    if (this.#idleSince !== this.#now) this.#idleWaits = 0;
-    this.#idleSince = this.#now;
-    this.#idleWaits++;
-    if (this.#idleWaits <= MAX_IDLE_WAITS || this.#minSleepMs > 0) return;
-    this.#minSleepMs = 1;
-    this.#onStandstill();
+  /** Counts something that lets no time pass. Returns true if it has happened so often that the code is in a loop. */
+  #countIdle(what: Standstill): boolean {
+    if (this.#now >= this.#idleSince + 1) {
+      this.#idleSince = this.#now;
+      this.#idle = { sleeps: 0, events: 0, reads: 0 };
+    }
+    if (++this.#idle[what] <= MOST_IDLE[what]) return false;
+    if (this.#minDelayMs === 0) {
+      this.#minDelayMs = 1;
+      this.#idle.reads = 0;
+      this.#onStandstill(what);
+    }
+    return true;
   }
 
   /** Lets asynchronous code run until it waits for virtual time again. */

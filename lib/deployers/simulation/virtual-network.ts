@@ -265,7 +265,9 @@ export class VirtualNetwork {
         node.dispersals.delete(output.call);
       }
     }
-    this.#schedule(name, node, step.wake - node.skewMs);
+    const wake = step.wake - node.skewMs;
+    // Rounding can leave the node's clock just short of its deadline. It would then ask for the same tick for ever.
+    this.#schedule(name, node, wake + node.skewMs < step.wake ? wake + 1 : wake);
   }
 
   #schedule(name: string, node: Node, time: number): void {
