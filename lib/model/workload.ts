@@ -60,6 +60,8 @@ export interface Workload {
   readonly name: string;
   /** Runs until it is done or `ctx.signal` aborts. If it rejects, the run fails with that error as evidence. */
   start(ctx: RunContext): Promise<void>;
+  /** Sends again what gets lost between the end of `start` and the settle stage. Runs until `ctx.signal` aborts. */
+  resend?(ctx: RunContext): Promise<void>;
   /**
    * Called in the settle stage. Resolves when everything sent can be judged: it is final or never will be. Absent when
    * there is nothing to wait for.

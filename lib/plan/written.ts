@@ -22,7 +22,7 @@ interface CustomPart {
 }
 
 /** A custom workload. Its `options` are part of the plan, so `--set` can change them and `ctx.plan` has them. */
-export interface CustomWorkload extends Workload, CustomPart {
+export interface CustomWorkload extends Omit<Workload, "resend">, CustomPart {
   /** Capabilities that the backend and the node kind must have; checked before the run starts. */
   readonly needs?: readonly Capability[];
   /** Returns the expectations to add with it. */

@@ -14,6 +14,10 @@ export interface Window {
   readonly expectations: readonly PlannedExpectation[];
   /** Returns the context of a workload or expectation. */
   context(piece: string, signal: AbortSignal): RunContext;
+  /** Lets a workload whose drive has ended resend what gets lost. Otherwise the stage `heal` would count as latency. */
+  resend(workload: Workload): void;
+  /** Ends all resending, so that the workloads can settle. */
+  stopResending(): Promise<void>;
 }
 
 /** Opens the window. Its expectations observe in the background until the network is taken down. */
@@ -28,7 +32,27 @@ export function openWindow(run: Run, network: Network, driveMs: number): Window 
     const signal = AbortSignal.any([over, run.signal]);
     await Promise.all(expectations.map(({ expectation }) => observe(expectation, context(expectation.name, signal))));
   });
-  return { driveEnds, workloads, expectations, context };
+  const settling = new AbortController();
+  const resending: Promise<void>[] = [];
+  const stopResending = async () => {
+    settling.abort();
+    await Promise.all(resending);
+  };
+  teardown.pushWork("the resending", stopResending);
+  const resend = (workload: Workload) => {
+    if (customs.workloads.has(workload.name)) return;
+    resending.push(resendIn(workload, context(workload.name, AbortSignal.any([settling.signal, run.signal]))));
+  };
+  return { driveEnds, workloads, expectations, context, resend, stopResending };
+}
+
+async function resendIn(workload: Workload, context: RunContext): Promise<void> {
+  try {
+    await workload.resend?.(context);
+  } catch (thrown) {
+    if (context.signal.aborted) return;
+    context.events.emit("warning", { text: `workload ${workload.name} stopped resending: ${errorText(thrown)}` });
+  }
 }
 
 /**

@@ -6,7 +6,7 @@ import type { BlockFeed, HeadChange } from "../model/feed.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { type Offered, offerToNodes, type Refusal, requestError } from "./offer.ts";
 import { type PlannedStart, type Schedule, transactionLoop } from "./open-loop.ts";
-import { allIncluded, WorkloadStage } from "./stage.ts";
+import { allIncluded, untilOver, WorkloadStage } from "./stage.ts";
 
 /** An accepted transaction is resent to another node if this many blocks pass without including it. */
 const PATIENCE_BLOCKS = 5;
@@ -76,21 +76,29 @@ export class Senders {
     await stage.followChain(() => loop.run(ctx.signal), onChange);
   }
 
+  /** Resends lost transactions until the signal aborts. */
+  async resend(ctx: RunContext): Promise<void> {
+    await this.#resendDuring(ctx, () => untilOver(ctx));
+  }
+
   /** Resends lost transactions until the chain has all of them. */
   async settle(ctx: RunContext): Promise<void> {
-    const stage = new WorkloadStage(this.#workload, ctx);
-    for (const sent of new Set([...this.#pending, ...this.#byTx.values()])) {
-      this.#place(sent, ctx.feed);
-      // A submission may have been aborted when the drive ended.
-      sent.offering = false;
-      if (sent.txs.size === 0) stage.tasks.add(this.#offer(stage, sent));
-    }
     const pending = () => {
       const [first] = this.#pending;
       return first ? `${this.#pending.size} are missing, the first is number ${first.start.n}` : null;
     };
-    const main = () => allIncluded(ctx, "transaction", pending);
-    await stage.followChain(main, (change) => this.#follow(stage, change));
+    await this.#resendDuring(ctx, () => allIncluded(ctx, "transaction", pending));
+  }
+
+  async #resendDuring(ctx: RunContext, wait: () => Promise<void>): Promise<void> {
+    const stage = new WorkloadStage(this.#workload, ctx);
+    for (const sent of new Set([...this.#pending, ...this.#byTx.values()])) {
+      this.#place(sent, ctx.feed);
+      // A submission may have been aborted when the last stage ended.
+      sent.offering = false;
+      if (sent.txs.size === 0) stage.tasks.add(this.#offer(stage, sent));
+    }
+    await stage.followChain(wait, (change) => this.#follow(stage, change));
   }
 
   /** Returns the first free sender, and moves it to the back of the queue. */

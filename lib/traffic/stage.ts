@@ -6,7 +6,7 @@ import type { HeadChange } from "../model/feed.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { healthyNetwork, settleSlots } from "../plan/forecast.ts";
 
-/** A workload's state during one stage of the run: the drive or the settle stage. */
+/** A workload's state during one stage of the run: the drive, the heal stage or the settle stage. */
 export class WorkloadStage {
   readonly workload: string;
   readonly ctx: RunContext;
@@ -32,8 +32,18 @@ export class WorkloadStage {
   }
 }
 
+/** Resolves when the stage's signal aborts. */
+export function untilOver({ signal }: RunContext): Promise<void> {
+  return new Promise((resolve) => {
+    if (signal.aborted) resolve();
+    else signal.addEventListener("abort", () => resolve(), { once: true });
+  });
+}
+
 /** The part of the settle stage's spare minute that a workload may use. Expectations collect evidence in the rest. */
 const SPARE_MS = 20_000;
+/** More than all of that minute. */
+const SAFETY_MS = 120_000;
 
 /**
  * Waits until the chain has everything that a workload sent. Real nodes drop what was in an abandoned block, so for
@@ -50,13 +60,13 @@ export function allIncluded(
   const { clock, feed, nodeKind, plan, signal } = ctx;
   const { k, slotMs } = plan.consensus;
   const awaitsFinality = nodeKind.chain?.keptWallets !== undefined;
-  const settleMs = () => 2 * settleSlots(k, healthyNetwork(plan, nodeKind).occupancy) * slotMs + SPARE_MS;
+  const settleMs = 2 * settleSlots(k, healthyNetwork(plan, nodeKind).occupancy) * slotMs;
   /** The chain's height when it last came to have everything. */
   let completeAt: number | null = null;
   return waitFor({
     clock,
     what: `every ${what} to be ${awaitsFinality ? "final" : "in the chain"}`,
-    timeoutMs: timeoutMs ?? (awaitsFinality ? settleMs() : 120_000 + 20 * k * slotMs),
+    timeoutMs: timeoutMs ?? settleMs + (awaitsFinality ? SPARE_MS : SAFETY_MS),
     intervalMs: slotMs / 4,
     signal,
     look() {

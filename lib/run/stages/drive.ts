@@ -2,6 +2,7 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { EventData } from "../../model/events.ts";
+import type { Workload } from "../../model/workload.ts";
 import { ownErrorText } from "../own-error-text.ts";
 import type { Run } from "../run.ts";
 import type { Window } from "../window.ts";
@@ -38,7 +39,7 @@ async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: 
     if (running.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {} });
   };
 
-  const work = workloads.map(async (workload) => {
+  const driveOne = async (workload: Workload) => {
     const { name } = workload;
     try {
       await workload.start(context(name, driving));
@@ -50,6 +51,10 @@ async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: 
       end(name, "failed", ownErrorText(thrown));
       over.abort(driveEnded());
     }
+  };
+  const work = workloads.map(async (workload) => {
+    await driveOne(workload);
+    window.resend(workload);
   });
 
   try {

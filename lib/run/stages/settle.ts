@@ -43,10 +43,12 @@ async function untilFinal(run: Run, { feed }: Network, plannedMs: number, signal
 /** @param customMs time limit for a custom workload, in ms; built-in ones may use the whole stage */
 async function settleWorkloads(
   { clock, customs, recorder }: Run,
-  { context, workloads }: Window,
+  window: Window,
   customMs: number,
   signal: AbortSignal,
 ): Promise<void> {
+  const { context, workloads } = window;
+  await window.stopResending();
   await Promise.all(
     workloads.map(async (workload) => {
       const { name } = workload;

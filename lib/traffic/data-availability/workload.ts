@@ -2,7 +2,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { OpenLoop, steady } from "../open-loop.ts";
-import { allIncluded } from "../stage.ts";
+import { allIncluded, untilOver } from "../stage.ts";
 import { channelsOpened, type DataAvailabilityOptions } from "./capacity.ts";
 import { type BlobLayout, Channel, channelIdOf } from "./channel.ts";
 import { Delivery } from "./delivery.ts";
@@ -74,6 +74,10 @@ export class DataAvailabilityWorkload implements Workload {
     return undefined;
   }
 
+  async resend(ctx: RunContext): Promise<void> {
+    await this.#resendDuring(new Delivery(this.name, ctx, this.#channels), () => untilOver(ctx));
+  }
+
   /** Resends lost messages until the chain has all of them. Those that no node ever accepted count as failed. */
   async settle(ctx: RunContext): Promise<void> {
     const delivery = new Delivery(this.name, ctx, this.#channels);
@@ -82,12 +86,16 @@ export class DataAvailabilityWorkload implements Workload {
       return left[0] ? `${left.length} are missing; ${left[0].lastError ?? "a node accepted the first one"}` : null;
     };
     try {
-      await delivery.during(async () => {
-        for (const channel of this.#channels) delivery.resume(channel);
-        await allIncluded(ctx, "channel message", pending);
-      });
+      await this.#resendDuring(delivery, () => allIncluded(ctx, "channel message", pending));
     } finally {
       delivery.giveUp();
     }
+  }
+
+  #resendDuring(delivery: Delivery, wait: () => Promise<void>): Promise<void> {
+    return delivery.during(() => {
+      for (const channel of this.#channels) delivery.resume(channel);
+      return wait();
+    });
   }
 }

@@ -3,7 +3,7 @@ import type { Workload } from "../../model/workload.ts";
 import { blockIntervalMs } from "../../plan/forecast.ts";
 import { type Stretch, steady, transactionLoop } from "../open-loop.ts";
 import { Senders } from "../senders.ts";
-import { allIncluded } from "../stage.ts";
+import { allIncluded, untilOver } from "../stage.ts";
 import { Content } from "./content.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
@@ -78,19 +78,30 @@ export class TransactionsWorkload implements Workload {
     );
   }
 
+  async resend(ctx: RunContext): Promise<void> {
+    await this.#senders?.resend(ctx);
+    await this.#resendDuring(ctx, () => untilOver(ctx));
+  }
+
   /** Resends lost transfers until the chain has all of them. */
   async settle(ctx: RunContext): Promise<void> {
     await this.#senders?.settle(ctx);
+    await this.#resendDuring(ctx, (lanes) =>
+      allIncluded(ctx, "transaction", () => {
+        const left = lanes.underWay();
+        return left[0] ? `${left.length} are missing, the first is ${left[0].tx}` : null;
+      }),
+    );
+  }
+
+  async #resendDuring(ctx: RunContext, wait: (lanes: Lanes) => Promise<void>): Promise<void> {
     const lanes = this.#lanes;
     if (!lanes) return;
     const sender = new Sender(this.name, ctx, lanes);
     await sender.during(async () => {
       lanes.resync(ctx.feed);
       for (const transfer of lanes.underWay()) if (transfer.node === undefined) sender.send(transfer);
-      await allIncluded(ctx, "transaction", () => {
-        const left = lanes.underWay();
-        return left[0] ? `${left.length} are missing, the first is ${left[0].tx}` : null;
-      });
+      await wait(lanes);
     });
   }
 }

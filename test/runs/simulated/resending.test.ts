@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import type { RunEvent } from "../../../lib/model/events.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import { simulate } from "../../support/simulate.ts";
+
+/** One node stalls, so the stage `heal` lasts long. Two drop most of what they accept. */
+const lossy = () =>
+  scenario("long-heal")
+    .topologyWith((t) =>
+      t
+        .networkFull()
+        .validators(3)
+        .executors(1)
+        .nodeConfigPatch(1, { misbehave: { kind: "stall", fromSlot: 3 } })
+        .nodeConfigPatch(2, { misbehave: { kind: "drop-transactions", percent: 60 } })
+        .nodeConfigPatch(3, { misbehave: { kind: "drop-transactions", percent: 60 } }),
+    )
+    .withRunDuration("6s");
+
+const TRAFFIC: Readonly<Record<string, readonly [(plan: ScenarioBuilder) => ScenarioBuilder, RunEvent["type"]]>> = {
+  transactions: [(plan) => plan.wallets(60).transactionsWith((txs) => txs.rate(5)), "tx.submitted"],
+  inscriptions: [(plan) => plan.inscriptionsWith((inscriptions) => inscriptions.rate(4)), "tx.submitted"],
+  "channel messages": [(plan) => plan.daWith((da) => da.channelRate(8).blobRate(1)), "inscription.submitted"],
+};
+
+for (const [name, [withTraffic, sent]] of Object.entries(TRAFFIC)) {
+  test(`lost ${name} are resent while the run waits for a stalled node to heal`, async () => {
+    const { events, report } = await simulate(withTraffic(lossy()).build(), { seed: "1" });
+    const heal = report.stages.find(({ stage }) => stage === "heal") ?? assert.fail("there was no stage heal");
+    assert.ok(heal.ms > 60_000, `heal took only ${heal.ms} ms`);
+    const sends = events
+      .filter(({ type, t }) => type === sent && t > heal.startedAt)
+      .map(({ t }) => t - heal.startedAt);
+    assert.ok(sends.length > 0, "nothing was lost");
+    assert.ok(Math.min(...sends) < 20_000, `the first was resent ${Math.min(...sends)} ms after the drive`);
+  });
+}
