@@ -4,6 +4,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Objection, WorkloadKind } from "../model/workload.ts";
 import { within } from "../plan/problem.ts";
+import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { checkChaos } from "./checks/restarts.ts";
@@ -50,7 +51,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
       within(`options.faults.${i}`, kindOf(fault).warn?.(fault, plan, nodeKind)),
     );
     const restarts = unheardRestarts(planned.schedule, plan, nodeKind);
-    return [...specific, ...restarts, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
+    const late = delaysOverHops(planned, plan, nodeKind);
+    return [...specific, ...restarts, ...late, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
   },
 
   describe(options, plan) {

@@ -1,4 +1,5 @@
 import { binomialMass } from "../../core/statistics/binomial.ts";
+import { partitionConflict } from "./partition.ts";
 
 /** The properties of a healthy network that influence natural forks. */
 export interface HealthyNetwork {
@@ -34,6 +35,22 @@ const MAX_K = 500;
  */
 export function naturalConflict(network: HealthyNetwork, k: number): number {
   return inRun(network, k, unmergedByDepth(network, k + 2));
+}
+
+/**
+ * Returns an upper bound for the probability of a conflict if, for `network.slots`, every block reaches some node
+ * `late` slots after its own. Nodes are sure to share a tip only after a block that is followed by so many empty slots.
+ * With first-seen ties, that block must also be the only one of its slot.
+ */
+export function lateConflict(network: HealthyNetwork, k: number, late: number): number {
+  const { nodes, occupancy, tieBreak, slots } = network;
+  if (late === 0 || nodes === 1 || occupancy === 0) return 0;
+  const alone = tieBreak === "smaller-id" ? 1 : binomialMass(nodes, 1 - (1 - occupancy) ** (1 / nodes), 1) / occupancy;
+  const staysApart = 1 - alone * (1 - occupancy) ** late;
+  // At worst, the network behaves as if it were cut into halves.
+  const half = 1 - Math.sqrt(1 - occupancy);
+  const longEnough = partitionConflict({ sides: [half, half], k }, slots);
+  return Math.min(longEnough, staysApart ** (k + 1) * Math.max(1, slots * occupancy));
 }
 
 /** Returns the smallest security parameter that makes natural conflicts rare enough; `Infinity` if none does. */

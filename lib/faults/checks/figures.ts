@@ -7,12 +7,11 @@ import { within } from "../../plan/problem.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import type { PlannedChaos } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
-import { combined, linkConditions } from "../links.ts";
 import type { ChaosOptions } from "../options.ts";
 import { absentAt, type PlannedFault } from "../schedule.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence, lastsMs, RETURN_MS } from "./cuts.ts";
-import { heldMs } from "./faults.ts";
+import { checkOverlappingDelays } from "./delays.ts";
 
 /**
  * Returns the minimum time from an instant fault, such as a restart, to the end of the drive, in ms. This lets the
@@ -35,11 +34,8 @@ const LISTED_PEERS = 5;
  * Finds the problems of faults in this plan: cuts that outlast finality, delays of a slot or more, faults that don't
  * fit into the run, and faults that need nodes before they join.
  */
-export function checkFaultFigures(
-  { options, schedule, joins }: PlannedChaos,
-  plan: Plan,
-  nodeKind: NodeKind,
-): Objection[] {
+export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
+  const { options, schedule, joins } = planned;
   const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
   const cuts = (faults: readonly PlannedFault[]) =>
     diverges ? [] : [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
@@ -54,7 +50,7 @@ export function checkFaultFigures(
       ...checkEarly(occurrences, joins, plan),
     ]);
   });
-  const slow = objections.length > 0 ? [] : checkOverlappingDelays(options, schedule, plan);
+  const slow = objections.length > 0 ? [] : checkOverlappingDelays(planned, plan);
   return [...within("options.restart", cuts(random)), ...objections, ...slow, ...checkHolders(plan)];
 }
 
@@ -85,44 +81,6 @@ function checkLinks(entry: ChaosOptions["faults"][number], plan: Plan): Objectio
   const message = `there is no link between ${from} and ${to} in a ${layout} network`;
   const hint = `${from} has links to ${peers.slice(0, LISTED_PEERS).join(", ")}${peers.length > LISTED_PEERS ? ", ..." : ""}.`;
   return [{ code: "NR-PLAN-IMPOSSIBLE", path: "links", message, hint }];
-}
-
-/** Checks that overlapping delays don't add up to a slot or more. */
-function checkOverlappingDelays(options: ChaosOptions, schedule: readonly PlannedFault[], plan: Plan): Objection[] {
-  const { slotMs } = plan.consensus;
-  const delays = schedule.flatMap((fault) => {
-    const { links } = kindOf(fault);
-    const { delayMs = 0, jitterMs = 0 } = links?.effect(fault.options) ?? {};
-    const most = delayMs + jitterMs;
-    return links && most > 0
-      ? [{ ...fault, links, most, entry: options.faults.findIndex((one) => one === fault.options) }]
-      : [];
-  });
-  const seen = new Set<string>();
-  let open: typeof delays = [];
-  for (const delay of delays) {
-    open = [...open.filter((other) => other.at + heldMs(other.options) > delay.at), delay];
-    const key = open.map(({ entry, targets }) => `${entry} ${targets.join()}`).join("; ");
-    const most = open.reduce((sum, one) => sum + one.most, 0);
-    if (open.length < 2 || most < slotMs || seen.has(key)) continue;
-    seen.add(key);
-    const conditions = combined(
-      open.map((one) => linkConditions(one.links, one.options, targetsOrAll(one, plan), plan.topology.nodes)),
-    );
-    const longest = conditions.reduce((sum, { delayMs, jitterMs }) => Math.max(sum, delayMs + jitterMs), 0);
-    if (longest < slotMs) continue;
-    const message =
-      `${open.length} delays overlap at ${formatDuration(delay.at)} and add up: messages would take up to ${formatDuration(longest)}, but ` +
-      `a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late for the next leader`;
-    const hint = `End one before the next starts, or keep their sum below ${formatDuration(slotMs / 2)}.`;
-    return [{ code: "NR-PLAN-IMPOSSIBLE", path: `options.faults.${delay.entry}.delayMs`, message, hint }];
-  }
-  return [];
-}
-
-/** Returns a fault's targets, or all nodes if the targets are chosen at run time. */
-function targetsOrAll({ targets }: PlannedFault, { topology }: Plan): readonly string[] {
-  return targets.length > 0 ? targets : topology.nodes.map(({ name }) => name);
 }
 
 /** Finds faults that depend on a node that hasn't joined yet, either as a target or for the quorum. */

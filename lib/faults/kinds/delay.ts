@@ -3,8 +3,10 @@ import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
 import { counted } from "../../evidence/text.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { notNegative } from "../../plan/bounds.ts";
+import { HOP_MS, mostHops } from "../../plan/checks/late-blocks.ts";
 import { duration, LINK_FIELDS, type LinkFault } from "../fields.ts";
 import type { FaultKind, Fields, LinkEffect, OptionsOf } from "../kind.ts";
 import { byPair, linkPairs, type Pairs } from "../links.ts";
@@ -35,7 +37,8 @@ export const delay: FaultKind<Options> = {
   takesDown: false,
   links,
 
-  check({ delayMs, jitterMs }, { consensus: { slotMs } }) {
+  check({ delayMs, jitterMs }, plan) {
+    const { slotMs } = plan.consensus;
     const longest = delayMs + jitterMs;
     if (longest === 0) {
       const hint = 'Add an option such as delay: "200ms".';
@@ -43,7 +46,7 @@ export const delay: FaultKind<Options> = {
     }
     if (longest < slotMs) return [];
     const message = `messages would take up to ${formatDuration(longest)}, but a slot lasts ${formatDuration(slotMs)}, so every block would arrive too late for the next leader`;
-    const hint = `Keep delay and jitter together below ${formatDuration(slotMs / 2)}.`;
+    const hint = `Keep delay and jitter together below ${formatDuration(safeDelayMs(plan))}.`;
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: "delayMs", message, hint }];
   },
 
@@ -51,6 +54,11 @@ export const delay: FaultKind<Options> = {
     jitterMs === 0 ? formatDuration(delayMs) : `${formatDuration(delayMs)} to ${formatDuration(delayMs + jitterMs)}`,
   act: (options, targets, book) => linksAct(links, options, targets, book, createDelayObserver(book)),
 };
+
+/** Returns a delay for each link with which a block still crosses the whole network within its slot, in ms. */
+export function safeDelayMs({ consensus: { slotMs }, topology }: Plan): number {
+  return Math.max(1, Math.min(slotMs / 2, Math.floor(slotMs / mostHops(topology)) - HOP_MS));
+}
 
 /** The number of probe rounds before and during a delay. One round is enough if every round trip is clearly slower. */
 const ROUNDS = 5;

@@ -9,6 +9,7 @@ import {
 } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
+import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
 import { checkSetup } from "./setup.ts";
@@ -54,6 +55,7 @@ export function checkAll(
   if (!wrong.isEmpty) return { objections, suggestions, warnings: [] };
   const warnings = [
     ...planWarnings(context, forecast, writtenMs),
+    ...tooManyHops(context, forecast),
     ...ingestWithoutEffect(context),
     ...limitsWithoutEffect(context),
   ];
