@@ -3,14 +3,18 @@ import { formatDuration } from "../core/duration.ts";
 import { type Apart, type Convergence, foldConvergence } from "../evidence/folds/convergence.ts";
 import { foldStaleness, type Stale, stalenessLimitMs } from "../evidence/folds/staleness.ts";
 import { atTime, counted, duration, names } from "../evidence/text.ts";
+import { aftermathOf } from "../faults/aftermath.ts";
 import { slownessMs } from "../faults/slowness.ts";
 import type { Plan } from "../model/plan.ts";
 import { positive } from "../plan/bounds.ts";
+import { USUAL_SLOTS } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { inWindow, listed, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 const USUAL_MS = 10_000;
+/** The slots that nodes get to exchange their blocks, if that is longer. */
+const EXCHANGE_SLOTS = 5;
 
 /** The time that nodes get to converge on one chain after a fault. */
 const schema = v.strictObject({
@@ -32,8 +36,12 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   needsChain: true,
   dependsOnPace: true,
 
-  // Real nodes break ties this way. They find their peers more slowly, and may have fewer blocks to catch up by.
-  defaults: (plan, nodeKind) => (keepsTies(plan) ? { withinMs: USUAL_MS + slownessMs(plan, nodeKind) } : {}),
+  defaults(plan, nodeKind) {
+    const { missesBlocks, backlogMs } = aftermathOf(plan);
+    const usualMs = Math.max(USUAL_MS, (missesBlocks ? USUAL_SLOTS : EXCHANGE_SLOTS) * plan.consensus.slotMs);
+    const withinMs = usualMs + backlogMs + slownessMs(plan, nodeKind);
+    return withinMs > USUAL_MS || keepsTies(plan) ? { withinMs } : {};
+  },
 
   figures: () => ["faults", "overtaken", "converged", "late", "slowestMs", "stale", "longestLagMs"],
 

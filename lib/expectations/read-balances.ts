@@ -5,6 +5,7 @@ import { waitFor } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { blockIntervalMs } from "../plan/forecast.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */
@@ -13,6 +14,8 @@ const READERS = 8;
 const MAX_ATTEMPTS = 10;
 /** Time limit in slots for mempools to become empty, and for the feed to see a tip. */
 const PATIENCE_SLOTS = 10;
+/** Mempools get the mean time of this many blocks if that is longer. */
+const PATIENCE_BLOCKS = 8;
 
 /**
  * Records the evidence for conservation: the wallets of the genesis, the size of each node's mempool, each validator's
@@ -35,8 +38,10 @@ export async function readBalances(ctx: RunContext): Promise<void> {
 }
 
 /** Waits for an empty mempool. Returns the number of transactions that are left when time is up. */
-async function emptied({ clock, plan, signal }: RunContext, { client }: RunningNode): Promise<number> {
-  const until = clock.now() + PATIENCE_SLOTS * plan.consensus.slotMs;
+async function emptied({ clock, nodeKind, plan, signal }: RunContext, { client }: RunningNode): Promise<number> {
+  // Only a block empties it.
+  const until =
+    clock.now() + Math.max(PATIENCE_SLOTS * plan.consensus.slotMs, PATIENCE_BLOCKS * blockIntervalMs(plan, nodeKind));
   for (;;) {
     const { pendingItems } = await client.mempool({ timeoutMs: CALL_TIMEOUT_MS, signal });
     if (pendingItems === 0 || clock.now() >= until) return pendingItems;

@@ -1,22 +1,22 @@
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
-import { healthyNetwork } from "../plan/forecast.ts";
-
-/**
- * A node is seen to recover after two blocks: one tells it what it missed, and one ends a tie. In the mean time of this
- * many blocks, the lottery makes fewer than two with a probability below one in a million.
- */
-const BLOCKS = 18;
-/** The slots that these blocks take on the embedded node's default chain. The usual limits include them. */
-const USUAL_SLOTS = 20;
+import { occupancyOf, rareBlocksMs } from "../plan/forecast.ts";
 
 /**
  * Returns the time that this plan's nodes get to recover from a fault on top of the usual limits, in ms: the time for
- * which their kind may stay unheard, and the wait for blocks if these are rare.
+ * which their kind may stay unheard, and the wait for blocks if these are rare. A node is seen to recover after two
+ * blocks: one tells it what it missed, and one ends a tie.
  */
 export function slownessMs(plan: Plan, nodeKind: NodeKind): number {
   if (!nodeKind.chain) return 0;
-  const slots = Math.round(BLOCKS / healthyNetwork(plan, nodeKind).occupancy);
-  const rare = Number.isFinite(slots) ? Math.max(0, slots - USUAL_SLOTS) : 0;
-  return (nodeKind.chain.unheardMs ?? 0) + rare * plan.consensus.slotMs;
+  const { nodes } = plan.topology;
+  // A node that has diverged for good may have to make its blocks alone.
+  const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
+  const makers = diverges
+    ? nodes
+        .filter(({ stake }) => stake > 0)
+        .toSorted((a, b) => a.stake - b.stake)
+        .slice(0, 1)
+    : nodes;
+  return (nodeKind.chain.unheardMs ?? 0) + rareBlocksMs(plan, occupancyOf(makers, plan, nodeKind));
 }

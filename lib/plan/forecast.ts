@@ -91,6 +91,21 @@ export function blockIntervalMs(plan: Plan, nodeKind: NodeKind): number {
   return plan.consensus.slotMs / healthyNetwork(plan, nodeKind).occupancy;
 }
 
+/** In the mean time of this many blocks, the lottery makes fewer than two with a probability below one in a million. */
+const SURE_BLOCKS = 18;
+/** The slots that these blocks take on the embedded node's default chain. */
+export const USUAL_SLOTS = 20;
+
+/**
+ * Returns how much longer than {@link USUAL_SLOTS} a wait for two blocks may take, in ms. Every limit on such a wait
+ * must add this.
+ * @param occupancy the probability of a block per slot
+ */
+export function rareBlocksMs({ consensus }: Plan, occupancy: number): number {
+  const slots = Math.round(SURE_BLOCKS / occupancy);
+  return Number.isFinite(slots) ? Math.max(0, slots - USUAL_SLOTS) * consensus.slotMs : 0;
+}
+
 /** Returns the network parameters that determine how often a healthy chain forks. */
 export function healthyNetwork(plan: Plan, nodeKind: NodeKind): Omit<HealthyNetwork, "slots"> {
   const { nodes } = plan.topology;

@@ -124,7 +124,9 @@ const membership = plain(
 /** Conditions of the links to peers, by node name. Contains only what differs from an undisturbed link. */
 const links = plain(v.record(v.string(), linkConditionsSchema));
 
-const roundTripsRequest = plain(v.strictObject({ timeout_ms: v.pipe(v.number(), v.minValue(1), v.maxValue(20_000)) }));
+const roundTripsRequest = plain(
+  v.strictObject({ timeout_ms: v.pipe(v.number(), v.minValue(1), v.maxValue(3_600_000)) }),
+);
 const roundTrips = plain(v.record(v.string(), v.nullable(v.number())));
 
 /** Difference between the node's clock and its machine's wall clock. */

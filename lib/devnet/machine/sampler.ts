@@ -106,15 +106,18 @@ export class Sampler {
     this.#deadline = Math.min(this.#deadline, search.deadline);
   }
 
-  /** Handles a reply to a sample request. Returns true if it completes the sampling of the blob. */
+  /**
+   * Handles a reply to a sample request. Returns true if it completes the sampling of the blob. A late share counts too,
+   * because on slow links every reply is late.
+   */
   replied(from: string, blob: BlobId, index: number, share: Share | null): boolean {
     const search = this.#open.get(blob)?.find((one) => one.index === index && !one.found);
-    if (!search || search.holders[search.asked - 1] !== from) return false;
+    if (!search || !search.holders.includes(from)) return false;
     const good = share !== null && share.blob === blob && share.index === index && this.#shares.isSound(share);
     if (good) {
       this.verified++;
       search.found = true;
-    } else {
+    } else if (search.holders[search.asked - 1] === from) {
       this.#miss(blob, search, from, share === null ? "doesn't have it" : "sent an invalid share");
     }
     return this.#settle(blob);

@@ -115,7 +115,13 @@ function firstShared(
     if (event.type === "node.started") views.set(event.node, null);
     if (event.type === "node.ended") views.delete(event.node);
     if (event.type === "chain.view") views.set(event.node, event);
-    if (open.size > 0 && (event.type === "chain.view" || event.type === "node.ended")) {
+    if (ends.has(event)) {
+      const after: Aftermath = { least: height, sharedAt: null, tiedMs: 0, isTied: false, apart: [] };
+      all.set(event, after);
+      open.set(event, after);
+    }
+    // Nodes report only changes. If they share a chain when the fault ends, the next report may be many slots away.
+    if (open.size > 0 && (event.type === "chain.view" || event.type === "node.ended" || ends.has(event))) {
       const highest = highestOf(views.values());
       const isElsewhere = (view: View | null) => !view || !highest || !ancestry.leadsTo(view.tip, highest.tip);
       const elsewhere = new Set([...views].flatMap(([node, view]) => (isElsewhere(view) ? [node] : [])));
@@ -133,11 +139,6 @@ function firstShared(
             .map(([node, view]) => ({ node, tip: view?.tip ?? null, height: view?.height ?? 0 }));
         }
       }
-    }
-    if (ends.has(event)) {
-      const after: Aftermath = { least: height, sharedAt: null, tiedMs: 0, isTied: false, apart: [] };
-      all.set(event, after);
-      open.set(event, after);
     }
   }
   return all;

@@ -59,7 +59,7 @@ export function patchedConfig(
     consensus: plan.consensus,
     da: plan.da ?? daLayout(plan.topology.nodes.map(({ name }) => name)),
     chainStartMs: binding.chainStartMs,
-    http: { host: listens, port: bound.apiPort, testingPort: bound.testingPort },
+    http: { host: listens, port: bound.apiPort, testingPort: bound.testingPort, ...answerLimit(plan) },
     peers: {
       host: listens,
       port: bound.peerPort,
@@ -90,4 +90,9 @@ export function checkPatch(patch: Json): { field: string; message: string; hint:
   const field = fault.field === "" ? "misbehave" : `misbehave.${fault.field}`;
   const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/embedded-node.md for their options.`;
   return { field, message: fault.message, hint };
+}
+
+/** The node's usual limit for an answer is 15 slots of 2 s. It grows with longer slots, as a dispersal may take ten. */
+function answerLimit({ consensus: { slotMs } }: Plan): { readonly timeoutMs?: number } {
+  return slotMs > 2_000 ? { timeoutMs: 15 * slotMs } : {};
 }

@@ -11,7 +11,7 @@ import {
 } from "../../evidence/judgement/limit-search.ts";
 import type { HeadChange } from "../../model/feed.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { blockIntervalMs } from "../../plan/forecast.ts";
+import { blockIntervalMs, healthyNetwork, rareBlocksMs } from "../../plan/forecast.ts";
 import { type OpenLoop, type PlannedStart, type Stretch, steady } from "../open-loop.ts";
 import { allIncluded } from "../stage.ts";
 import type { Lanes } from "./lanes.ts";
@@ -107,8 +107,11 @@ export class LimitTrials {
       const left = lanes.underWay().length;
       return left === 0 ? null : `${left} are missing`;
     };
+    const { plan, nodeKind } = ctx;
+    const timeoutMs =
+      drainMs(limit, plan.consensus.slotMs) + rareBlocksMs(plan, healthyNetwork(plan, nodeKind).occupancy);
     try {
-      await allIncluded(ctx, "transaction", pending, drainMs(limit, ctx.plan.consensus.slotMs));
+      await allIncluded(ctx, "transaction", pending, timeoutMs);
       return true;
     } catch (thrown) {
       if (thrown instanceof CodedError && thrown.code === "NR-CORE-DEADLINE") return false;

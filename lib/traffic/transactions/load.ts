@@ -1,4 +1,5 @@
 import { type LimitSearch, mostProbes, samplesNeeded } from "../../evidence/judgement/limit-search.ts";
+import { USUAL_SLOTS } from "../../plan/forecast.ts";
 import type { Schedule } from "../open-loop.ts";
 import type { LimitOptions, RateUnit, TransactionsOptions } from "./options.ts";
 
@@ -113,12 +114,10 @@ export function countedMs(search: LimitSearch, rateMs: number, slotMs: number): 
   return samplesNeeded(search) * Math.max(slotMs, 1 / rateMs);
 }
 
-/** Returns the timeout for the chain to include all pending transactions after a rate was tried. */
+/** Returns the time to plan for the chain to include all pending transactions after a rate was tried. */
 export function drainMs({ withinMs }: LimitOptions, slotMs: number): number {
-  return withinMs + DRAIN_SLOTS * slotMs;
+  return withinMs + USUAL_SLOTS * slotMs;
 }
-/** A healthy chain never goes this many slots without a block. */
-const DRAIN_SLOTS = 20;
 
 /** Returns the maximum duration of a search, with its number of probes and the samples and warm-up of each. */
 export function limitTimes(options: LimitOptions, per: RateUnit, slotMs: number, blockIntervalMs: number) {
