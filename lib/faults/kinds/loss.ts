@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
+import { lossyChainConflict } from "../../evidence/judgement/lossy-chain.ts";
 import { partitionConflict } from "../../evidence/judgement/partition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, type PlannedNode } from "../../model/plan.ts";
@@ -54,10 +55,16 @@ const TO_CATCH_UP = { received: 2, sent: 1 };
 function heavyLoss(fault: Options, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { slotMs, k } = plan.consensus;
   const worst = chanceApart(fault, plan, nodeKind);
-  if (worst.chance <= WARNED_FROM) return [];
+  const overHops = chanceOverHops(fault, plan, nodeKind);
+  const risk = Math.max(worst.chance, overHops);
+  if (risk <= WARNED_FROM) return [];
+  const why =
+    worst.chance > WARNED_FROM
+      ? `${worst.node} catches up with the others in only ${chance(worst.catchesUp)} of the slots`
+      : `losses add up over the ${plan.topology.nodes.length - 1} links of the chain`;
   const message =
     `a loss of ${figure(100 * fault.loss)} % for ${Math.ceil(fault.forMs / slotMs)} slots (${formatDuration(fault.forMs)}) can split the network like a partition: ` +
-    `${worst.node} catches up with the others in only ${chance(worst.catchesUp)} of the slots, and agreement fails in about ${chance(worst.chance)} of such runs (k ${k})`;
+    `${why}, and agreement fails in about ${chance(risk)} of such runs (k ${k})`;
   const hint = `Use a loss of at most ${figure(mostLoss(fault, plan, nodeKind))}, a shorter duration, more links, a larger securityParam, or expectDivergence().`;
   return [{ code: "NR-PLAN-PARTITION", path: "loss", message, hint }];
 }
@@ -80,6 +87,21 @@ function chanceApart(fault: Options, plan: Plan, nodeKind: NodeKind) {
     if (risk > worst.chance) worst = { node: node.name, catchesUp: catchesUp(node, losses), chance: risk };
   }
   return { ...worst, chance: Math.min(1, total) };
+}
+
+/** Returns the risk that losses add up along a chain, so that its ends finalise different blocks. */
+function chanceOverHops(fault: Options, plan: Plan, nodeKind: NodeKind): number {
+  const { consensus, topology } = plan;
+  if (topology.layout !== "chain") return 0;
+  const names = topology.nodes.map(({ name }) => name);
+  const isOne = !Array.isArray(fault.targets) && ["one", "leaders"].includes(fault.targets.pick);
+  const chosen = isOne ? names.slice(names.length >> 1).slice(0, 1) : names;
+  const targets = new Set(Array.isArray(fault.targets) ? fault.targets : chosen);
+  const isLossy = (ends: readonly string[]) =>
+    fault.links?.some((link) => link.every((end) => ends.includes(end))) ?? ends.some((end) => targets.has(end));
+  const losses = names.slice(1).map((_, i) => (isLossy(names.slice(i, i + 2)) ? fault.loss : 0));
+  const wins = topology.nodes.map((node) => occupancyOf([node], plan, nodeKind));
+  return lossyChainConflict({ wins, losses, k: consensus.k }, Math.ceil(fault.forMs / consensus.slotMs));
 }
 
 /** Returns the probability that a node catches up with any of its neighbours in a slot. */
@@ -112,7 +134,10 @@ function apart(node: PlannedNode, perSlot: number, slots: number, plan: Plan, no
 function mostLoss(fault: Options, plan: Plan, nodeKind: NodeKind): number {
   for (let percent = Math.floor(100 * fault.loss); percent > 1; percent--) {
     const loss = percent / 100;
-    if (loss < fault.loss && chanceApart({ ...fault, loss }, plan, nodeKind).chance <= WARNED_FROM) return loss;
+    const less = { ...fault, loss };
+    const isSafe = () =>
+      chanceOverHops(less, plan, nodeKind) <= WARNED_FROM && chanceApart(less, plan, nodeKind).chance <= WARNED_FROM;
+    if (loss < fault.loss && isSafe()) return loss;
   }
   return 0.01;
 }

@@ -93,11 +93,15 @@ test("diverged nodes get the time to recover that their own stake needs", async 
   assert.ok(healed - ended > 130_000, `it took ${healed - ended} ms, which the whole network's rate allows too`);
 });
 
-test("transactions of a chain with rare blocks get the whole settle stage", async () => {
+test("a chain with rare blocks gets the whole settle stage to include resent transactions", async () => {
+  const drops = { misbehave: { kind: "drop-transactions", percent: 60 } };
   const plan = scenario("rare-blocks")
-    .topologyWith((t) => t.validators(1).activeSlotCoeff(0.03).securityParam(1).slotDuration("5s"))
+    .topologyWith((t) => t.validators(1).nodeConfigPatch(0, drops).activeSlotCoeff(0.05).securityParam(2))
     .wallets(10)
-    .transactionsWith((txs) => txs.rate(1))
-    .withRunDuration("10m");
-  await passes(plan.build(), "SEED");
+    .transactionsWith((txs) => txs.rate(2))
+    .withRunDuration("2m");
+  const { events, report } = await simulate(plan.build(), { seed: "1" });
+  const settle = report.stages.find(({ stage }) => stage === "settle") ?? assert.fail("there was no stage settle");
+  const last = events.findLast(({ type }) => type === "tx.submitted")?.t ?? 0;
+  assert.ok(last - settle.startedAt > 200_000, `the last was sent ${last - settle.startedAt} ms into the stage`);
 });

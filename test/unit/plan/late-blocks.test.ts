@@ -65,6 +65,20 @@ for (const [name, plan] of Object.entries(HARMLESS)) {
   test(`plan doesn't warn of late blocks: ${name}`, () => assert.deepEqual(forks(plan), []));
 }
 
+test("plan warns that losses add up over the hops of a chain, and names a loss that is safe", () => {
+  const warnings = (layout: Layout, loss: number, more = {}) =>
+    resolved(network(layout, 20, (chaos) => chaos.loss({ at: "10s", for: "110s", loss, ...more }))).warnings;
+  const [warning] = warnings("networkChain", 0.3);
+  assert.equal(warning?.code, "NR-PLAN-PARTITION");
+  assert.match(warning.message, /losses add up over the 19 links of the chain/);
+  const safe = Number(/at most (0\.\d+)/.exec(warning.hint ?? "")?.[1]);
+  assert.ok(safe >= 0.03 && safe < 0.1, warning.hint);
+  assert.deepEqual(warnings("networkChain", safe), []);
+  assert.deepEqual(warnings("networkChain", 0.3, { for: "10s" }), []);
+  assert.deepEqual(warnings("networkChain", 0.3, { targets: leaders() }), []);
+  assert.deepEqual(warnings("networkFull", 0.3), []);
+});
+
 test("the default limit of convergence follows from the slots, the block rate and the faults", () => {
   const limit = (plan: ScenarioBuilder) =>
     resolved(plan.expectConvergence()).plan.expectations.find(({ kind }) => kind === "convergence")?.options[
