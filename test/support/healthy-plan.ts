@@ -93,8 +93,10 @@ function draw(random: Random, index: number): HealthyPlan {
   const judgesLiveness = f > 0.5 || nodes / f <= 20 || nodes === 1;
   const blocks = judgesLiveness ? random.pick([25, 35]) + 110 * (1 - f) : random.pick([8, 12]);
   const slots = Math.round(blocks / f);
-  // Traffic costs the most processor time in large networks.
-  const traffic = random.pick(nodes > 12 ? ["no traffic"] : ["no traffic", "transactions", "blobs", "inscriptions"]);
+  // Traffic costs the most processor time in large networks and long runs.
+  const traffic = random.pick(
+    nodes > 12 || slots > 1_000 ? ["no traffic"] : ["no traffic", "transactions", "blobs", "inscriptions"],
+  );
   const at = Math.round(slotMs * slots * (0.1 + 0.3 * random.float()));
   const lasts = slotMs * Math.ceil(random.pick([1, 2, 4, 8]) / random.pick([1, f]));
   const every = random.float() < 0.4 && { every: lasts + Math.round((slotMs * slots) / 4) };

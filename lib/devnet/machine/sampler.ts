@@ -16,6 +16,8 @@ interface Search {
   readonly holders: readonly string[];
   /** The number of members asked in this round. */
   asked: number;
+  /** The members that were asked and haven't answered yet. */
+  readonly awaited: Set<string>;
   pauseSlots: number;
   deadline: number;
   found: boolean;
@@ -68,7 +70,15 @@ export class Sampler {
   #searchFor(index: number, random: Random): Search {
     const { identity, da } = this.#node.config;
     const others = random.shuffle((da.members[index] ?? []).filter((member) => member !== identity.name));
-    return { index, holders: others, asked: 0, pauseSlots: PAUSE_SLOTS.first, deadline: 0, found: false };
+    return {
+      index,
+      holders: others,
+      asked: 0,
+      awaited: new Set(),
+      pauseSlots: PAUSE_SLOTS.first,
+      deadline: 0,
+      found: false,
+    };
   }
 
   /** Extends the search to all other subnetworks, at most once. */
@@ -100,6 +110,7 @@ export class Sampler {
       this.#widen(blob);
     } else {
       search.asked++;
+      search.awaited.add(holder);
       search.deadline = now + ANSWER_SLOTS * slotMs;
       outbox.send(holder, { type: "sample-request", blob, index: search.index });
     }
@@ -112,7 +123,7 @@ export class Sampler {
    */
   replied(from: string, blob: BlobId, index: number, share: Share | null): boolean {
     const search = this.#open.get(blob)?.find((one) => one.index === index && !one.found);
-    if (!search || !search.holders.includes(from)) return false;
+    if (!search?.awaited.delete(from)) return false;
     const good = share !== null && share.blob === blob && share.index === index && this.#shares.isSound(share);
     if (good) {
       this.verified++;
