@@ -87,7 +87,7 @@ test("diverged nodes get the time to recover that their own stake needs", async 
     .enableNodeControl()
     .chaosWith((chaos) => chaos.partition({ at: "5s", for: "400s", targets: "validator-2" }))
     .expectDivergence()
-    .withRunDuration("440s");
+    .withRunDuration("560s");
   const { events } = await passes(plan.build(), "SEED");
   const [ended = 0, healed = 0] = ["fault.ended", "fault.healed"].map((type) => events.find((e) => e.type === type)?.t);
   assert.ok(healed - ended > 130_000, `it took ${healed - ended} ms, which the whole network's rate allows too`);
