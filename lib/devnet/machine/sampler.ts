@@ -16,6 +16,8 @@ interface Search {
   readonly holders: readonly string[];
   /** The number of members asked in this round. */
   asked: number;
+  /** The members that were asked and haven't answered yet. */
+  readonly awaited: Set<string>;
   pauseSlots: number;
   deadline: number;
   found: boolean;
@@ -68,7 +70,15 @@ export class Sampler {
   #searchFor(index: number, random: Random): Search {
     const { identity, da } = this.#node.config;
     const others = random.shuffle((da.members[index] ?? []).filter((member) => member !== identity.name));
-    return { index, holders: others, asked: 0, pauseSlots: PAUSE_SLOTS.first, deadline: 0, found: false };
+    return {
+      index,
+      holders: others,
+      asked: 0,
+      awaited: new Set(),
+      pauseSlots: PAUSE_SLOTS.first,
+      deadline: 0,
+      found: false,
+    };
   }
 
   /** Extends the search to all other subnetworks, at most once. */
@@ -100,21 +110,25 @@ export class Sampler {
       this.#widen(blob);
     } else {
       search.asked++;
+      search.awaited.add(holder);
       search.deadline = now + ANSWER_SLOTS * slotMs;
       outbox.send(holder, { type: "sample-request", blob, index: search.index });
     }
     this.#deadline = Math.min(this.#deadline, search.deadline);
   }
 
-  /** Handles a reply to a sample request. Returns true if it completes the sampling of the blob. */
+  /**
+   * Handles a reply to a sample request. Returns true if it completes the sampling of the blob. A late share counts too,
+   * because on slow links every reply is late.
+   */
   replied(from: string, blob: BlobId, index: number, share: Share | null): boolean {
     const search = this.#open.get(blob)?.find((one) => one.index === index && !one.found);
-    if (!search || search.holders[search.asked - 1] !== from) return false;
+    if (!search?.awaited.delete(from)) return false;
     const good = share !== null && share.blob === blob && share.index === index && this.#shares.isSound(share);
     if (good) {
       this.verified++;
       search.found = true;
-    } else {
+    } else if (search.holders[search.asked - 1] === from) {
       this.#miss(blob, search, from, share === null ? "doesn't have it" : "sent an invalid share");
     }
     return this.#settle(blob);
