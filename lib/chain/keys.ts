@@ -19,11 +19,8 @@ export function signerOf(secret: Uint8Array): Signer {
   if (secret.length !== 32) {
     throw new CodedError("NR-CORE-INTERNAL", `an Ed25519 secret has 32 bytes, not ${secret.length}`);
   }
-  const d = Buffer.from(secret).toString("base64url");
-  // Node imports a JSON web key faster than DER. OpenSSL computes the public key and ignores `x`.
-  const privateKey = withoutStacks(() => createPrivateKey({ key: { ...JWK, d, x: "" }, format: "jwk" }));
-  const { x = "" } = withoutStacks(() => privateKey.export({ format: "jwk" }));
-  const key = Buffer.from(x, "base64url").toString("hex");
+  importSecret ??= takesPartialJwk() ? (each) => withoutStacks(() => fromPartialJwk(each)) : fromDer;
+  const { privateKey, key } = importSecret(secret);
   return { key, sign: (message) => rememberSignature(key, message, new Uint8Array(sign(null, message, privateKey))) };
 }
 
@@ -33,6 +30,42 @@ export function publicKeyOf(secret: Uint8Array): Hex32 {
 }
 
 const JWK = { kty: "OKP", crv: "Ed25519" } as const;
+
+/** The PKCS #8 encoding of an Ed25519 key, up to its secret (RFC 8410, section 7). */
+const PKCS8_START = Buffer.from("302e020100300506032b657004220420", "hex");
+
+interface KeyPair {
+  readonly privateKey: KeyObject;
+  readonly key: Hex32;
+}
+
+/** The fastest import that works on this runtime. */
+let importSecret: ((secret: Uint8Array) => KeyPair) | undefined;
+
+function fromDer(secret: Uint8Array): KeyPair {
+  return pairOf(createPrivateKey({ key: Buffer.concat([PKCS8_START, secret]), format: "der", type: "pkcs8" }));
+}
+
+/** Imports a JSON web key without its public half, which OpenSSL computes. Node 22 takes eight times as long for DER. */
+function fromPartialJwk(secret: Uint8Array): KeyPair {
+  const d = Buffer.from(secret).toString("base64url");
+  return pairOf(createPrivateKey({ key: { ...JWK, d, x: "" }, format: "jwk" }));
+}
+
+/** The standard requires the public half, and newer versions of Node refuse a key without it. */
+function takesPartialJwk(): boolean {
+  const secret = new Uint8Array(32);
+  try {
+    return fromPartialJwk(secret).key === fromDer(secret).key;
+  } catch {
+    return false;
+  }
+}
+
+function pairOf(privateKey: KeyObject): KeyPair {
+  const { x = "" } = privateKey.export({ format: "jwk" });
+  return { privateKey, key: Buffer.from(x, "base64url").toString("hex") };
+}
 
 /** Node checks the type of a key by throwing and catching errors. Their stack traces would take a fifth of the time. */
 function withoutStacks<T>(work: () => T): T {
