@@ -15,11 +15,12 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual, parseArgs } from "node:util";
 import { bundle } from "./scripts/build/bundle.mjs";
 import { declarations, packedDeclarations } from "./scripts/build/declarations.mjs";
-import { makeExecutable } from "./scripts/build/executable.mjs";
+import { makeExecutable, objectionTo } from "./scripts/build/executable.mjs";
 import { inputDigest } from "./scripts/build/inputs.mjs";
 import { withLock } from "./scripts/build/lock.mjs";
 import { makePackage } from "./scripts/build/npm-package.mjs";
@@ -31,7 +32,8 @@ import { hostTarget } from "./scripts/build/targets.mjs";
 /** Time in ms after which a build says what it is doing. */
 const SILENCE_MS = 2_000;
 
-const root = import.meta.dirname;
+// npm may build the package with any Node 20, and the early ones lack `import.meta.dirname`.
+const root = dirname(fileURLToPath(import.meta.url));
 const dist = join(root, "dist");
 const executable = join(dist, "nomos-run");
 const record = join(dist, "build.json");
@@ -40,6 +42,9 @@ const { values: wants } = parseArgs({
   options: { npm: { type: "boolean", default: false }, all: { type: "boolean", default: false } },
 });
 
+/** @typedef {{inputs: string, stamp: import("./scripts/build/stamp.mjs").Stamp}} Build */
+
+/** @param {Build} wanted */
 function isBuilt({ inputs, stamp }) {
   if (!existsSync(executable) || !existsSync(record)) return false;
   const built = JSON.parse(readFileSync(record, "utf8"));
@@ -54,6 +59,7 @@ function wantedBuild() {
 /**
  * Writes the packed declarations into `folder`, and to the place where the program looks for them when it runs from
  * source.
+ * @param {string} folder
  */
 async function packDeclarations(folder) {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -64,6 +70,10 @@ async function packDeclarations(folder) {
   return path;
 }
 
+/**
+ * @param {string} folder
+ * @param {Build} wanted
+ */
 async function makeForThisMachine(folder, { inputs, stamp }) {
   const target = hostTarget();
   const [program, types] = await Promise.all([bundle({ root, stamp }), packDeclarations(folder)]);
@@ -79,6 +89,7 @@ async function makeForThisMachine(folder, { inputs, stamp }) {
   renameSync(join(folder, "build.json"), record);
 }
 
+/** @param {Build} wanted */
 async function make(wanted) {
   const folder = mkdtempSync(join(dist, ".build-"));
   try {
@@ -97,6 +108,12 @@ async function make(wanted) {
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
+}
+
+const objection = wants.npm && !wants.all ? null : objectionTo(process.versions.node);
+if (objection !== null) {
+  console.error(`nomos-run: ${objection}\n  scripts/run installs the right Node, and builds with it.`);
+  process.exit(3);
 }
 
 const always = wants.all || wants.npm;

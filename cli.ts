@@ -58,6 +58,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runClusterSweep } = await import("./lib/host/kubernetes/sweep.ts");
       return runClusterSweep(rest, process.env, print);
     }
+    case "find-node": {
+      const { printNode } = await import("./lib/cli/find-node.ts");
+      return printNode();
+    }
     case "--version": {
       const { printVersion } = await import("./lib/cli/version.ts");
       return printVersion() ? 0 : runCommandLine(argv);
@@ -99,7 +103,7 @@ function termination(): AbortSignal {
 }
 
 /** These commands skip `finishCompiling` to exit faster. They end long before a garbage collection could deadlock. */
-const QUICK = ["--version", "--help", "plan"];
+const QUICK = ["--version", "--help", "plan", "find-node"];
 
 function exit(code: number): never {
   if (!QUICK.includes(process.argv[2] ?? "")) finishCompiling();

@@ -1,7 +1,10 @@
-import { basename, join, resolve } from "node:path";
+import { basename } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build, transform } from "esbuild";
+import { textOf } from "./files.mjs";
 import { lazyParts } from "./lazy-parts.mjs";
+import { loadOf, partsOf } from "./loads.mjs";
+import { leftOut, onlyMembers, wholeParts } from "./plugins.mjs";
 import { pageScript } from "./report-page.mjs";
 
 /**
@@ -110,16 +113,9 @@ const LAZY_BUILTINS = [
 /** Name of the part in which the program starts. */
 const ENTRY = "cli.js";
 
-/**
- * Package modules that the executable omits, with everything that only they need: Docker's build sessions, and an ssh
- * client in JavaScript, since we use the user's own ssh.
- */
-const LEFT_OUT = /\/(dockerode\/lib\/session|docker-modem\/lib\/ssh)\.js$/;
-
-/** The generated clients of Kubernetes, which its module for kubeconfigs imports but we never call. */
-const KUBERNETES_CLIENTS = /\/client-node\/dist\/gen\/index\.js$/;
 const LOADER = fileURLToPath(import.meta.resolve("./part-loader.mjs"));
 
+/** @satisfies {import("esbuild").CommonOptions} */
 const MINIFIED = {
   platform: "node",
   target: "node24",
@@ -129,6 +125,7 @@ const MINIFIED = {
   legalComments: "none",
 };
 
+/** @satisfies {import("esbuild").BuildOptions} */
 const COMMON = {
   ...MINIFIED,
   bundle: true,
@@ -158,7 +155,7 @@ const PART_URL = "__nomos_run_url";
 /**
  * Bundles the program. Within the command line, every dynamic import starts a new part, and modules shared by several
  * parts are a part too, so each command loads only what it needs.
- * @param {{root: string, stamp: {commit: string | null, inputs: string}}} options
+ * @param {{root: string, stamp: import("./stamp.mjs").Stamp}} options
  * @returns {Promise<Bundle>}
  */
 export async function bundle({ root, stamp }) {
@@ -172,7 +169,7 @@ export async function bundle({ root, stamp }) {
     splitting: true,
     outdir: "/parts",
     chunkNames: "[name]-[hash]",
-    plugins: [wholeParts(root), leftOut, lazy],
+    plugins: [wholeParts(root, WHOLE), leftOut, lazy],
   });
   built.set("split", split);
   for (const [name, path] of Object.entries(WHOLE)) {
@@ -185,7 +182,7 @@ export async function bundle({ root, stamp }) {
     built.set(name, await build({ ...common, format: "cjs", stdin, outfile: `/parts/${name}.js` }));
   }
   const modules = new Map([...built.values()].flatMap(({ outputFiles }) => outputFiles.map(byName)));
-  const started = (path) => partsOf(split.metafile, path);
+  const started = (/** @type {string} */ path) => partsOf(split.metafile, path);
   const together = await putTogether(modules, started);
   const texts = new Map();
   for (const [name, module] of modules) texts.set(name, await asFunction(module));
@@ -194,7 +191,7 @@ export async function bundle({ root, stamp }) {
   const page = await pageScript(root);
   return {
     page: page.text,
-    main: main.outputFiles[0].text,
+    main: textOf(main),
     entry: ENTRY,
     commandLine: basename(started(COMMAND_LINE)[0][0]),
     texts,
@@ -213,14 +210,19 @@ export async function bundle({ root, stamp }) {
   };
 }
 
-/** Combines modules that are loaded together into one. Returns the name of that one by module. */
+/**
+ * Combines modules that are loaded together into one. Returns the name of that one by module.
+ * @param {Map<string, string>} modules
+ * @param {(module: string) => import("./loads.mjs").Output[]} started
+ */
 async function putTogether(modules, started) {
+  /** @type {Record<string, string>} */
   const together = {};
   for (const [whole, start] of Object.entries(TOGETHER)) {
     const names = started(start).flatMap(([path]) => (modules.has(basename(path)) ? [basename(path)] : []));
-    const members = new Map(names.map((name) => [`./${name}`, modules.get(name)]));
+    const members = new Map(names.map((name) => [`./${name}`, modules.get(name) ?? ""]));
     const lines = names.map((name) => `export * as ${JSON.stringify(name)} from "./${name}";`);
-    const { outputFiles } = await build({
+    const joined = await build({
       ...MINIFIED,
       bundle: true,
       format: "esm",
@@ -232,31 +234,22 @@ async function putTogether(modules, started) {
       together[name] = whole;
       modules.delete(name);
     }
-    modules.set(whole, outputFiles[0].text);
+    modules.set(whole, textOf(joined));
   }
   return together;
 }
 
-/** Creates an esbuild plugin that bundles only these modules, given by import path. */
-function onlyMembers(members) {
-  return {
-    name: "only members",
-    setup({ onResolve, onLoad }) {
-      onResolve({ filter: /.*/ }, ({ kind, path }) =>
-        kind !== "dynamic-import" && members.has(path) ? { path, namespace: "member" } : { path, external: true },
-      );
-      onLoad({ filter: /.*/, namespace: "member" }, ({ path }) => ({ contents: members.get(path) }));
-    },
-  };
-}
-
-/** Returns esbuild's definitions for what the program knows about its build. */
+/**
+ * Returns esbuild's definitions for what the program knows about its build.
+ * @param {import("./stamp.mjs").Stamp} stamp
+ */
 export function stampDefines({ commit, inputs }) {
   return { NOMOS_RUN_COMMIT: JSON.stringify(commit), NOMOS_RUN_INPUTS: JSON.stringify(inputs) };
 }
 
 /**
  * Returns a module as CommonJS inside a function. Its dynamic imports become `require` calls, evaluated when reached.
+ * @param {string} module
  */
 async function asFunction(module) {
   const { code } = await transform(module, {
@@ -268,59 +261,10 @@ async function asFunction(module) {
   return `(function(exports,require,module,${PART_URL}){${code}\n})`;
 }
 
-/** Creates an esbuild plugin that leaves imports of single-file parts to the part loader. */
-function wholeParts(root) {
-  const names = new Map(Object.entries(WHOLE).map(([name, path]) => [join(root, path), name]));
-  return {
-    name: "whole parts",
-    setup({ onResolve }) {
-      onResolve({ filter: /^\./ }, ({ kind, path, resolveDir }) => {
-        const name = kind === "dynamic-import" && names.get(resolve(resolveDir, path));
-        return name ? { path: `./${name}.js`, external: true } : undefined;
-      });
-    },
-  };
-}
-
-/** An esbuild plugin that replaces omitted modules with empty ones. */
-const leftOut = {
-  name: "left out",
-  setup({ onLoad }) {
-    onLoad({ filter: LEFT_OUT }, () => ({ contents: "module.exports = undefined;" }));
-    onLoad({ filter: KUBERNETES_CLIENTS }, () => ({
-      contents: "export let createConfiguration, ServerConfiguration;",
-    }));
-  },
-};
-
+/**
+ * @param {import("esbuild").OutputFile} file
+ * @returns {[string, string]}
+ */
 function byName({ path, text }) {
   return [basename(path), text];
-}
-
-/** Returns the outputs that loading a module needs, its own first. */
-function partsOf({ outputs }, module) {
-  const found = new Map();
-  const add = (path) => {
-    if (found.has(path)) return;
-    found.set(path, outputs[path]);
-    for (const next of outputs[path].imports) {
-      if (next.kind === "import-statement" && !next.external) add(next.path);
-    }
-  };
-  add(Object.keys(outputs).find((path) => outputs[path].entryPoint === module));
-  return [...found];
-}
-
-/** Returns the size of outputs in bytes, in total and by package. */
-function loadOf(outputs) {
-  const packages = {};
-  let bytes = 0;
-  for (const output of new Map(outputs).values()) {
-    bytes += output.bytes;
-    for (const [path, { bytesInOutput }] of Object.entries(output.inputs)) {
-      const name = /node_modules\/((?:@[^/]+\/)?[^/]+)/.exec(path)?.[1] ?? "nomos-run";
-      packages[name] = (packages[name] ?? 0) + bytesInOutput;
-    }
-  }
-  return { bytes, packages };
 }

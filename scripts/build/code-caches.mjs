@@ -11,7 +11,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { Script } from "node:vm";
 
-const [program, scenario] = process.argv.slice(2);
+const [program = "", scenario = ""] = process.argv.slice(2);
+/** @type {{entry: string, commandLine: string, together: Record<string, string>, texts: string[]}} */
 const { entry, commandLine, together, texts } = JSON.parse(program);
 const builtin = createRequire(import.meta.url);
 // Makes the program behave as it does in the executable.
@@ -24,14 +25,22 @@ const scripts = new Map(
 );
 const loaded = new Map();
 
+/**
+ * @param {string} name
+ * @returns {ReturnType<NodeJS.Require>}
+ */
 function load(name) {
-  if (name in together) return load(together[name])[name];
+  const whole = together[name];
+  if (whole !== undefined) return load(whole)[name];
   const known = loaded.get(name);
   if (known) return known.exports;
   const module = { exports: {} };
   loaded.set(name, module);
-  const require = (specifier) => (specifier.startsWith("./") ? load(specifier.slice("./".length)) : builtin(specifier));
-  scripts.get(name).part(module.exports, require, module, import.meta.url);
+  const require = (/** @type {string} */ specifier) =>
+    specifier.startsWith("./") ? load(specifier.slice("./".length)) : builtin(specifier);
+  const compiled = scripts.get(name);
+  if (!compiled) throw new Error(`there is no part ${name}`);
+  compiled.part(module.exports, require, module, import.meta.url);
   return module.exports;
 }
 

@@ -42,7 +42,7 @@ export async function declarations({ root, folder, version }) {
   await promisify(execFile)(join(root, "node_modules/.bin/tsc"), ["-p", project]);
   const files = new Map();
   const packages = new Set(ALWAYS);
-  const add = (path) => {
+  const add = (/** @type {string} */ path) => {
     const key = `nomos-run/${relative(out, path)}`;
     if (files.has(key)) return;
     const text = readFileSync(path, "utf8");
@@ -61,19 +61,24 @@ export async function declarations({ root, folder, version }) {
 /**
  * Returns the modules that a declaration file imports, by statement or by `import("...")`. Ignores similar text in
  * strings and comments.
+ * @param {string} text
  */
 export function importedBy(text) {
   const statements = text.matchAll(/^(?:import|export)\b(?:[^"';]*?\bfrom)?\s*["']([^"']+)["']/gm);
   const types = text.matchAll(/(?<!["'`\w.])import\(["']([^"']+)["']\)/g);
-  return [...statements, ...types].map(([, specifier]) => specifier);
+  return [...statements, ...types].map(([, specifier = ""]) => specifier);
 }
 
-/** Packs the declarations into one file: JSON, compressed with Brotli. */
+/**
+ * Packs the declarations into one file: JSON, compressed with Brotli.
+ * @param {Map<string, string>} files
+ */
 export function packedDeclarations(files) {
   const json = Buffer.from(JSON.stringify(Object.fromEntries(files)));
   return brotliCompressSync(json, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } });
 }
 
+/** @param {string} specifier */
 function packageOf(specifier) {
   return specifier
     .split("/")
@@ -81,6 +86,11 @@ function packageOf(specifier) {
     .join("/");
 }
 
+/**
+ * @param {string} root
+ * @param {string} name
+ * @returns {[path: string, text: string][]}
+ */
 function packageDeclarations(root, name) {
   const folder = packageFolder(root, name);
   return ["package.json", ...filesBelow(folder, /\.d\.[cm]?ts$/)].map((path) => [
@@ -89,7 +99,11 @@ function packageDeclarations(root, name) {
   ]);
 }
 
-/** Returns a package's folder, which may be inside another package's. */
+/**
+ * Returns a package's folder, which may be inside another package's.
+ * @param {string} root
+ * @param {string} name
+ */
 function packageFolder(root, name) {
   const direct = join(root, "node_modules", name);
   if (existsSync(direct)) return direct;

@@ -13,9 +13,42 @@ const FUSE = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2";
  */
 const SAME_EVERY_TIME = ["--hash-seed=1", "--single-threaded", "--no-flush-bytecode"];
 
+/** The first Node whose single executables can list their assets. */
+const OLDEST_NODE = { major: 24, minor: 8 };
+/** Longest wait for a new executable to answer, in ms. It takes less than a second. */
+const START_MS = 120_000;
+
 const CODE_CACHES = fileURLToPath(import.meta.resolve("./code-caches.mjs"));
 const SEAL_CACHES = fileURLToPath(import.meta.resolve("./seal-caches.mjs"));
 const POSTJECT = fileURLToPath(import.meta.resolve("postject/dist/cli.js"));
+
+/**
+ * Explains why a version of Node can't become the executable; null if it can.
+ * @param {string} version such as `24.21.0`
+ */
+export function objectionTo(version) {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  if (major > OLDEST_NODE.major || (major === OLDEST_NODE.major && minor >= OLDEST_NODE.minor)) return null;
+  return `this is Node ${version}, but the executable needs ${OLDEST_NODE.major}.${OLDEST_NODE.minor} or newer`;
+}
+
+/**
+ * Starts an executable and plans a scenario with it, so that no build ends well with a program that can't run.
+ * @param {string} executable
+ * @param {string} folder receives its cache
+ * @param {string} scenario
+ */
+export function tryOut(executable, folder, scenario) {
+  const env = { XDG_CACHE_HOME: join(folder, "cache") };
+  for (const args of [["--version"], ["plan", scenario]]) {
+    const ran = spawnSync(executable, args, { cwd: folder, env, encoding: "utf8", timeout: START_MS });
+    if (ran.status === 0) continue;
+    const how = ran.error?.message ?? `ended with ${ran.signal ?? `exit code ${ran.status}`}`;
+    // Node quotes the line that threw, which is a whole minified part.
+    const said = (ran.stderr ?? "").split("\n").filter((line) => line.trim() !== "" && line.length < 500);
+    throw new Error([`the new executable doesn't work: nomos-run ${args.join(" ")}: ${how}`, ...said].join("\n  "));
+  }
+}
 
 /**
  * Writes the program's texts into `folder`, and V8's compiled code of each beside it. Equal texts give equal code.
@@ -27,7 +60,8 @@ export function compileTexts(folder, { entry, commandLine, together, texts }, sc
   // Planning starts with an empty cache and no other variables, so that it always runs the same functions.
   const env = { XDG_CACHE_HOME: join(folder, "cache") };
   rmSync(env.XDG_CACHE_HOME, { recursive: true, force: true });
-  const run = (...args) => execFileSync(process.execPath, args, { cwd: folder, env, stdio: "pipe" });
+  const run = (/** @type {string[]} */ ...args) =>
+    execFileSync(process.execPath, args, { cwd: folder, env, stdio: "pipe" });
   for (const [name, source] of texts) writeFileSync(join(folder, name), source);
   const names = [...texts.keys()];
   run(...SAME_EVERY_TIME, CODE_CACHES, JSON.stringify({ entry, commandLine, together, texts: names }), scenario);
@@ -46,10 +80,11 @@ export function compileTexts(folder, { entry, commandLine, together, texts }, sc
  * @returns {string} path of the executable
  */
 export function makeExecutable({ folder, target, node, program, scenario, files }) {
-  const run = (...args) => execFileSync(process.execPath, args, { cwd: folder, stdio: "pipe" });
+  const run = (/** @type {string[]} */ ...args) => execFileSync(process.execPath, args, { cwd: folder, stdio: "pipe" });
   const { main, texts, page } = program;
   writeFileSync(join(folder, PAGE_SCRIPT), page);
-  const assets = [...files, ...[PAGE_SCRIPT, ...texts.keys()].map((name) => [name, name])];
+  const assets = [...files];
+  for (const name of [PAGE_SCRIPT, ...texts.keys()]) assets.push([name, name]);
   if (target.isHost) {
     // Compiled code works only with one version of V8 on one kind of processor.
     compileTexts(folder, program, scenario);
@@ -81,5 +116,6 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
   run(POSTJECT, executable, "NODE_SEA_BLOB", "application.blob", "--sentinel-fuse", FUSE, ...segment);
   // Apple's processors run only signed programs.
   if (onMac) execFileSync("codesign", ["--sign", "-", executable]);
+  if (target.isHost) tryOut(executable, folder, scenario);
   return executable;
 }

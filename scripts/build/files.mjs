@@ -1,15 +1,27 @@
 import { readdirSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join } from "node:path";
 
 /**
- * Returns the sorted paths of all files below a folder whose names match. Doesn't use globSync because an npm install
- * of this repository may build the package with Node 20, which lacks it.
+ * Returns the sorted paths of all files below a folder whose names match. An npm install of this repository may build
+ * the package with Node 20.0, which has neither globSync nor a recursive readdirSync.
  * @param {string} folder
  * @param {RegExp} name
+ * @returns {string[]}
  */
 export function filesBelow(folder, name) {
-  return readdirSync(folder, { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile() && name.test(entry.name))
-    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
+  return readdirSync(folder, { withFileTypes: true })
+    .flatMap((entry) => {
+      if (entry.isDirectory()) return filesBelow(join(folder, entry.name), name).map((path) => join(entry.name, path));
+      return entry.isFile() && name.test(entry.name) ? [entry.name] : [];
+    })
     .toSorted();
+}
+
+/**
+ * Returns the text of a build with a single output.
+ * @param {{outputFiles: import("esbuild").OutputFile[]}} result
+ */
+export function textOf({ outputFiles: [only] }) {
+  if (!only) throw new Error("esbuild wrote no file");
+  return only.text;
 }

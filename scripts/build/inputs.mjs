@@ -6,7 +6,10 @@ import { filesBelow } from "./files.mjs";
 /** Everything that determines the executable, as git patterns: sources, package versions and build scripts. */
 export const INPUTS = ["cli.ts", "lib/**/*.ts", "package.json", "package-lock.json", "build.mjs", "scripts/build/*"];
 
-/** Lists the files that match these patterns. */
+/**
+ * Lists the files that match these patterns.
+ * @param {string} root
+ */
 function inputFiles(root) {
   const sources = filesBelow(join(root, "lib"), /\.ts$/).map((path) => `lib/${path}`);
   const builders = readdirSync(join(root, "scripts/build")).map((name) => `scripts/build/${name}`);

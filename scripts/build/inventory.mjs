@@ -33,6 +33,7 @@ export function components({ root, inputs, folders }) {
     .toSorted((a, b) => (`${a.name}@${a.version}` < `${b.name}@${b.version}` ? -1 : 1));
 }
 
+/** @param {string} folder */
 function licenceTexts(folder) {
   return readdirSync(folder)
     .filter((name) => /^(licen[cs]e|copying|notice)/i.test(name))
@@ -68,7 +69,10 @@ export function billOfMaterials({ name, version, license, inputs, components: pa
   };
 }
 
-/** Returns the licences of all packages in one text. */
+/**
+ * Returns the licences of all packages in one text.
+ * @param {Component[]} parts
+ */
 export function licences(parts) {
   const rule = "=".repeat(100);
   return parts
@@ -80,12 +84,18 @@ export function licences(parts) {
     .join("\n");
 }
 
-/** Returns a package URL: https://github.com/package-url/purl-spec */
+/**
+ * Returns a package URL: https://github.com/package-url/purl-spec
+ * @param {Component} part
+ */
 function purlOf({ name, version }) {
   return `pkg:npm/${name.replace("@", "%40")}@${version}`;
 }
 
-/** Converts a digest to a UUID of version 8, whose bits are free to choose (RFC 9562). */
+/**
+ * Converts a digest to a UUID of version 8, whose bits are free to choose (RFC 9562).
+ * @param {string} digest
+ */
 function uuidOf(digest) {
   const hex = digest.slice(0, 12).padEnd(12, "0") + "8" + digest.slice(13, 16) + "8" + digest.slice(17, 32);
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12})$/, "$1-$2-$3-$4-$5");

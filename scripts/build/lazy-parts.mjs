@@ -8,14 +8,13 @@ import { join, resolve } from "node:path";
  * @param {Record<string, string>} options.packages packages by part
  * @param {Record<string, string>} options.modules our own modules by part
  * @param {string[]} options.builtins Node's own modules
+ * @returns {import("esbuild").Plugin}
  */
 export function lazyParts({ root, packages, modules, builtins }) {
-  const parts = new Map([
-    ...Object.entries(packages).map(([part, name]) => [name, part]),
-    ...Object.entries(modules).map(([part, path]) => [join(root, path), part]),
-    ...builtins.map((name) => [name, name]),
-  ]);
-  const isOurs = (part) => !builtins.includes(part);
+  const parts = new Map(builtins.map((name) => [name, name]));
+  for (const [part, name] of Object.entries(packages)) parts.set(name, part);
+  for (const [part, path] of Object.entries(modules)) parts.set(join(root, path), part);
+  const isOurs = (/** @type {string} */ part) => !builtins.includes(part);
   return {
     name: "lazy parts",
     setup({ onResolve, onLoad }) {
@@ -23,7 +22,7 @@ export function lazyParts({ root, packages, modules, builtins }) {
       onResolve({ filter: /.*/ }, ({ kind, path, resolveDir }) => {
         if (kind === "entry-point") return undefined;
         const part = parts.get(path.startsWith(".") ? resolve(resolveDir, path) : path);
-        return part && { path: part, namespace: "lazy" };
+        return part === undefined ? undefined : { path: part, namespace: "lazy" };
       });
       onLoad({ filter: /.*/, namespace: "lazy" }, ({ path: part }) => {
         // esbuild gives each importing module an object with the prototype of `module.exports`.

@@ -26,25 +26,32 @@ export async function withLock(path, work) {
   }
 }
 
+/** @param {string} path */
 function take(path) {
   try {
     writeFileSync(path, `${process.pid}`, { flag: "wx" });
     return true;
   } catch (error) {
-    if (error.code !== "EEXIST") throw error;
+    if (codeOf(error) !== "EEXIST") throw error;
     if (!ownerLives(path)) rmSync(path, { force: true });
     return false;
   }
 }
 
+/** @param {string} path */
 function ownerLives(path) {
   try {
     const owner = Number(readFileSync(path, "utf8"));
     // The file is empty just after its owner has created it.
     return owner === 0 || process.kill(owner, 0);
   } catch (error) {
-    if (error.code === "ENOENT" || error.code === "ESRCH") return false;
-    if (error.code === "EPERM") return true;
+    if (codeOf(error) === "ENOENT" || codeOf(error) === "ESRCH") return false;
+    if (codeOf(error) === "EPERM") return true;
     throw error;
   }
+}
+
+/** @param {unknown} error */
+function codeOf(error) {
+  return /** @type {NodeJS.ErrnoException} */ (error).code;
 }

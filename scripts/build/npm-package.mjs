@@ -5,17 +5,27 @@ import { promisify } from "node:util";
 import { transform } from "esbuild";
 import { stampDefines } from "./bundle.mjs";
 import { filesBelow } from "./files.mjs";
+import { lockOf } from "./packages.mjs";
 import { PAGE_SCRIPT, pageScript } from "./report-page.mjs";
+import { NODE_PACKAGES } from "./targets.mjs";
 
-/** Oldest Node that the package is tested with. undici requires it. */
-const OLDEST_NODE = "22.19";
+/**
+ * The first lines of the command, which are both a shell script and JavaScript. The shell replaces itself with a Node
+ * that can run the program, so no process stands between the user's signals and the run. Node 24 and newer need no check.
+ */
+const LAUNCHER = [
+  "#!/bin/sh\n",
+  '":" //; case $(node --version) in v2[4-9].* | v[3-9]?.*) nomos_run_node=node ;;',
+  ' *) nomos_run_node=$(node "$0" find-node) || exit ;; esac;',
+  ' exec "$nomos_run_node" --disable-warning=ExperimentalWarning "$0" "$@"\n',
+].join("");
 
 /**
  * Builds the npm package: the sources as JavaScript with their declarations, and the command `nomos-run`.
  * @param {object} options
  * @param {string} options.root the checkout
  * @param {string} options.folder the package's new folder; must not exist
- * @param {{commit: string | null, inputs: string}} options.stamp
+ * @param {import("./stamp.mjs").Stamp} options.stamp
  * @param {Uint8Array} options.types the packed declarations
  */
 export async function makePackage({ root, folder, stamp, types }) {
@@ -39,6 +49,7 @@ export async function makePackage({ root, folder, stamp, types }) {
   await promisify(execFile)(join(root, "node_modules/.bin/tsc"), ["-p", project]);
 
   const out = join(folder, "package");
+  /** @type {(path: string, change: (text: string) => string) => void} */
   const rewrite = (path, change) => writeFileSync(join(out, path), change(readFileSync(join(out, path), "utf8")));
   // The compiler rewrites imports only in JavaScript.
   for (const path of filesBelow(out, /\.d\.ts$/)) {
@@ -47,18 +58,33 @@ export async function makePackage({ root, folder, stamp, types }) {
   const version = readFileSync(join(out, "lib/host/runtime/build-stamp.js"), "utf8");
   const stamped = await transform(version, { define: stampDefines(stamp), format: "esm" });
   writeFileSync(join(out, "lib/host/runtime/build-stamp.js"), stamped.code);
-  rewrite("cli.js", (text) => `#!/usr/bin/env -S node --disable-warning=ExperimentalWarning\n${text}`);
+  rewrite("cli.js", (text) => LAUNCHER + text);
   mkdirSync(join(out, "dist"));
   writeFileSync(join(out, "dist/declarations.br"), types);
   writeFileSync(join(out, "dist", PAGE_SCRIPT), (await pageScript(root)).text);
+  writeFileSync(join(out, "dist/nodes.json"), `${JSON.stringify(pinnedNodes(root), null, 2)}\n`);
   const texts = ["README.md", "LICENSE-APACHE", "LICENSE-MIT", "docs", "scenarios"];
   for (const path of texts) cpSync(join(root, path), join(out, path), { recursive: true });
   writeFileSync(join(out, "package.json"), `${JSON.stringify(manifest(root), null, 2)}\n`);
   return out;
 }
 
+/**
+ * Lists the Node that the command fetches on each system, if the user's is too old: the one that `scripts/run` uses.
+ * @param {string} root
+ */
+function pinnedNodes(root) {
+  return Object.fromEntries(
+    Object.entries(NODE_PACKAGES).map(([system, name]) => {
+      const { version, integrity } = lockOf(root, name);
+      return [system, { name, version, integrity }];
+    }),
+  );
+}
+
+/** @param {string} root */
 function manifest(root) {
-  const { name, version, description, license, dependencies } = JSON.parse(
+  const { name, version, description, license, engines, dependencies } = JSON.parse(
     readFileSync(join(root, "package.json"), "utf8"),
   );
   return {
@@ -67,7 +93,7 @@ function manifest(root) {
     description,
     license,
     type: "module",
-    engines: { node: `>=${OLDEST_NODE}` },
+    engines,
     bin: { "nomos-run": "cli.js" },
     exports: { ".": { types: "./lib/index.d.ts", default: "./lib/index.js" } },
     dependencies,

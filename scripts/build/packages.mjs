@@ -31,7 +31,12 @@ export function packageFolder({ root, cache, name }) {
   return folder;
 }
 
-/** Returns a package's entry in package-lock.json. */
+/**
+ * Returns a package's entry in package-lock.json.
+ * @param {string} root
+ * @param {string} name
+ * @returns {{version: string, integrity: string}}
+ */
 export function lockOf(root, name) {
   const { packages } = JSON.parse(readFileSync(join(root, "package-lock.json"), "utf8"));
   const found = packages[`node_modules/${name}`];

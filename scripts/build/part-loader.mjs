@@ -16,6 +16,7 @@ export function loader(together) {
   const caches = new Set(getAssetKeys().filter((key) => key.endsWith(".cache")));
   const loaded = new Map();
 
+  /** @param {string} name */
   function read(name) {
     const cache = `${name}.cache`;
     const script = new Script(getAsset(name, "utf8"), {
@@ -26,13 +27,18 @@ export function loader(together) {
     return script.runInThisContext();
   }
 
+  /**
+   * @param {string} name
+   * @returns {ReturnType<NodeJS.Require>}
+   */
   function load(name) {
-    if (name in together) return load(together[name])[name];
+    const whole = together[name];
+    if (whole !== undefined) return load(whole)[name];
     const known = loaded.get(name);
     if (known) return known.exports;
     const module = { exports: {} };
     loaded.set(name, module);
-    const require = (specifier) =>
+    const require = (/** @type {string} */ specifier) =>
       specifier.startsWith("./") ? load(specifier.slice("./".length)) : builtin(specifier);
     read(name)(module.exports, require, module, url);
     return module.exports;

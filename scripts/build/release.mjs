@@ -27,7 +27,7 @@ const DECLARED = ["@types/node", "undici-types", "valibot", "zx"];
  * @param {string} options.root the checkout
  * @param {string} options.dist
  * @param {string} options.inputs digest of the inputs
- * @param {{commit: string | null, inputs: string}} options.stamp
+ * @param {import("./stamp.mjs").Stamp} options.stamp
  * @param {import("./bundle.mjs").Bundle} options.program
  * @param {string} options.types path of the packed declarations
  */
@@ -80,12 +80,19 @@ export async function makeRelease({ root, dist, inputs, stamp, program, types })
   }
 }
 
-/** Returns the name under which `build-image` looks for the archive. */
+/**
+ * Returns the name under which `build-image` looks for the archive.
+ * @param {{name: string}} target
+ */
 function imageArchive({ name }) {
   return `nomos-run-image-${name}.tar`;
 }
 
-/** Checks the target's Node: it can read the application only if the same version wrote it. */
+/**
+ * Checks the target's Node: it can read the application only if the same version wrote it.
+ * @param {string} root
+ * @param {{node: string}} target
+ */
 function refuseOtherVersion(root, { node }) {
   const { version } = lockOf(root, node);
   if (`v${version}` !== process.version) {
@@ -93,7 +100,10 @@ function refuseOtherVersion(root, { node }) {
   }
 }
 
-/** Returns checksums in the format of sha256sum(1). */
+/**
+ * Returns checksums in the format of sha256sum(1).
+ * @param {string} folder
+ */
 function checksums(folder) {
   return readdirSync(folder)
     .toSorted()

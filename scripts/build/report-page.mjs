@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";
+import { textOf } from "./files.mjs";
 
 /** Name of the script in the executable and in `dist`. */
 export const PAGE_SCRIPT = "report-page.js";
@@ -11,8 +12,8 @@ export const PAGE_SCRIPT = "report-page.js";
  * @returns {Promise<{text: string, inputs: string[]}>} the script, and the paths of the bundled files
  */
 export async function pageScript(root) {
-  const ofCharts = (path) => readFileSync(join(root, "node_modules/uplot", path), "utf8");
-  const { outputFiles, metafile } = await build({
+  const ofCharts = (/** @type {string} */ path) => readFileSync(join(root, "node_modules/uplot", path), "utf8");
+  const built = await build({
     absWorkingDir: root,
     entryPoints: ["lib/report/browser/main.ts"],
     // Every report contains a copy of uPlot, so it must contain its licence.
@@ -27,5 +28,5 @@ export async function pageScript(root) {
     metafile: true,
     write: false,
   });
-  return { text: outputFiles[0].text, inputs: Object.keys(metafile.inputs) };
+  return { text: textOf(built), inputs: Object.keys(built.metafile.inputs) };
 }

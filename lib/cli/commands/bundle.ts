@@ -2,8 +2,9 @@ import { existsSync } from "node:fs";
 import { basename, relative, resolve } from "node:path";
 import { spelledPath } from "../../host/files/paths.ts";
 import { packScenario } from "../../host/scenario-files/bundle.ts";
+import { cacheFolder } from "../cache-folder.ts";
 import type { CommandDetail } from "../command.ts";
-import { cacheFolder, loadPlan } from "../load-plans.ts";
+import { loadPlan } from "../load-plans.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 
 const BUNDLE_ENDING = ".scenario.tgz";

@@ -19,12 +19,17 @@ export const RUNTIME = {
 /** The oldest Node version that all our dependencies support. */
 const OLDEST_NODE = [22, 19] as const;
 
+/** Returns true if this version of Node, such as `22.19.0`, has everything that the program uses. */
+export function isNewEnough(version: string): boolean {
+  const [major = 0, minor = 0] = version.split(".").map(Number);
+  const [oldest, oldestMinor] = OLDEST_NODE;
+  return major > oldest || (major === oldest && minor >= oldestMinor);
+}
+
 /** Checks the version of Node early, for a clear error. @throws CodedError NR-HOST-NODE if it is too old */
 export function requireNode(): void {
   const version = process.versions.node;
-  const [major = 0, minor = 0] = version.split(".").map(Number);
-  const [oldest, oldestMinor] = OLDEST_NODE;
-  if (major > oldest || (major === oldest && minor >= oldestMinor)) return;
+  if (isNewEnough(version)) return;
   const message = `this is Node ${version}, but nomos-run needs ${OLDEST_NODE.join(".")} or newer`;
   throw new CodedError("NR-HOST-NODE", message, { hint: "Use a newer Node, or the executable, which includes Node." });
 }

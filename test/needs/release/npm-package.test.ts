@@ -1,65 +1,32 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawnSync } from "node:child_process";
-import {
-  copyFileSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  realpathSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { spawnSync } from "node:child_process";
+import { copyFileSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, resolve } from "node:path";
+import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
-import { latestRun, readReport, scenario } from "../../support/program.ts";
+import { scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-
-const REPOSITORY = resolve(import.meta.dirname, "../../..");
-/** Node versions on npm: the newest release of the oldest supported line, and one that is too old. */
-const NODE_22 = "22.23.3";
-const NODE_20 = "20.20.2";
+import {
+  assertSmokePasses,
+  command,
+  installFromGit,
+  installPacked,
+  nodeOf,
+  PINNED,
+  REPOSITORY,
+  userWith,
+} from "./support/installed.ts";
 
 /** A folder with only the package in it, installed by npm from its archive. */
 let folder: string;
-let node22: string;
-let node20: string;
 before(() => {
-  execFileSync(process.execPath, [join(REPOSITORY, "build.mjs"), "--npm"], { stdio: "pipe" });
   folder = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-npm-")));
-  const npm = (...args: string[]) => execFileSync("npm", args, { cwd: folder, encoding: "utf8", stdio: "pipe" });
-  const packed = npm("pack", join(REPOSITORY, "dist/npm/package"), "--silent").trim();
-  npm("install", "--no-audit", "--no-fund", `./${packed}`);
-  node22 = nodeOf(NODE_22);
-  node20 = nodeOf(NODE_20);
+  installPacked(folder);
 });
 after(() => rmSync(folder, { recursive: true, force: true }));
 
-/** Returns the path of another Node version, fetched once for this checkout. */
-function nodeOf(version: string): string {
-  const name = `node-${process.platform}-${process.arch}`;
-  const kept = join(REPOSITORY, "dist/.packages", `node-${version}`);
-  const node = join(kept, "node_modules", name, "bin/node");
-  if (existsSync(node)) return node;
-  mkdirSync(kept, { recursive: true });
-  execFileSync("npm", ["install", "--ignore-scripts", "--prefix", kept, `${name}@${version}`], { stdio: "pipe" });
-  return node;
-}
-
-/** Runs the package's command as a shell would, with a given Node. */
 function nomosRun(node: string, ...args: string[]) {
-  return nomosRunIn(folder, node, ...args);
-}
-
-function nomosRunIn(cwd: string, node: string, ...args: string[]) {
-  const { status, stdout, stderr } = spawnSync(join(cwd, "node_modules/.bin/nomos-run"), args, {
-    cwd,
-    env: { HOME: cwd, PATH: `${dirname(node)}:/usr/bin:/bin` },
-    encoding: "utf8",
-    timeout: 240_000,
-  });
-  return { status, stdout, stderr };
+  return command(folder, node, args);
 }
 
 describe("the npm package", () => {
@@ -143,14 +110,13 @@ export const list = task("list", {
     assert.deepEqual(missing, []);
   });
 
-  for (const line of [22, 24]) {
-    const node = () => (line === 22 ? node22 : process.execPath);
+  for (const wanted of [PINNED.oldestOwn, process.versions.node, PINNED.newest]) {
+    const node = () => (wanted === process.versions.node ? process.execPath : nodeOf(wanted));
 
-    test(`the npm package can plan, simulate and be imported under Node ${line}`, () => {
+    test(`the npm package can plan, simulate and be imported under Node ${wanted}`, () => {
       const version = nomosRun(node(), "--version");
       assert.deepEqual([version.status, version.stderr], [0, ""]);
-      assert.match(version.stdout, new RegExp(`^nomos-run \\d+\\.\\d+\\.\\d+ \\(.+\\) .+ Node ${line}\\.`));
-      copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
+      assert.match(version.stdout, new RegExp(`^nomos-run \\d+\\.\\d+\\.\\d+ \\(.+\\) .+ Node ${wanted}\n`));
       const plan = nomosRun(node(), "plan", "smoke.scenario.ts");
       assert.deepEqual([plan.status, plan.stderr], [0, ""]);
       const run = nomosRun(node(), "run", "smoke.scenario.ts", "--deployer", "sim");
@@ -172,18 +138,11 @@ console.log(plan.document.name, typeof run);`,
     });
   }
 
-  test("the npm package runs a local network under Node 22", (t) =>
-    undisturbed(
-      t,
-      () => {
-        copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
-        const { status, stdout, stderr } = nomosRun(node22, "run", "smoke.scenario.ts", "--profile", "fast");
-        assert.equal(status, 0, `${stdout}${stderr}`);
-        const { created, removed } = readReport(latestRun(folder)).inventory;
-        assert.equal(removed, created);
-      },
-      folder,
-    ));
+  // The test of the git URL runs smoke on the oldest Node that the package allows.
+  for (const version of [PINNED.oldestOwn, PINNED.newest]) {
+    test(`the npm package runs a local network under Node ${version}`, (t) =>
+      undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
+  }
 
   test("init from the npm package creates a scenario folder, as the executable does", () => {
     const { status, stdout } = nomosRun(process.execPath, "init", "kit");
@@ -191,14 +150,50 @@ console.log(plan.document.name, typeof run);`,
     assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
   });
 
-  test("the npm package reports the required Node version when run on an older one", () => {
-    copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
-    const command = nomosRun(node20, "smoke.scenario.ts");
-    assert.equal(command.status, 3);
-    assert.match(command.stderr, /^error NR-HOST-NODE: this is Node 20\.20\.2, but nomos-run needs 22\.19 or newer\n/);
+  test("the oldest Node that the package allows is the one that is tested", () => {
+    for (const root of [REPOSITORY, join(folder, "node_modules/nomos-run")]) {
+      const { engines } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+      assert.equal(`${engines.node}.0.0`, `>=${PINNED.oldest}`);
+    }
+  });
+
+  test("on an old Node, the command fetches a newer one once and replaces itself with it", () => {
+    const old = nodeOf(PINNED.oldest);
+    const npmCache = join(folder, "empty-npm-cache");
+    const offline = { npm_config_offline: "true", npm_config_cache: npmCache };
+    const refused = command(folder, old, ["--version"], offline);
+    assert.equal(refused.status, 3);
+    assert.match(refused.stderr, /^error NR-HOST-NODE: Node 20\.0\.0 is too old, and npm can't fetch node-/m);
+
+    const first = nomosRun(old, "--version");
+    assert.equal(first.status, 0, first.stderr);
+    assert.match(first.stderr, /^nomos-run: Node 20\.0\.0 is too old, so Node 24\.\S+ is fetched once, into .*\n$/);
+    assert.match(first.stdout, / Node 24\./);
+    assert.deepEqual(command(folder, old, ["--version"], offline), { ...first, stderr: "" });
+
+    // Signals reach the run only if no process stands in between.
+    const source = `${readFileSync(join(folder, "smoke.scenario.ts"), "utf8")}console.error(process.ppid);`;
+    writeFileSync(join(folder, "it's a child.scenario.ts"), source);
+    const plan = nomosRun(old, "plan", "it's a child.scenario.ts");
+    assert.deepEqual([plan.status, plan.stderr], [0, `${process.pid}\n`]);
+    assert.equal(nomosRun(old, "no-such-command").status, 64);
+  });
+
+  test("the library reports the required Node version when run on an older one", () => {
     writeFileSync(join(folder, "old.mjs"), LIBRARY_RUN);
-    const library = spawnSync(node20, ["old.mjs"], { cwd: folder, encoding: "utf8" });
+    const library = spawnSync(nodeOf("20.20.2"), ["old.mjs"], { cwd: folder, encoding: "utf8" });
     assert.match(library.stderr, /this is Node 20\.20\.2, but nomos-run needs 22\.19 or newer/);
+  });
+
+  test("on an old Node, the build refuses to make the executable", () => {
+    const old = nodeOf(PINNED.oldest);
+    const { status, stderr } = spawnSync(old, ["build.mjs"], {
+      cwd: REPOSITORY,
+      env: userWith(old, folder),
+      encoding: "utf8",
+    });
+    assert.equal(status, 3);
+    assert.match(stderr, /^nomos-run: this is Node 20\.0\.0, but the executable needs 24\.8 or newer\n.*scripts\/run/);
   });
 });
 
@@ -208,20 +203,14 @@ const plan = scenario("library").topologyWith((t) => t.networkStar().validators(
 const { verdict, inventory } = await run(plan, { profile: "fast" });
 console.log(verdict, inventory.created - inventory.removed);`;
 
-test("the package works as a command and as a library when installed from a git URL", async (t) => {
-  const own = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-git-")));
-  t.after(() => rmSync(own, { recursive: true, force: true }));
-  // Use a different Node version from the checkout's, as users might.
-  const env = { ...process.env, PATH: `${dirname(node20)}:${process.env.PATH}` };
-  const url = `git+file://${REPOSITORY}`;
-  execFileSync("npm", ["install", "--no-audit", "--no-fund", url], { cwd: own, env, stdio: "pipe" });
+test("installed from a git URL, the command works on the oldest Node, and the library on a newer one", async (t) => {
+  const own = scratch(t);
+  installFromGit(own, nodeOf(PINNED.oldest));
   const installed = readdirSync(join(own, "node_modules")).filter((name) => /^(node-|typescript|@deno)/.test(name));
   assert.deepEqual(installed, []);
 
-  copyFileSync(scenario("smoke"), join(own, "smoke.scenario.ts"));
   const runs = () => {
-    const command = nomosRunIn(own, process.execPath, "smoke.scenario.ts", "--profile", "fast");
-    assert.equal(command.status, 0, `${command.stdout}${command.stderr}`);
+    assertSmokePasses(own, nodeOf(PINNED.oldest), "--profile", "fast");
     writeFileSync(join(own, "library.mjs"), LIBRARY_RUN);
     const { stdout, stderr } = spawnSync(process.execPath, ["library.mjs"], { cwd: own, encoding: "utf8" });
     const [verdict, left] = stdout.trimEnd().split(" ");

@@ -1,25 +1,15 @@
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-} from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, renameSync, rmSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join, resolve } from "node:path";
+import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
 import { engineAnswers } from "../../support/docker-engine.ts";
 import { scenario } from "../../support/program.ts";
+import { release } from "./support/builds.ts";
+import { REPOSITORY } from "./support/installed.ts";
 
-const REPOSITORY = resolve(import.meta.dirname, "../../..");
-const SOURCES = ["cli.ts", "lib", "package.json", "package-lock.json", "build.mjs", "scripts", "scenarios", "docs"];
 const MOST_BYTES = 145e6;
 /** C libraries from Debian's package libc6-arm64-cross. */
 const ARM_LIBRARIES = "/usr/aarch64-linux-gnu";
@@ -31,32 +21,13 @@ const manifest = JSON.parse(readFileSync(join(REPOSITORY, "package.json"), "utf8
 };
 
 let lab: string;
-/** Releases built from two checkouts at different folder depths. */
-let releases: readonly [string, string];
+/** test/soak/reproducible-builds.ts compares a release with a second one. */
+let built: string;
 before(() => {
   lab = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-release-")));
-  releases = [release(join(lab, "one")), release(join(lab, "another/place"))];
+  built = release(join(lab, "one"));
 });
 after(() => rmSync(lab, { recursive: true, force: true }));
-
-/**
- * Builds a release in a separate checkout. Links its packages to this checkout's, because installing them takes
- * minutes.
- */
-function release(checkout: string): string {
-  mkdirSync(join(checkout, "dist"), { recursive: true });
-  for (const name of [...SOURCES, "README.md", "LICENSE-APACHE", "LICENSE-MIT", "tsconfig.json"]) {
-    cpSync(join(REPOSITORY, name), join(checkout, name), { recursive: true });
-  }
-  execFileSync("cp", ["-al", realpathSync(join(REPOSITORY, "node_modules")), join(checkout, "node_modules")]);
-  const fetched = join(REPOSITORY, "dist/.packages");
-  mkdirSync(fetched, { recursive: true });
-  execFileSync("cp", ["-a", fetched, join(checkout, "dist/.packages")]);
-  execFileSync(process.execPath, ["build.mjs", "--all"], { cwd: checkout, stdio: "pipe" });
-  // Keeps fetched packages for the next build.
-  execFileSync("cp", ["-an", join(checkout, "dist/.packages"), join(REPOSITORY, "dist")]);
-  return join(checkout, "dist/release");
-}
 
 const named = (rest: string) => `nomos-run-${manifest.version}${rest}`;
 
@@ -67,7 +38,7 @@ function loaderOf(root: string, program: string): string[] {
 
 describe("a release", () => {
   test("a release contains executables, images, the npm package, a bill of materials, licences and checksums", () => {
-    assert.deepEqual(readdirSync(releases[0]).toSorted(), [
+    assert.deepEqual(readdirSync(built).toSorted(), [
       "LICENCES.txt",
       "SHA256SUMS",
       named("-linux-arm64"),
@@ -78,25 +49,18 @@ describe("a release", () => {
       "nomos-run-image-linux-x64.tar",
     ]);
     const { status, stdout } = spawnSync("sha256sum", ["--check", "--strict", "SHA256SUMS"], {
-      cwd: releases[0],
+      cwd: built,
       encoding: "utf8",
     });
     assert.equal(status, 0);
     assert.equal(stdout.match(/: OK$/gm)?.length, 7);
     for (const name of ["-linux-x64", "-linux-arm64"]) {
-      assert.ok(statSync(join(releases[0], named(name))).size <= MOST_BYTES, name);
-    }
-  });
-
-  test("a release is byte-for-byte identical wherever it is built", () => {
-    for (const name of readdirSync(releases[0])) {
-      const [one, other] = releases.map((folder) => readFileSync(join(folder, name))) as [Buffer, Buffer];
-      assert.ok(one.equals(other), name);
+      assert.ok(statSync(join(built, named(name))).size <= MOST_BYTES, name);
     }
   });
 
   test("the bill of materials lists the bundled packages, Node and esbuild, with checksums and licences", () => {
-    const bill = JSON.parse(readFileSync(join(releases[0], named(".cdx.json")), "utf8")) as {
+    const bill = JSON.parse(readFileSync(join(built, named(".cdx.json")), "utf8")) as {
       bomFormat: string;
       specVersion: string;
       serialNumber: string;
@@ -122,20 +86,20 @@ describe("a release", () => {
       bill.dependencies[0]?.dependsOn,
       bill.components.map(({ purl }) => purl),
     );
-    const licences = readFileSync(join(releases[0], "LICENCES.txt"), "utf8");
+    const licences = readFileSync(join(built, "LICENCES.txt"), "utf8");
     for (const [name, version] of versions) assert.ok(licences.includes(`\n${name} ${version} (`), name);
     assert.match(licences, /Node\.js is licensed for use as follows/);
   });
 
   test("a release contains no development dependencies", () => {
-    const bill = readFileSync(join(releases[0], named(".cdx.json")), "utf8");
+    const bill = readFileSync(join(built, named(".cdx.json")), "utf8");
     for (const name of ["oxlint", "biome", "knip", "fast-check", "autocannon", "ajv"]) assert.ok(!bill.includes(name));
   });
 
   test("the arm64 executable runs on Linux", () => {
     const home = join(lab, "home");
     mkdirSync(home);
-    const executable = join(releases[0], named("-linux-arm64"));
+    const executable = join(built, named("-linux-arm64"));
     const nomosRun = (...args: string[]) =>
       spawnSync(QEMU, ["-L", ARM_LIBRARIES, executable, ...args], {
         cwd: home,
@@ -156,7 +120,7 @@ describe("a release", () => {
       ["x64", "amd64"],
       ["arm64", "arm64"],
     ] as const) {
-      const archive = join(releases[0], `nomos-run-image-linux-${arch}.tar`);
+      const archive = join(built, `nomos-run-image-linux-${arch}.tar`);
       const root = join(lab, `root-${arch}`);
       mkdirSync(root);
       const file = (name: string) => execFileSync("tar", ["-xOf", archive, name], { maxBuffer: 2 ** 28 });
@@ -182,7 +146,7 @@ describe("a release", () => {
   test("uses the image archive next to the program if the engine has a different architecture", {
     skip: noEngine,
   }, () => {
-    const executable = join(releases[0], named("-linux-arm64"));
+    const executable = join(built, named("-linux-arm64"));
     const build = () => {
       const args = ["-L", ARM_LIBRARIES, executable, "task", "build-image"];
       const { status, stdout, stderr } = spawnSync(QEMU, args, {
@@ -200,9 +164,9 @@ describe("a release", () => {
       const version = execFileSync("docker", ["run", "--rm", "--network=none", name, "--version"], {
         encoding: "utf8",
       });
-      assert.equal(version, execFileSync(join(releases[0], named("-linux-x64")), ["--version"], { encoding: "utf8" }));
+      assert.equal(version, execFileSync(join(built, named("-linux-x64")), ["--version"], { encoding: "utf8" }));
       // The engine already has this build's image, so the archive isn't needed.
-      renameSync(join(releases[0], "nomos-run-image-linux-x64.tar"), join(lab, "moved.tar"));
+      renameSync(join(built, "nomos-run-image-linux-x64.tar"), join(lab, "moved.tar"));
       assert.deepEqual(build(), [name, "already exists", id]);
     } finally {
       execFileSync("docker", ["image", "rm", "-f", name], { stdio: "ignore" });

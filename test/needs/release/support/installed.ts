@@ -1,0 +1,79 @@
+/** Installs the npm package outside the checkout, and runs it on any version of Node, as its users do. */
+
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { copyFileSync, existsSync, mkdirSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { latestRun, readReport, scenario } from "../../../support/program.ts";
+
+export const REPOSITORY = resolve(import.meta.dirname, "../../../..");
+/** The npm package that contains this system's Node. */
+export const NODE_PACKAGE = `node-${process.platform}-${process.arch}`;
+
+/** The versions that the gate tests. test/soak/node-versions.ts tests the newest ones of the registry. */
+export const PINNED = {
+  /** The oldest that `engines` allows. The command fetches another Node there. */
+  oldest: "20.0.0",
+  /** The oldest that runs the program itself. */
+  oldestOwn: "22.19.0",
+  newest: "26.15.1",
+} as const;
+
+const QUIETLY = ["--no-audit", "--no-fund", "--prefer-offline"];
+
+/** Returns the path of a version of Node, fetched once for this checkout. */
+export function nodeOf(version: string): string {
+  const kept = join(REPOSITORY, "dist/.packages", `node-${version}`);
+  const node = join(kept, "node_modules", NODE_PACKAGE, "bin/node");
+  if (existsSync(node)) return node;
+  mkdirSync(kept, { recursive: true });
+  const args = ["install", "--ignore-scripts", ...QUIETLY, "--prefix", kept, `${NODE_PACKAGE}@${version}`];
+  execFileSync("npm", args, { stdio: "pipe" });
+  return node;
+}
+
+/** Returns the variables of a user who has this Node. They include npm's settings, and none of the program's. */
+export function userWith(node: string, folder: string): NodeJS.ProcessEnv {
+  const kept = Object.entries(process.env).filter(([name]) => !/^(NOMOS_|LOGOS_|NODE_TEST|NODE_OPTIONS)/.test(name));
+  const own = { PATH: `${dirname(node)}:${process.env.PATH}`, XDG_CACHE_HOME: join(folder, "cache") };
+  return { ...Object.fromEntries(kept), ...own };
+}
+
+/** Builds and packs the package, and installs the archive in an empty folder. */
+export function installPacked(folder: string): void {
+  execFileSync(process.execPath, [join(REPOSITORY, "build.mjs"), "--npm"], { stdio: "pipe" });
+  const args = ["pack", join(REPOSITORY, "dist/npm/package"), "--silent"];
+  install(folder, `./${execFileSync("npm", args, { cwd: folder, encoding: "utf8" }).trim()}`, process.execPath);
+}
+
+/** Installs the checkout's last commit in an empty folder. npm builds the package with this Node. */
+export function installFromGit(folder: string, node: string): void {
+  install(folder, `git+file://${REPOSITORY}`, node);
+}
+
+function install(folder: string, what: string, node: string): void {
+  const env = userWith(node, folder);
+  execFileSync("npm", ["install", ...QUIETLY, "--prefix", folder, what], { cwd: folder, env, stdio: "pipe" });
+  copyFileSync(scenario("smoke"), join(folder, "smoke.scenario.ts"));
+}
+
+/** Runs the installed command as a shell would. */
+export function command(folder: string, node: string, args: readonly string[], env: NodeJS.ProcessEnv = {}) {
+  return runIn(folder, join(folder, "node_modules/.bin/nomos-run"), args, { ...userWith(node, folder), ...env });
+}
+
+/** Asserts that `npx nomos-run smoke.scenario.ts` passes, and leaves nothing behind. */
+export function assertSmokePasses(folder: string, node: string, ...flags: string[]): void {
+  const args = ["--no", "--", "nomos-run", "smoke.scenario.ts", ...flags];
+  const { status, stdout, stderr } = runIn(folder, "npx", args, userWith(node, folder));
+  assert.equal(status, 0, `${stdout}${stderr}`);
+  assert.doesNotMatch(stderr, /Warning/);
+  const { created, removed } = readReport(latestRun(folder)).inventory;
+  assert.ok(created > 0);
+  assert.equal(removed, created);
+}
+
+function runIn(cwd: string, program: string, args: readonly string[], env: NodeJS.ProcessEnv) {
+  const { status, stdout, stderr } = spawnSync(program, args, { cwd, env, encoding: "utf8", timeout: 600_000 });
+  return { status, stdout, stderr };
+}

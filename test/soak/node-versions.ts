@@ -1,0 +1,71 @@
+/** Runs smoke on the newest release of each line of Node that the registry has, and builds with each pinned Node. */
+
+import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { copyCheckout } from "../needs/release/support/builds.ts";
+import {
+  assertSmokePasses,
+  command,
+  installFromGit,
+  installPacked,
+  NODE_PACKAGE,
+  nodeOf,
+  PINNED,
+  REPOSITORY,
+} from "../needs/release/support/installed.ts";
+import { scratch } from "../support/program.ts";
+import { undisturbed } from "../support/undisturbed.ts";
+
+const lineOf = (version: string) => Number.parseInt(version, 10);
+const listed = execFileSync("npm", ["view", NODE_PACKAGE, "versions", "--json"], { encoding: "utf8" });
+const allowed = (JSON.parse(listed) as string[])
+  .filter((version) => /^[\d.]+$/.test(version) && lineOf(version) >= lineOf(PINNED.oldest))
+  .toSorted((a, b) => a.localeCompare(b, "en", { numeric: true }));
+const lines = [...Map.groupBy(allowed, lineOf).values()];
+const newest = lines.flatMap((line) => line.slice(-1));
+/** Odd lines live for six months, so only the newest of them runs in real time. */
+const supported = newest.filter((version) => lineOf(version) % 2 === 0 || version === newest.at(-1));
+
+test("the packed package passes smoke on every line of Node", async (t) => {
+  const folder = scratch(t);
+  installPacked(folder);
+  for (const version of supported) {
+    await t.test(`Node ${version}`, (own) =>
+      undisturbed(own, () => assertSmokePasses(folder, nodeOf(version)), folder),
+    );
+  }
+  const others = lines.flatMap((line) => [...line.slice(0, 1), ...line.slice(-1)]);
+  for (const version of new Set(others.filter((each) => !supported.includes(each)))) {
+    await t.test(`Node ${version}, simulated`, () => {
+      const { status, stdout, stderr } = command(folder, nodeOf(version), ["smoke.scenario.ts", "--deployer", "sim"]);
+      assert.equal(status, 0, `${stdout}${stderr}`);
+    });
+  }
+});
+
+for (const version of supported) {
+  test(`the package passes smoke when Node ${version} installs it from a git URL`, (t) => {
+    const folder = scratch(t);
+    installFromGit(folder, nodeOf(version));
+    return undisturbed(t, () => assertSmokePasses(folder, nodeOf(version)), folder);
+  });
+}
+
+const toolchain = JSON.parse(readFileSync(join(REPOSITORY, "scripts/toolchain/package.json"), "utf8")) as {
+  optionalDependencies: Record<string, string>;
+};
+const pins = Object.entries(toolchain.optionalDependencies).filter(([name]) => name.startsWith("node-"));
+
+for (const version of new Set(pins.map(([, pinned]) => pinned))) {
+  test(`Node ${version}, which scripts/run uses on some system, builds an executable that passes smoke`, (t) => {
+    const checkout = scratch(t);
+    copyCheckout(checkout);
+    execFileSync(nodeOf(version), ["build.mjs"], { cwd: checkout, stdio: "pipe" });
+    const args = ["scenarios/smoke.scenario.ts", "--deployer", "sim"];
+    const ran = spawnSync(join(checkout, "dist/nomos-run"), args, { cwd: checkout, env: {}, encoding: "utf8" });
+    assert.equal(ran.status, 0, `${ran.stdout}${ran.stderr}`);
+  });
+}
