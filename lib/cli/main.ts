@@ -4,6 +4,7 @@ import { setImmediate } from "node:timers/promises";
 import { cac } from "cac";
 import { CodedError, must, systemCode } from "../core/errors.ts";
 import { writeError } from "../host/files/disk-errors.ts";
+import { watchErrors } from "../host/runtime/caught-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
@@ -52,6 +53,9 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
         hint: "Don't call process.exit in workloads, expectations or tasks; throw an error instead.",
       }),
   );
+  const debug = argv.includes("--debug");
+  const caught = new Set<unknown>();
+  const stopWatching = debug ? watchErrors((error) => caught.add(error)) : undefined;
   try {
     const code = await dispatch(argv, world);
     // Node reports uncaught errors one turn later.
@@ -59,9 +63,12 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
     return code;
   } catch (thrown) {
     const error = thrown instanceof CodedError ? thrown : (permissionError(thrown) ?? longNameError(thrown) ?? thrown);
-    world.errors.write(renderError(error, { debug: argv.includes("--debug") }));
+    world.errors.write(renderError(error, { debug }));
     return errorExit(error);
   } finally {
+    stopWatching?.();
+    // Printed last, because they would tear the live panel apart.
+    for (const error of caught) world.errors.write(renderError(error, { debug }));
     await Promise.all([world.output.drained(), world.errors.drained()]);
     ended();
   }

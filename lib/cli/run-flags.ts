@@ -31,6 +31,7 @@ export interface RunSettings {
   /** True if each run gets an HTML report. */
   readonly page: boolean;
   readonly ui: boolean;
+  readonly debug: boolean;
   /** True if the runner is a Job in the nodes' cluster. */
   readonly inCluster: boolean;
   /** The address to serve this program's metrics on. */
@@ -52,6 +53,7 @@ export function runSettings(args: Arguments, world: World): RunSettings {
     page: !args.has("no-report"),
     inCluster: args.has("in-cluster"),
     ui: args.has("ui"),
+    debug: args.has("debug"),
     metrics: readMetricsPort(args.value("metrics-port")),
     reporters: readReporters(args.values("reporter"), world),
   };
@@ -59,9 +61,9 @@ export function runSettings(args: Arguments, world: World): RunSettings {
 
 function readMetricsPort(written: string | undefined): RunSettings["metrics"] {
   if (written === undefined) return null;
-  const [, host = "127.0.0.1", port] = /^(?:([\w.-]+):)?(\d+)$/.exec(written) ?? [];
-  if (Number(port) <= 65_535) return { host, port: Number(port) };
-  throw invalidFlag("--metrics-port", written, "Write a port up to 65535, such as 9464 or 0.0.0.0:9464.");
+  const [, name, ipv6, port] = /^(?:([\w.-]+):|\[([\da-f:.]+)\]:)?(\d+)$/i.exec(written) ?? [];
+  if (Number(port) <= 65_535) return { host: name ?? ipv6 ?? "127.0.0.1", port: Number(port) };
+  throw invalidFlag("--metrics-port", written, "Write a port up to 65535, such as 9464, 0.0.0.0:9464 or [::1]:9464.");
 }
 
 function keepOf(args: Arguments, environment: Environment): Keep {
