@@ -96,5 +96,5 @@ async function isGone({ kind, id }: InventoryItem, engine: Engine | null): Promi
     return await isGoneFrom(engine, { kind, id: inEngine.id });
   }
   const [, host, port] = /^tcp (\S+):(\d+)$/.exec(id) ?? [];
-  return kind === "socket" && host !== undefined && !isListening({ host, port: Number(port) });
+  return kind === "socket" && host !== undefined && !(await isListening({ host, port: Number(port) }));
 }

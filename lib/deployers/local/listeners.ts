@@ -82,8 +82,12 @@ function literal(hex: string): string {
   return bytes.join(".");
 }
 
-/** Returns true if a program listens on exactly this address. Works only with /proc. */
-export function isListening(address: Address): boolean {
+/**
+ * Returns true if a program listens on exactly this address.
+ * @param hasProc without /proc, it tries to listen there, which may make another run skip the address
+ */
+export async function isListening(address: Address, hasProc = process.platform === "linux"): Promise<boolean> {
+  if (!hasProc) return (await firstTaken([address])) !== null;
   return listeners().some((row) => row.host === address.host && row.port === address.port);
 }
 

@@ -58,7 +58,7 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
     async reserve(_nodes, signal) {
       reservation = await reserveAddresses(candidates(runId, names), signal);
       for (const { host, port } of reservation.locks) {
-        const isGone = async () => !isListening({ host, port });
+        const isGone = async () => !(await isListening({ host, port }));
         inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
       const nodes = (await relays?.open(reservation.nodes, "127.0.0.1", signal)) ?? [...reservation.nodes];

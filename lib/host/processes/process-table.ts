@@ -2,7 +2,7 @@ import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { attempt } from "../files/attempt.ts";
 import { readBirthMark } from "./birth-mark.ts";
-import { type ProcessIdentity, type RunMarks, readMarks } from "./run-marks.ts";
+import { isKeeper, type ProcessIdentity, type RunMarks, readMarks } from "./run-marks.ts";
 
 /** The state of a process at one moment. */
 export interface ProcessState extends ProcessIdentity {
@@ -40,20 +40,16 @@ export function readProc(
 /** The process table of Linux, read from `/proc`. */
 export const procTable: ProcessTable = {
   look(pid) {
-    const stat = readProc(pid, "stat");
-    if (stat === null) return null;
-    // The second field is the program's name in parentheses and may contain any character, so parse from after it.
-    const [state, parent, ...rest] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-    if (state === "Z" || state === "X") return null;
+    const [state, parent, ...rest] = statFields(pid) ?? [];
+    if (state === undefined || state === "Z" || state === "X") return null;
     // starttime is field 22 in proc(5); `rest` starts at field 5.
     return { pid, startTicks: Number(rest[17]), parent: Number(parent), paused: state === "T" };
   },
 
   marked() {
     const found: MarkedProcess[] = [];
-    for (const name of readdirSync("/proc")) {
-      const pid = Number(name);
-      if (!(pid > 0) || pid === process.pid) continue;
+    for (const pid of procPids()) {
+      if (pid === process.pid) continue;
       const marks = readMarks((readProc(pid, "environ") ?? "").split("\0")) ?? marksOfBirth(pid);
       const look = marks && this.look(pid);
       if (!look) continue;
@@ -63,6 +59,18 @@ export const procTable: ProcessTable = {
     return found.map((process) => (isForkedNode(process, found) ? { ...process, role: "node" } : process));
   },
 };
+
+/** Returns the fields of `/proc/PID/stat` from the third on. The second is a name that may contain any character. */
+function statFields(pid: number): string[] | undefined {
+  const stat = readProc(pid, "stat");
+  return stat?.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
+function procPids(): number[] {
+  return readdirSync("/proc")
+    .map(Number)
+    .filter((pid) => pid > 0);
+}
 
 /** Identifies the run of a program that cleared its environment or overwrote it by setting its process title. */
 function marksOfBirth(pid: number): RunMarks | null {
@@ -99,30 +107,58 @@ const PS_EVERYTHING = process.platform === "darwin" ? "-AEww" : "axeww";
  */
 export const psTable: ProcessTable = {
   look(pid) {
-    return psRows(["-o", PS_COLUMNS, "-p", String(pid)])[0] ?? null;
+    return psRows(["-o", PS_COLUMNS, "-p", String(pid)])[0]?.state ?? null;
   },
 
   marked() {
-    return psRows([PS_EVERYTHING, "-o", PS_COLUMNS]).flatMap((row) => {
-      if (row.pid === process.pid) return [];
-      const words = row.command.split(" ");
-      const marks = readMarks(words);
+    const rows = new Map(psRows([PS_EVERYTHING, "-o", PS_COLUMNS]).map((row) => [row.state.pid, row]));
+    return [...rows.values()].flatMap((row) => {
+      const marks = row.state.pid === process.pid ? null : marksOf(row, rows);
       if (!marks) return [];
-      const firstVariable = words.findIndex((word) => /^[A-Za-z_][A-Za-z_0-9]*=/.test(word));
-      return [{ ...row, ...marks, command: words.slice(0, firstVariable).join(" ") }];
+      const firstVariable = row.words.findIndex((word) => /^[A-Za-z_][A-Za-z_0-9]*=/.test(word));
+      const command = (firstVariable === -1 ? row.words : row.words.slice(0, firstVariable)).join(" ");
+      return [{ ...row.state, ...marks, command }];
     });
   },
 };
 
-const PS_COLUMNS = "pid=,ppid=,stat=,lstart=,command=";
-const PS_ROW = /^\s*(\d+)\s+(\d+)\s+(\S+)\s+(\w{3}\s+\w{3}\s+\d+\s+[\d:]+\s+\d{4})\s(.*)$/;
+interface PsRow {
+  readonly state: ProcessState;
+  readonly group: number;
+  /** The command line, followed by the environment if `ps` can see it. */
+  readonly words: readonly string[];
+}
 
-function psRows(args: string[]): (ProcessState & { command: string })[] {
+/**
+ * Returns the marks of a process. macOS hides the environment of its own programs, such as `/bin/sh`, so a process
+ * without marks takes those of its parent, or else those of its group's leader.
+ */
+function marksOf(row: PsRow, rows: ReadonlyMap<number, PsRow>, seen = new Set<PsRow>()): RunMarks | null {
+  const own = readMarks(row.words);
+  if (own || seen.has(row)) return own;
+  seen.add(row);
+  const { pid, parent } = row.state;
+  for (const source of [parent, row.group]) {
+    const from = rows.get(source);
+    const marks = from && marksOf(from, rows, seen);
+    if (!marks) continue;
+    // A guardian starts each node in a new group. Its other children, and ours, are tools such as this `ps`.
+    if (pid !== row.group && (isKeeper(marks) || source === process.pid)) return null;
+    if (marks.role !== "deputy") return marks.role === "guardian" ? { ...marks, role: "node" } : marks;
+  }
+  return null;
+}
+
+const PS_COLUMNS = "pid=,ppid=,pgid=,stat=,lstart=,command=";
+const PS_ROW = /^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)\s+(\w{3}\s+\w{3}\s+\d+\s+[\d:]+\s+\d{4})\s+(.*)$/;
+
+function psRows(args: string[]): PsRow[] {
   let text: string;
   try {
     text = execFileSync("ps", args, {
       encoding: "utf8",
-      env: { PATH: "/bin:/usr/bin", LC_ALL: "C" },
+      // Processes of one run may have different time zones, but must agree on start times.
+      env: { PATH: "/bin:/usr/bin", LC_ALL: "C", TZ: "UTC0" },
       maxBuffer: 1 << 28,
     });
   } catch (error) {
@@ -131,12 +167,34 @@ function psRows(args: string[]): (ProcessState & { command: string })[] {
     throw error;
   }
   return text.split("\n").flatMap((line) => {
-    const [, pid, parent, state, started = "", command = ""] = PS_ROW.exec(line) ?? [];
+    const [, pid, parent, group, state, started = "", command = ""] = PS_ROW.exec(line) ?? [];
     if (state === undefined || state.startsWith("Z")) return [];
-    const startTicks = Date.parse(started) / 1000;
-    return [{ pid: Number(pid), parent: Number(parent), paused: state.startsWith("T"), startTicks, command }];
+    const startTicks = Date.parse(`${started} UTC`) / 1000;
+    const found = { pid: Number(pid), parent: Number(parent), paused: state.startsWith("T"), startTicks };
+    return [{ state: found, group: Number(group), words: command.split(" ") }];
   });
 }
 
 /** The process table of this machine. */
 export const processTable: ProcessTable = process.platform === "linux" ? procTable : psTable;
+
+/** A process and its place among the others. */
+interface Relative {
+  readonly pid: number;
+  readonly parent: number;
+  readonly group: number;
+}
+
+/** Returns the children of a process, their children and so on. */
+export function descendantsOf(pid: number): Relative[] {
+  const all: Relative[] =
+    processTable === procTable
+      ? procPids().map((each) => {
+          const [, parent, group] = statFields(each) ?? [];
+          return { pid: each, parent: Number(parent), group: Number(group) };
+        })
+      : psRows(["-A", "-o", PS_COLUMNS]).map(({ state, group }) => ({ ...state, group }));
+  const found = new Set(all.filter(({ parent }) => parent === pid));
+  for (const one of found) for (const other of all) if (other.parent === one.pid) found.add(other);
+  return [...found];
+}

@@ -1,10 +1,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { basename } from "node:path";
-import { $, type LogEntry } from "zx/core";
+import { $, defaults, type LogEntry } from "zx/core";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Shell } from "../../model/shell.ts";
 import { attempt } from "../files/attempt.ts";
+import { descendantsOf, processTable } from "../processes/process-table.ts";
 import { commandWords, quoteWord } from "./command-words.ts";
 import { findShell } from "./find-tool.ts";
 
@@ -29,14 +30,22 @@ export interface ShellOptions {
   readonly signal: AbortSignal;
   /** Called with each command as it starts, and with every line of its output. */
   readonly onLine?: (line: string, from: "command" | "output") => void;
+  /**
+   * True if `close` also kills what finished commands left in their groups. The default is true where the run's cleanup
+   * can't find those programs: macOS hides the markers of its own ones.
+   */
+  readonly killsLeftovers?: boolean;
 }
 
 /**
  * Sets up zx to run a task's or workload's commands in bash, or in sh if there is no bash. Without any shell, a
  * single program with its arguments runs directly, and any other command is refused.
  */
-export function openShell({ folder, env, clock, signal, onLine }: ShellOptions): OpenShell {
-  const running = new Set<ChildProcess>();
+export function openShell(given: ShellOptions): OpenShell {
+  const { folder, env, clock, signal, onLine, killsLeftovers = process.platform !== "linux" } = given;
+  const leftGroups = new Set<number>();
+  replaceKill();
+  const running = new Set<number>();
   const start = ((command: string, _: readonly string[], options: Parameters<typeof spawn>[2]) => {
     if (signal.aborted) throw signal.reason;
     // zx itself would kill only the shell; close() kills the whole process group.
@@ -44,18 +53,32 @@ export function openShell({ folder, env, clock, signal, onLine }: ShellOptions):
     const own = { ...rest, detached: true };
     const child =
       shell === DIRECTLY ? spawnDirectly(command, own) : spawn(command, [], { ...own, ...(shell && { shell }) });
-    if (child.pid !== undefined) running.add(child);
-    child.once("close", () => running.delete(child));
+    const { pid } = child;
+    if (pid === undefined) return child;
+    running.add(pid);
+    ownGroups.add(pid);
+    child.once("close", () => {
+      running.delete(pid);
+      ownGroups.delete(pid);
+      if (killsLeftovers && signalGroup(pid, 0)) leftGroups.add(pid);
+    });
     return child;
   }) as unknown as typeof spawn;
 
   const closing = () => void close();
   const close = async () => {
     signal.removeEventListener("abort", closing);
-    signalGroups(running, "SIGTERM");
+    // If the leader's pid is in use again, the group ended and this is another one.
+    const left = [...leftGroups].filter((pid) => processTable.look(pid) === null);
+    leftGroups.clear();
+    const signalAll = (name: NodeJS.Signals) => {
+      for (const pid of [...running, ...left]) signalGroup(pid, name);
+    };
+    signalAll("SIGTERM");
     const deadline = clock.now() + GRACE_MS;
-    while (running.size > 0 && clock.now() < deadline) await clock.sleep(POLL_MS);
-    signalGroups(running, "SIGKILL");
+    const anyRuns = () => running.size > 0 || left.some((pid) => signalGroup(pid, 0));
+    while (anyRuns() && clock.now() < deadline) await clock.sleep(POLL_MS);
+    signalAll("SIGKILL");
   };
   signal.addEventListener("abort", closing, { once: true });
 
@@ -74,6 +97,26 @@ export function openShell({ folder, env, clock, signal, onLine }: ShellOptions):
       sync: false,
       log: logTo(onLine),
     }) as unknown as Shell,
+  };
+}
+
+/** The process groups of the running commands of all shells. */
+const ownGroups = new Set<number>();
+let zxKill: typeof defaults.kill | undefined;
+
+/**
+ * Replaces the function behind `timeout` and `kill`. zx's own needs `ps`, which slim container images lack. zx takes it
+ * only from its global settings, so commands of a user's own `$` are passed on.
+ */
+function replaceKill(): void {
+  if (zxKill) return;
+  zxKill = defaults.kill;
+  defaults.kill = async (pid, name = "SIGTERM") => {
+    if (!ownGroups.has(Number(pid))) return await zxKill?.(pid, name);
+    // Programs such as timeout(1) leave the group.
+    const strays = descendantsOf(Number(pid)).filter((each) => each.group !== Number(pid));
+    signalGroup(Number(pid), name);
+    for (const stray of strays) attempt(() => process.kill(stray.pid, name), ["ESRCH", "EPERM"]);
   };
 }
 
@@ -116,11 +159,9 @@ function spawnDirectly(command: string, options: object): ChildProcess {
   return spawn(program, args, options);
 }
 
-function signalGroups(running: ReadonlySet<ChildProcess>, name: NodeJS.Signals): void {
-  for (const { pid } of running) {
-    // The group may have just exited, or may belong to another user (sudo).
-    if (pid !== undefined) attempt(() => process.kill(-pid, name), ["ESRCH", "EPERM"]);
-  }
+/** Returns false if the group has ended, or belongs to another user (sudo). */
+function signalGroup(leader: number, name: NodeJS.Signals | 0): boolean {
+  return attempt(() => process.kill(-leader, name), ["ESRCH", "EPERM"]) ?? false;
 }
 
 /**

@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import test, { after } from "node:test";
 import { waitFor } from "../../../../lib/core/wait.ts";
+import { attempt } from "../../../../lib/host/files/attempt.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { processTable, procTable, psTable } from "../../../../lib/host/processes/process-table.ts";
 import {
@@ -96,6 +97,55 @@ for (const [name, table] of Object.entries(tables)) {
     assert.deepEqual(processesOf(runId, table), []);
   });
 }
+
+test("ps: start times don't depend on the time zone", (t) => {
+  const { TZ } = process.env;
+  t.after(() => (TZ === undefined ? delete process.env["TZ"] : (process.env["TZ"] = TZ)));
+  const started = Date.now() / 1_000 - process.uptime();
+  for (const zone of ["UTC", "Asia/Tokyo", "America/St_Johns"]) {
+    process.env["TZ"] = zone;
+    const told = psTable.look(process.pid)?.startTicks ?? 0;
+    assert.ok(Math.abs(told - started) < 600, `${zone}: ${told} instead of ${started}`);
+  }
+});
+
+test("ps: programs whose environment is hidden belong to the run of their parent or group", async () => {
+  const [runId, other] = [newRun(), newRun()];
+  const hidden = "env -i /bin/sleep";
+  const node = sleeper(runId, "a", `${hidden} 601 & (${hidden} 602 &); exec sleep 600`);
+  // A guardian's tools stay in its group, and its nodes get their own.
+  const guardian = spawn("/bin/bash", ["-c", `${hidden} 604 & set -m; ${hidden} 605 & exec sleep 606`], {
+    env: { PATH: "/usr/bin:/bin", ...markVariables({ runId: other, role: "guardian" }) },
+    stdio: "ignore",
+    detached: true,
+  });
+  const found = (id: string) =>
+    processesOf(id, psTable)
+      .map(({ role, node: name = "-", command }) => `${command.replace(/^\/bin\//, "")} ${role} ${name}`)
+      .toSorted();
+  const expected = [
+    ...[600, 601, 602].map((seconds) => `sleep ${seconds} node a`),
+    "sleep 605 node -",
+    "sleep 606 guardian -",
+  ].join("; ");
+  try {
+    await waitFor({
+      clock: systemClock,
+      what: expected,
+      timeoutMs: 60_000,
+      intervalMs: 50,
+      look: () => {
+        const seen = [...found(runId), ...found(other)].join("; ");
+        return seen === expected ? { done: true, value: undefined } : { done: false, seen };
+      },
+    });
+  } finally {
+    for (const id of [runId, other]) {
+      for (const each of processesOf(id, psTable)) signalProcess(each, "SIGKILL", psTable);
+    }
+    for (const { pid } of [node, guardian]) if (pid) attempt(() => process.kill(-pid, "SIGKILL"), ["ESRCH"]);
+  }
+});
 
 test("cleanup kills all of a run's processes, including paused ones, and leaves other runs alone", async () => {
   const [mine, other] = [newRun(), newRun()];

@@ -7,9 +7,11 @@ import fc from "fast-check";
 import { CodedError } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
+import { identify, lookAt, signalProcess } from "../../../../lib/host/processes/processes.ts";
 import { commandWords, quoteWord } from "../../../../lib/host/programs/command-words.ts";
 import { commandError, openShell } from "../../../../lib/host/programs/shell.ts";
 import { scratch } from "../../../support/program.ts";
+import { until } from "./support/program.ts";
 
 const clock = systemClock;
 const signal = new AbortController().signal;
@@ -121,4 +123,34 @@ test("an abort kills commands and all their child processes", async (t) => {
   await work;
   assert.deepEqual(marked(), []);
   await assert.rejects(async () => await shell.$`true`);
+});
+
+test("a timeout and kill end a command and its children without ps, and print no warning", (t) => {
+  const path = (name: string) => JSON.stringify(join(import.meta.dirname, "../../../../lib/host", name));
+  const script = `
+    import { openShell } from ${path("programs/shell.ts")};
+    import { systemClock } from ${path("machine/system-clock.ts")};
+    const env = { PATH: "/usr/bin:/bin" };
+    const { $ } = openShell({ folder: "/", env, clock: systemClock, signal: new AbortController().signal });
+    console.log((await $\`sleep 600; true\`.timeout("50ms").nothrow()).signal);
+    console.log((await $({ timeout: 50, timeoutSignal: "SIGKILL", nothrow: true })\`sleep 600; true\`).signal);
+    // With job control, the child gets a group of its own. The command ends only when that child has closed its output.
+    const work = $\`set -m; sleep 600 & echo started; wait\`.nothrow();
+    work.stdout.once("data", () => work.kill());
+    console.log((await work).signal);`;
+  const { stdout, stderr } = spawnSync(process.execPath, ["--input-type=module", "-e", script], {
+    env: { PATH: scratch(t) },
+    encoding: "utf8",
+    timeout: 120_000,
+  });
+  assert.deepEqual([stdout, stderr], ["SIGTERM\nSIGKILL\nSIGTERM\n", ""]);
+});
+
+test("closing kills what a finished command left behind, on systems that hide such programs", async (t) => {
+  const shell = openShell({ folder: "/", env: process.env, clock, signal, killsLeftovers: true });
+  const pid = Number((await shell.$`sleep 600 >/dev/null 2>&1 & echo $!`).stdout);
+  const left = identify(pid) ?? assert.fail("the program isn't running");
+  t.after(() => signalProcess(left, "SIGKILL"));
+  await shell.close();
+  await until("the program to end", () => lookAt(left) === null);
 });
