@@ -1,10 +1,22 @@
-import { resolve } from "node:path";
-import { checkedDigest } from "../host/files/file-digest.ts";
+import { readFile } from "node:fs/promises";
+import { join, resolve } from "node:path";
+import * as v from "valibot";
+import type { ErrorCode } from "../core/error-codes.ts";
+import { CodedError } from "../core/errors.ts";
+import { jsonOrNull } from "../host/files/attempt.ts";
+import { RefusedDownload } from "../host/files/download.ts";
+import { checkedDigest, verifyDigest } from "../host/files/file-digest.ts";
 import type { TaskContext, TaskGiven } from "../model/task.ts";
 import { checkSha256, checkUrl } from "./option-checks.ts";
 
-/** Hosts that may receive GITHUB_TOKEN. */
-const GITHUB = new Set(["github.com", "raw.githubusercontent.com"]);
+/** Origins that may receive GITHUB_TOKEN. */
+const GITHUB = new Set(["https://github.com", "https://api.github.com", "https://raw.githubusercontent.com"]);
+/** GitHub's answers to a token that has expired or lacks a permission. */
+const BAD_TOKEN = new Set([401, 403, 404]);
+const NO_ANSWER = new Set<ErrorCode>(["NR-HOST-DOWNLOAD", "NR-HOST-DOWNLOAD-MISSING"]);
+
+const RELEASE_FILE = /^\/([^/]+\/[^/]+)\/releases\/download\/([^/]+)\/([^/]+)$/;
+const RELEASE = v.object({ assets: v.array(v.object({ name: v.string(), digest: v.nullish(v.string()) })) });
 
 /** Returns the task options that select the source of a release. */
 export function releaseOptions(defaultUrl: string) {
@@ -28,11 +40,53 @@ export async function localFile({ folder }: TaskGiven, written: string, expected
   return { path, from: path, sha256: await checkedDigest(path, expected) };
 }
 
-/** Downloads a file. Sends GITHUB_TOKEN to GitHub, which raises its rate limit. */
-export async function remoteFile(ctx: TaskContext, url: string, path: string, sha256?: string): Promise<ReleaseFile> {
+type Downloader = Pick<TaskContext, "env" | "download" | "note" | "scratch">;
+
+/** Downloads a file. Without a given SHA-256, a file of a GitHub release must have the one that GitHub lists for it. */
+export async function remoteFile(ctx: Downloader, url: string, path: string, sha256?: string): Promise<ReleaseFile> {
+  const actual = await withToken(ctx, url, path, sha256);
+  if (sha256 === undefined) verifyDigest(url, actual, await listedDigest(ctx, url));
+  return { path, from: url, sha256: actual };
+}
+
+/** Sends GITHUB_TOKEN to GitHub, which raises its rate limit. GitHub refuses an expired token even for public files. */
+async function withToken(ctx: Downloader, url: string, path: string, sha256?: string): Promise<string> {
   const { GITHUB_TOKEN: token = "" } = ctx.env;
-  const headers = token !== "" && GITHUB.has(new URL(url).hostname) ? { authorization: `Bearer ${token}` } : {};
-  return { path, from: url, sha256: await ctx.download(url, path, { sha256, headers }) };
+  if (token === "" || !GITHUB.has(new URL(url).origin)) return await ctx.download(url, path, { sha256 });
+  try {
+    return await ctx.download(url, path, { sha256, headers: { authorization: `Bearer ${token}` } });
+  } catch (thrown) {
+    if (!(thrown instanceof RefusedDownload && BAD_TOKEN.has(thrown.status))) throw thrown;
+    const digest = await ctx.download(url, path, { sha256 });
+    ctx.note(
+      `GitHub answered ${thrown.status} with GITHUB_TOKEN, but sent the file without it; the token may have expired`,
+    );
+    return digest;
+  }
+}
+
+/** Asks GitHub's API for the SHA-256 of a release's file. Returns undefined for other URLs, or if it has none. */
+async function listedDigest(ctx: Downloader, url: string): Promise<string | undefined> {
+  const { origin, pathname } = new URL(url);
+  const [, repository, tag, file] = RELEASE_FILE.exec(pathname) ?? [];
+  if (file === undefined) return undefined;
+  // Other hosts with such paths are servers of GitHub Enterprise.
+  const api = origin === "https://github.com" ? "https://api.github.com" : `${origin}/api/v3`;
+  const path = join(ctx.scratch, "release.json");
+  let why = "the release lists no SHA-256 for it";
+  try {
+    await withToken(ctx, `${api}/repos/${repository}/releases/tags/${tag}`, path);
+    const release = v.safeParse(RELEASE, jsonOrNull(await readFile(path, "utf8")));
+    const asset = release.success ? release.output.assets.find(({ name }) => name === file) : undefined;
+    const [, listed] = /^sha256:([\da-f]{64})$/i.exec(asset?.digest ?? "") ?? [];
+    if (listed !== undefined) return listed;
+  } catch (thrown) {
+    // The API has a low rate limit, and proxies often allow only the downloads.
+    if (!(thrown instanceof CodedError && NO_ANSWER.has(thrown.code))) throw thrown;
+    why = thrown.message;
+  }
+  ctx.note(`${file} was not verified, because ${why}; the option sha256 verifies it`);
+  return undefined;
 }
 
 /** Returns the option `dir` for a message: an absolute path, unless it starts with `~/`. */

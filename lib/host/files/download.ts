@@ -96,6 +96,26 @@ class Part {
   }
 }
 
+/** A server's final answer that it won't send the file. */
+export class RefusedDownload extends CodedError {
+  readonly status: number;
+
+  constructor(url: string, { status, headers }: Response) {
+    const isMissing = status === 404 || status === 410;
+    const message = `${url} ${isMissing ? "doesn't exist" : "can't be fetched"}: the server answered ${status}`;
+    const hint = isMissing ? "Check the version and the URL." : refusalHint(status, headers);
+    super(isMissing ? "NR-HOST-DOWNLOAD-MISSING" : "NR-HOST-DOWNLOAD", message, { hint });
+    this.status = status;
+  }
+}
+
+function refusalHint(status: number, headers: Headers): string {
+  if (headers.get("x-ratelimit-remaining") === "0") {
+    return "The server's rate limit is used up. Try again later; GitHub allows more requests with GITHUB_TOKEN.";
+  }
+  return status === 401 || status === 403 ? "Check whether the server needs a login or a token." : "Check the URL.";
+}
+
 /** A temporary failure that is worth a retry. */
 class RetryableError extends Error {
   readonly pauseMs: number;
@@ -185,21 +205,15 @@ async function checkResponse(
       hint: "If you trust the network, use the unencrypted URL directly.",
     });
   }
-  if (RETRYABLE_STATUSES.has(status)) throw new RetryableError(`the server answered ${status}`, retryAfterMs(response));
-  if (status === 404 || status === 410) {
-    throw new CodedError("NR-HOST-DOWNLOAD-MISSING", `${url} doesn't exist: the server answered ${status}`, {
-      hint: "Check the version and the URL.",
-    });
+  // GitHub also limits rates with 403.
+  if (RETRYABLE_STATUSES.has(status) || (status === 403 && response.headers.has("retry-after"))) {
+    throw new RetryableError(`the server answered ${status}`, retryAfterMs(response));
   }
   if (status === 416 && resumes) {
     await part.restart();
     throw new RetryableError("the file changed on the server during the download");
   }
-  if (!response.ok) {
-    throw new CodedError("NR-HOST-DOWNLOAD", `${url} can't be fetched: the server answered ${status}`, {
-      hint: status === 401 || status === 403 ? "Check whether the server needs a login or a token." : "Check the URL.",
-    });
-  }
+  if (!response.ok) throw new RefusedDownload(url, response);
   if (status === 206) {
     const [, start, total] = /^bytes (\d+)-\d+\/(\d+)$/.exec(response.headers.get("content-range") ?? "") ?? [];
     const isSameSize = part.total === null || part.total === Number(total);
@@ -217,9 +231,13 @@ async function checkResponse(
   part.validator = tag !== null && !tag.startsWith("W/") ? tag : response.headers.get("last-modified");
 }
 
-function retryAfterMs(response: Response): number {
-  const seconds = Number(response.headers.get("retry-after") ?? 0);
-  return Number.isFinite(seconds) ? Math.min(Math.max(0, seconds * 1_000), MAX_RETRY_AFTER_MS) : 0;
+/** Reads Retry-After, which holds seconds or a date by the server's clock. */
+function retryAfterMs({ headers }: Response): number {
+  const after = headers.get("retry-after") ?? "0";
+  const ms = Number.isNaN(Number(after))
+    ? Date.parse(after) - Date.parse(headers.get("date") ?? "")
+    : Number(after) * 1_000;
+  return Number.isFinite(ms) ? Math.min(Math.max(0, ms), MAX_RETRY_AFTER_MS) : 0;
 }
 
 /** Returns the network's error, which `fetch` hides in `cause`. */

@@ -1,10 +1,10 @@
 import { existsSync } from "node:fs";
-import { BlockList, isIP } from "node:net";
 import { dirname, resolve } from "node:path";
 import { KubeConfig } from "@kubernetes/client-node/dist/config.js";
 import yaml from "yaml";
 import { CodedError, must, systemCode } from "../../core/errors.ts";
 import { readText } from "../files/text-file.ts";
+import { isInRange } from "../machine/address-range.ts";
 import { configError } from "./errors.ts";
 import { kubeconfigPaths, usesPodAccount, type Variables } from "./kubeconfig-files.ts";
 
@@ -140,17 +140,9 @@ function proxyFor({ protocol, hostname, port }: URL, env: Variables): string | u
   const proxy = read(protocol === "http:" ? "HTTP_PROXY" : "HTTPS_PROXY");
   const host = hostname.replace(/^\[|\]$/g, "");
   const matches = (rule: string) => {
-    const [address = "", bits] = rule.split("/");
-    if (bits === undefined) {
-      const domain = rule.replace(/^\*?\./, "");
-      return rule === "*" || [host, `${host}:${port || 443}`].some((name) => `.${name}`.endsWith(`.${domain}`));
-    }
-    const isValid = /^\d+$/.test(bits) && Number(bits) <= (isIP(address) === 6 ? 128 : 32);
-    if (!isValid || isIP(host) === 0 || isIP(address) !== isIP(host)) return false;
-    const family = isIP(host) === 6 ? "ipv6" : "ipv4";
-    const range = new BlockList();
-    range.addSubnet(address, Number(bits), family);
-    return range.check(host, family);
+    if (rule.includes("/")) return isInRange(host, rule);
+    const domain = rule.replace(/^\*?\./, "");
+    return rule === "*" || [host, `${host}:${port || 443}`].some((name) => `.${name}`.endsWith(`.${domain}`));
   };
   const exempt = ["localhost", "127.0.0.0/8", "::1", ...listed(read("NO_PROXY")?.toLowerCase() ?? "")];
   if (!proxy || exempt.some(matches)) return undefined;

@@ -1,5 +1,6 @@
-import { EnvHttpProxyAgent, fetch as fetchBy } from "undici";
+import { Agent, type Dispatcher, EnvHttpProxyAgent, fetch as fetchBy } from "undici";
 import { CodedError } from "../../core/errors.ts";
+import { isInRange } from "../../host/machine/address-range.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -7,22 +8,35 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const LOOPBACK = ["localhost", "127.0.0.1", "::1"];
 
 /**
- * Creates a `fetch` that uses the proxies in HTTP_PROXY, HTTPS_PROXY and ALL_PROXY, except for hosts in NO_PROXY. As in
- * curl, lower-case names take precedence.
+ * Creates a `fetch` that uses the proxies in HTTP_PROXY, HTTPS_PROXY and ALL_PROXY, except for the hosts and address
+ * ranges in NO_PROXY. As in curl, lower-case names take precedence.
  */
 export function proxiedFetch(env: Environment): typeof fetch {
-  let dispatcher: EnvHttpProxyAgent | undefined;
+  let dispatcher: Dispatcher | undefined;
   const fetchIt = async (...[input, init]: Parameters<typeof fetchBy>) => {
-    dispatcher ??= new EnvHttpProxyAgent({
-      // An empty string means no proxy. With undefined, undici would fall back to process.env.
-      httpProxy: proxyOf(env, "HTTP_PROXY"),
-      httpsProxy: proxyOf(env, "HTTPS_PROXY"),
-      noProxy: [...LOOPBACK, valueOf(env, "NO_PROXY")].join(","),
-    });
+    dispatcher ??= dispatcherFor(env);
     return await fetchBy(input, { ...init, dispatcher });
   };
   // Two packages declare the same standard function with different types.
   return fetchIt as unknown as typeof fetch;
+}
+
+function dispatcherFor(env: Environment): Dispatcher {
+  const exempt = [...LOOPBACK, ...valueOf(env, "NO_PROXY").split(/[\s,]+/)];
+  const proxied = new EnvHttpProxyAgent({
+    // An empty string means no proxy. With undefined, undici would fall back to process.env.
+    httpProxy: proxyOf(env, "HTTP_PROXY"),
+    httpsProxy: proxyOf(env, "HTTPS_PROXY"),
+    noProxy: exempt.join(","),
+  });
+  const direct = new Agent();
+  // undici knows no ranges. They are checked for each request, because a redirect may lead into one or out of it.
+  return proxied.compose((dispatch) => (request, handler) => {
+    const host = new URL(request.origin ?? "").hostname.replace(/^\[|\]$/g, "");
+    return exempt.some((rule) => isInRange(host, rule))
+      ? direct.dispatch(request, handler)
+      : dispatch(request, handler);
+  });
 }
 
 function valueOf(env: Environment, name: string): string {

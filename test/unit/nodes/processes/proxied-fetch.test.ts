@@ -61,6 +61,19 @@ test("downloads use the configured proxy, except for loopback and NO_PROXY hosts
   assert.equal(await fetched(`http://${here}/`, all), "here");
   assert.equal(await fetched(`http://${near}/`, {}), "directly");
 
+  for (const [NO_PROXY, how] of [
+    ["other.test, 127.0.0.0/30", "directly"],
+    ["127.0.0.2/32", "directly"],
+    ["127.0.0.0/31 ::/0", "through the proxy"],
+    ["127.0.0.0/33,127.0.0.0/,/8", "through the proxy"],
+  ] as const) {
+    assert.equal(await fetched(`http://${near}/`, { ...all, NO_PROXY }), how, NO_PROXY);
+  }
+  const redirecting = createServer((_request, response) => response.writeHead(302, { location: far }).end());
+  const leaving = await listening(t, redirecting, "127.0.0.2");
+  assert.equal(await fetched(`http://${leaving}/`, { ...all, NO_PROXY: "127.0.0.0/8" }), "through the proxy");
+  assert.equal(asked.at(-1), far);
+
   // Encrypted traffic stays encrypted through the proxy.
   const secure = proxiedFetch({ HTTPS_PROXY: `http://${at}` })("https://files.test/a.tgz");
   await assert.rejects(secure);

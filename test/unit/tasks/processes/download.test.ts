@@ -92,6 +92,17 @@ test("reconnects and resumes when a server stops sending", async (t) => {
   assert.deepEqual(await ranges(server), [null, "bytes=150000-"]);
 });
 
+test("waits for as long as a rate limit asks, and names one that gives no time", async (t) => {
+  const { get } = await prepare(t);
+  const retries: string[] = [];
+  assert.equal((await get("limited", { onRetry: (why) => retries.push(why) })).bytes, BYTES);
+  assert.deepEqual(retries, [
+    "the server answered 403; attempt 2 of 6 in 2s",
+    "the server answered 403; attempt 3 of 6 in 7s",
+  ]);
+  await assert.rejects(get("exhausted"), { code: "NR-HOST-DOWNLOAD", hint: /rate limit is used up/ });
+});
+
 test("reports the URL and the server's answer when a download fails", async (t) => {
   const { server, get } = await prepare(t);
   await rejects(

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { once } from "node:events";
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { basename, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { scratch } from "../../../support/program.ts";
 import { runProgram } from "./support/program.ts";
@@ -41,4 +44,22 @@ test("setup-node refuses a local archive that doesn't contain the node binary", 
   assert.equal(code, 3, stderr);
   assert.match(stderr, /NR-TASK-BUNDLE: .*0\.3\.1\.tar\.gz doesn't contain logos-blockchain-node/);
   assert.equal(existsSync(join(cwd, "node")), false);
+});
+
+test("setup-node installs nothing if the archive isn't the one that the release lists", async (t) => {
+  const { cwd, tar, sha256, run } = await prepare(t, "logos-blockchain-node");
+  let digest = `sha256:${"0".repeat(64)}`;
+  const server = createServer(({ url }, response) => {
+    const isApi = url === "/api/v3/repos/o/r/releases/tags/0.3.1";
+    response.end(isApi ? JSON.stringify({ assets: [{ name: basename(tar), digest }] }) : readFileSync(tar));
+  });
+  t.after(() => server.close().closeAllConnections());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const url = `url=http://127.0.0.1:${(server.address() as AddressInfo).port}/o/r/releases/download`;
+  assert.match((await run(url)).stderr, /NR-HOST-CHECKSUM/);
+  assert.equal(existsSync(join(cwd, "node")), false);
+  digest = `sha256:${sha256}`;
+  const { code, stdout, stderr } = await run(url);
+  assert.equal(code, 0, stderr);
+  assert.doesNotMatch(stdout, /not verified/);
 });

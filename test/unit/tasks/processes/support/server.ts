@@ -102,6 +102,15 @@ const PLANS: Readonly<Record<string, Plan>> = {
   },
   missing: (_, response) => void response.writeHead(404).end(),
   forbidden: (_, response) => void response.writeHead(403).end(),
+  /** GitHub's limit on bursts of requests, with both forms of Retry-After. */
+  limited: (request, response, body, count) => {
+    const now = Date.now();
+    const after = ["2", new Date(now + 7_000).toUTCString()][count];
+    if (after === undefined) return send(request, response, body);
+    response.writeHead(403, { "retry-after": after, date: new Date(now).toUTCString() }).end();
+  },
+  /** GitHub's limit for an hour. */
+  exhausted: (_, response) => void response.writeHead(403, { "x-ratelimit-remaining": "0" }).end(),
   redirect: (request, response) => {
     response.writeHead(302, { location: (request.url ?? "").replace("/redirect/", "/good/") }).end();
   },
