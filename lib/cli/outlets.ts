@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { systemClock } from "../host/machine/system-clock.ts";
 import type { Binding } from "../model/binding.ts";
 import { httpUrl, readEnvironment } from "../plan/environment.ts";
 import { type Outlet, type RunHeader, SILENT } from "../report/reporter.ts";
@@ -7,6 +8,8 @@ import { notes } from "./notes.ts";
 import type { Output } from "./output.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
+
+const TRACES_PROTOCOL = "OTEL_EXPORTER_OTLP_TRACES_PROTOCOL";
 
 /**
  * Opens the optional outputs that flags and variables ask for, and loads their libraries on demand.
@@ -20,19 +23,32 @@ export async function openOutlets(
 ): Promise<readonly Outlet[]> {
   const { tracesUrl, printEndpoints } = readEnvironment(env).values;
   const outlets = printEndpoints ? [endpointPrinter(output)] : [];
-  if (tracesUrl !== undefined && httpUrl(tracesUrl) === undefined) {
-    notes.warn("tracing is disabled: NOMOS_OTLP_ENDPOINT must be an http or https URL without a password");
-  } else if (tracesUrl !== undefined) {
-    const { sendTraces } = await import("../report/traces.ts");
-    outlets.push(sendTraces(new URL(tracesUrl), env["OTEL_EXPORTER_OTLP_PROTOCOL"], (text) => notes.warn(text)));
-  }
+  if (tracesUrl !== undefined) outlets.push(...(await openTraces(tracesUrl, env)));
   if (metrics) {
     const { serveMetrics } = await import("../report/metrics-server.ts");
-    const server = await serveMetrics(metrics.host, metrics.port);
+    const server = await serveMetrics(metrics.host, metrics.port, systemClock, (text) => errors.write(`${text}\n`));
     errors.write(`metrics are at ${server.url}\n`);
     outlets.push(server);
   }
   return outlets;
+}
+
+/** Opens the outlet for traces, unless OpenTelemetry's variables turn them off or a setting is wrong. */
+async function openTraces(url: string, env: World["env"]): Promise<Outlet[]> {
+  const read = (name: string) => env[name]?.trim().toLowerCase() ?? "";
+  if (read("OTEL_SDK_DISABLED") === "true" || read("OTEL_TRACES_EXPORTER") === "none") return [];
+  if (httpUrl(url) === undefined) {
+    notes.warn("tracing is disabled: NOMOS_OTLP_ENDPOINT must be an http or https URL without a password");
+    return [];
+  }
+  const name = read(TRACES_PROTOCOL) === "" ? "OTEL_EXPORTER_OTLP_PROTOCOL" : TRACES_PROTOCOL;
+  const protocol = read(name);
+  if (protocol !== "" && protocol !== "grpc" && protocol !== "http/protobuf") {
+    notes.warn(`tracing is disabled: ${name} must be grpc or http/protobuf, not ${JSON.stringify(protocol)}`);
+    return [];
+  }
+  const { sendTraces } = await import("../report/traces.ts");
+  return [sendTraces(new URL(url), protocol || undefined, (text) => notes.warn(text))];
 }
 
 /** Prints the lines that scripts of the Rust framework look for, once the nodes have their addresses. */

@@ -2,14 +2,23 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { Counter, collectDefaultMetrics, exponentialBuckets, Gauge, Histogram, Registry } from "prom-client";
+import type { Clock } from "../core/clock.ts";
 import { CodedError, errorText } from "../core/errors.ts";
+import { VERDICTS_WORST_FIRST } from "../model/verdict.ts";
+import { LastScrape } from "./last-scrape.ts";
 import { type Outlet, SILENT } from "./reporter.ts";
 
 /**
  * Serves this program's own metrics for Prometheus.
+ * @param note gets the reason why the command doesn't end at once
  * @throws CodedError NR-CLI-VALUE if it can't listen at the address
  */
-export async function serveMetrics(host: string, port: number): Promise<Outlet & { readonly url: string }> {
+export async function serveMetrics(
+  host: string,
+  port: number,
+  clock: Clock,
+  note: (text: string) => void,
+): Promise<Outlet & { readonly url: string }> {
   const registry = new Registry();
   const about = (name: string, help: string, ...labelNames: string[]) => ({
     name: `nomos_run_${name}`,
@@ -19,6 +28,8 @@ export async function serveMetrics(host: string, port: number): Promise<Outlet &
   });
   const events = new Counter(about("events_total", "Recorded events", "type"));
   const verdicts = new Counter(about("verdicts_total", "Finished runs", "verdict"));
+  // `increase` misses a counter's first step unless it has seen the zero.
+  for (const verdict of VERDICTS_WORST_FIRST) verdicts.labels(verdict).inc(0);
   const inclusion = new Histogram({
     ...about("inclusion_seconds", "Time until a transaction is first seen in a block"),
     buckets: exponentialBuckets(0.125, 2, 11),
@@ -33,22 +44,25 @@ export async function serveMetrics(host: string, port: number): Promise<Outlet &
   // The default metrics use Node APIs that Deno lacks.
   if (process.versions["deno"] === undefined) collectDefaultMetrics({ register: registry });
 
+  const lastScrape = new LastScrape(clock);
   const server = createServer(({ url = "" }, response) => {
     if (url.split("?")[0] !== "/metrics") return void response.writeHead(404).end("The metrics are at /metrics.\n");
+    response.once("close", lastScrape.begin());
     registry.metrics().then(
       (text) => response.writeHead(200, { "content-type": registry.contentType }).end(text),
       (thrown: unknown) => response.writeHead(500).end(errorText(thrown)),
     );
   });
+  const shownHost = host.includes(":") ? `[${host}]` : host;
   await once(server.listen(port, host), "listening").catch((cause: unknown) => {
-    throw new CodedError("NR-CLI-VALUE", `--metrics-port can't use ${host}:${port}: ${errorText(cause)}`, {
+    throw new CodedError("NR-CLI-VALUE", `--metrics-port can't use ${shownHost}:${port}: ${errorText(cause)}`, {
       hint: "Choose a free port, or 0 for any.",
       cause,
     });
   });
 
   return {
-    url: `http://${host}:${(server.address() as AddressInfo).port}/metrics`,
+    url: `http://${shownHost}:${(server.address() as AddressInfo).port}/metrics`,
     open({ runId, plan }) {
       for (const gauge of Object.values(gauges)) gauge.reset();
       gauges.info.labels(runId, plan.name).set(1);
@@ -74,9 +88,15 @@ export async function serveMetrics(host: string, port: number): Promise<Outlet &
             due.delete(tx);
           }
         },
-        end: ({ verdict }) => verdicts.labels(verdict).inc(),
+        end({ verdict }) {
+          verdicts.labels(verdict).inc();
+          lastScrape.want(verdict !== "interrupted");
+        },
       };
     },
-    close: () => server.close().closeAllConnections(),
+    async close() {
+      await lastScrape.wait(note);
+      server.close().closeAllConnections();
+    },
   };
 }

@@ -1,11 +1,14 @@
-import { ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
+import { DiagLogLevel, diag, ROOT_CONTEXT, SpanStatusCode, trace } from "@opentelemetry/api";
 import { OTLPTraceExporter as GrpcExporter } from "@opentelemetry/exporter-trace-otlp-grpc";
 import { OTLPTraceExporter as HttpExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from "@opentelemetry/sdk-trace";
+import * as v from "valibot";
 import { errorText } from "../core/errors.ts";
+import { jsonOrNull } from "../host/files/attempt.ts";
 import { wallNow } from "../host/machine/system-clock.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { printable } from "./printable.ts";
 import { type Outlet, SILENT } from "./reporter.ts";
 
 /** An unreachable collector delays the end of the command by at most this long. */
@@ -19,6 +22,10 @@ const GRPC_PORT = "4317";
  * @param warn gets the reason why a trace didn't arrive
  */
 export function sendTraces(url: URL, protocol: string | undefined, warn: (text: string) => void): Outlet {
+  onPartialSuccess(({ rejectedSpans = 0, errorMessage = "" }) => {
+    const what = Number(rejectedSpans) > 0 ? `rejected ${rejectedSpans} of a trace's spans` : "warns about a trace";
+    warn(`${url.href} ${what}${errorMessage === "" ? "" : `: ${printable(errorMessage)}`}`);
+  });
   const exporter = exporterFor(url, protocol ? protocol === "grpc" : url.port === GRPC_PORT);
   const processor = new BatchSpanProcessor({ exporter });
   const provider = new TracerProvider({
@@ -51,6 +58,24 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
   };
 
   return { open: () => ({ ...SILENT, end }), close: async () => void (await Promise.all(sending)) };
+}
+
+const PARTIAL_SUCCESS = v.object({
+  rejectedSpans: v.optional(v.union([v.number(), v.string()])),
+  errorMessage: v.optional(v.string()),
+});
+
+/** The exporters count a partial success as a success, and pass the collector's answer only to OpenTelemetry's log. */
+function onPartialSuccess(take: (answer: v.InferOutput<typeof PARTIAL_SUCCESS>) => void): void {
+  const ignore = () => undefined;
+  const warn = (_message: string, json: unknown) => {
+    const answer = typeof json === "string" ? jsonOrNull(json) : null;
+    if (v.is(PARTIAL_SUCCESS, answer) && (Number(answer.rejectedSpans) > 0 || answer.errorMessage)) take(answer);
+  };
+  diag.setLogger(
+    { warn, error: ignore, info: ignore, debug: ignore, verbose: ignore },
+    { logLevel: DiagLogLevel.WARN, suppressOverrideMessage: true },
+  );
 }
 
 function exporterFor(url: URL, isGrpc: boolean): SpanExporter {

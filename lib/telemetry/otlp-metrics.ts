@@ -7,15 +7,18 @@ message Resource { repeated Scope scopes = 2; }
 message Scope { repeated Metric metrics = 2; }
 message Metric { optional string name = 1; optional Numbers gauge = 5; optional Numbers sum = 7; optional Histogram histogram = 9; }
 message Numbers { repeated NumberPoint points = 1; }
-message NumberPoint { optional double real = 4; optional sfixed64 whole = 6; repeated Label labels = 7; }
+message NumberPoint { optional double real = 4; optional sfixed64 whole = 6; repeated Label labels = 7; optional uint32 flags = 8; }
 message Histogram { repeated HistogramPoint points = 1; }
-message HistogramPoint { optional fixed64 count = 4; optional double sum = 5; repeated Label labels = 9; }
+message HistogramPoint { optional fixed64 count = 4; optional double sum = 5; repeated Label labels = 9; optional uint32 flags = 10; }
 message Label { optional string key = 1; optional Value value = 2; }
 message Value { optional string text = 1; optional bool flag = 2; optional int64 whole = 3; }`;
 
 const REQUEST = protobuf.parse(SCHEMA).root.lookupType("Request");
 
-interface Point extends Partial<Readonly<Record<"real" | "whole" | "count" | "sum", number>>> {
+/** The flag of a point that only says that its series has ended. */
+const NO_RECORDED_VALUE = 1;
+
+interface Point extends Partial<Readonly<Record<"real" | "whole" | "count" | "sum" | "flags", number>>> {
   readonly labels: readonly { readonly key?: string; readonly value?: object }[];
 }
 interface Metric
@@ -34,7 +37,8 @@ interface Request {
 export function readOtlpMetrics(bytes: Uint8Array): Record<string, number> {
   const { resources } = REQUEST.toObject(REQUEST.decode(bytes), { arrays: true, longs: Number }) as Request;
   const sums = new Map<string, number>();
-  const add = (name: string, { labels }: Point, amount = 0) => {
+  const add = (name: string, { labels, flags = 0 }: Point, amount = 0) => {
+    if ((flags & NO_RECORDED_VALUE) !== 0) return;
     const selectors = labels.map(
       ({ key = "", value = {} }) => `{${plain(key)}=${JSON.stringify(Object.values(value).join())}}`,
     );
@@ -44,7 +48,10 @@ export function readOtlpMetrics(bytes: Uint8Array): Record<string, number> {
   for (const { name = "", gauge, sum, histogram } of resources.flatMap(({ scopes }) =>
     scopes.flatMap(({ metrics }) => metrics),
   )) {
-    for (const point of (gauge ?? sum)?.points ?? []) add(name, point, point.real ?? point.whole);
+    for (const point of (gauge ?? sum)?.points ?? []) {
+      const value = point.real ?? point.whole;
+      if (value !== undefined) add(name, point, value);
+    }
     for (const point of histogram?.points ?? []) {
       add(`${name}_count`, point, point.count);
       add(`${name}_sum`, point, point.sum);

@@ -2,13 +2,14 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage } from "node:http";
 import type { AddressInfo } from "node:net";
+import { gunzipSync } from "node:zlib";
 import { errorText, systemCode } from "../../core/errors.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { MetricsUrlOf } from "../../model/node-program.ts";
 import { readOtlpMetrics } from "../../telemetry/otlp-metrics.ts";
 import type { TeardownStack } from "../teardown.ts";
 
-/** Maximum request size. A node pushes only a few kilobytes at a time. */
+/** Maximum request size, before and after decompression. A node pushes only a few kilobytes at a time. */
 const MOST_BYTES = 4 * 2 ** 20;
 
 /**
@@ -25,7 +26,14 @@ export async function receiveMetrics(
   const server = createServer((request, response) => {
     const [, given, node] = request.url?.split("/") ?? [];
     if (given !== token || !node) return void response.writeHead(404).end();
+    if (request.method !== "POST") return void response.writeHead(405, { allow: "POST" }).end();
+    const { "content-type": type = "", "content-encoding": coding = "identity" } = request.headers;
+    const isGzip = coding.toLowerCase() === "gzip";
+    if (/json/i.test(type) || !(isGzip || coding.toLowerCase() === "identity")) {
+      return void response.writeHead(415).end("only protobuf is accepted, plain or with gzip");
+    }
     bodyOf(request)
+      .then((body) => (isGzip ? gunzipSync(body, { maxOutputLength: MOST_BYTES }) : body))
       .then((body) => {
         events.emit("node.metrics", { node, values: readOtlpMetrics(body) });
         response.writeHead(200, { "content-type": "application/x-protobuf" }).end();

@@ -4,6 +4,7 @@ import { copyFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { createServer as createHttp2Server } from "node:http2";
 import type { AddressInfo, Server } from "node:net";
+import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import test, { type TestContext } from "node:test";
@@ -42,27 +43,29 @@ async function portOf(t: TestContext, server: Server): Promise<number> {
 
 /** Servers of both protocols, each with the path that it must be asked for. */
 const RECEIVERS: Readonly<
-  Record<string, readonly [string, (take: (path: unknown, message: Buffer) => void) => Server]>
+  Record<string, readonly [string, (take: (path: unknown, message: Buffer) => void, answer?: Buffer) => Server]>
 > = {
   "http/protobuf": [
     "/v1/traces",
-    (take) =>
+    (take, answer) =>
       createServer((request, response) => {
         void buffer(request).then((body) => {
           take(request.url, body);
-          response.end();
+          response.end(answer);
         });
       }),
   ],
   grpc: [
     "/opentelemetry.proto.collector.trace.v1.TraceService/Export",
-    (take) =>
+    (take, answer = Buffer.alloc(0)) =>
       createHttp2Server((request, response) => {
         void buffer(request).then((body) => {
           // Five bytes frame each message.
           take(request.url, body.subarray(5));
           response.addTrailers({ "grpc-status": "0" });
-          response.writeHead(200, { "content-type": "application/grpc" }).end(Buffer.alloc(5));
+          response
+            .writeHead(200, { "content-type": "application/grpc" })
+            .end(Buffer.of(0, 0, 0, 0, answer.length, ...answer));
         });
       }),
   ],
@@ -88,7 +91,47 @@ for (const [protocol, [path, serve]] of Object.entries(RECEIVERS)) {
       readReport(latestRun(cwd)).stages.map(({ stage }) => stage),
     );
   });
+
+  test(`warns about spans that the collector rejects by ${protocol}`, async (t) => {
+    const partialSuccess = Buffer.of(10, 11, 8, 3, 18, 7, ...Buffer.from("too old"));
+    const port = await portOf(
+      t,
+      serve(() => undefined, partialSuccess),
+    );
+    const { code, stderr } = await run(t, {
+      NOMOS_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+      OTEL_EXPORTER_OTLP_PROTOCOL: "http/json",
+      OTEL_EXPORTER_OTLP_TRACES_PROTOCOL: protocol,
+    });
+    assert.equal(code, 0);
+    assert.match(stderr, /rejected 3 of a trace's spans: too old/);
+  });
 }
+
+test("sends no traces if OpenTelemetry is turned off, or its protocol is unknown", async (t) => {
+  let requests = 0;
+  const server = createServer((_request, response) => response.end(String(++requests)));
+  const NOMOS_OTLP_ENDPOINT = `http://127.0.0.1:${await portOf(t, server)}`;
+  for (const [env, warning] of [
+    [{ OTEL_SDK_DISABLED: "TRUE" }, /^$/],
+    [{ OTEL_TRACES_EXPORTER: "none" }, /^$/],
+    [
+      { OTEL_EXPORTER_OTLP_PROTOCOL: "http/json" },
+      /disabled: OTEL_EXPORTER_OTLP_PROTOCOL must be grpc or http\/protobuf/,
+    ],
+  ] as const) {
+    const { code, stderr } = await run(t, { NOMOS_OTLP_ENDPOINT, ...env });
+    assert.deepEqual([code, requests], [0, 0]);
+    assert.match(stderr, warning);
+  }
+});
+
+test("takes an IPv6 address for the metrics", async (t) => {
+  const hasIpv6 = Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === "::1"));
+  const { code, stderr } = await run(t, {}, "--metrics-port", "[::1]:0");
+  assert.equal(code, hasIpv6 ? 0 : 64);
+  assert.match(stderr, hasIpv6 ? /metrics are at http:\/\/\[::1\]:\d+\/metrics/ : /can't use \[::1\]:0/);
+});
 
 test("warns when traces and metrics can't be delivered, and prints the endpoints", async (t) => {
   const url = `http://127.0.0.1:${await portOf(

@@ -1,0 +1,50 @@
+import type { Clock } from "../core/clock.ts";
+import { formatDuration } from "../core/duration.ts";
+
+/** The interval that is assumed after a single scrape: that of Prometheus's sample configuration. */
+const USUAL_INTERVAL_MS = 15_000;
+/** Prometheus's default interval. */
+const LONGEST_INTERVAL_MS = 60_000;
+/** A scrape may be this late. */
+const SLACK_MS = 3_000;
+const POLL_MS = 20;
+
+/** Keeps a server of metrics up until its scraper has seen the last verdict. Nobody waits if nobody scrapes. */
+export class LastScrape {
+  readonly #clock: Clock;
+  #scrapedAt: number | null = null;
+  /** The longest time between two scrapes. A shorter one may be that between two scrapers. */
+  #intervalMs: number | null = null;
+  /** Stands for the newest verdict, until a scrape has it. */
+  #unseen: object | null = null;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Records the start of a scrape. Returns the function that records its end. */
+  begin(): () => void {
+    const now = this.#clock.now();
+    if (this.#scrapedAt !== null) this.#intervalMs = Math.max(this.#intervalMs ?? 0, now - this.#scrapedAt);
+    this.#scrapedAt = now;
+    const included = this.#unseen;
+    return () => {
+      if (this.#unseen === included) this.#unseen = null;
+    };
+  }
+
+  /** Records a verdict, and whether it is worth a wait. */
+  want(isWanted: boolean): void {
+    this.#unseen = isWanted ? {} : null;
+  }
+
+  /** Waits until a scrape has the last verdict, or is overdue. */
+  async wait(note: (text: string) => void): Promise<void> {
+    if (this.#scrapedAt === null) return;
+    const end = this.#scrapedAt + Math.min(this.#intervalMs ?? USUAL_INTERVAL_MS, LONGEST_INTERVAL_MS) + SLACK_MS;
+    const leftMs = () => (this.#unseen ? end - this.#clock.now() : 0);
+    if (leftMs() <= 0) return;
+    note(`waiting up to ${formatDuration(Math.ceil(leftMs() / 1_000) * 1_000)} for a scrape of the verdict`);
+    while (leftMs() > 0) await this.#clock.sleep(POLL_MS);
+  }
+}
