@@ -113,7 +113,7 @@ const LAZY_BUILTINS = [
 /** Name of the part in which the program starts. */
 const ENTRY = "cli.js";
 
-const LOADER = fileURLToPath(import.meta.resolve("./part-loader.mjs"));
+const LOADER = fileURLToPath(new URL("./part-loader.mjs", import.meta.url));
 
 /** @satisfies {import("esbuild").CommonOptions} */
 const MINIFIED = {

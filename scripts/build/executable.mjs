@@ -1,5 +1,6 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, rmSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PAGE_SCRIPT } from "./report-page.mjs";
@@ -18,9 +19,9 @@ const OLDEST_NODE = { major: 24, minor: 8 };
 /** Longest wait for a new executable to answer, in ms. It takes less than a second. */
 const START_MS = 120_000;
 
-const CODE_CACHES = fileURLToPath(import.meta.resolve("./code-caches.mjs"));
-const SEAL_CACHES = fileURLToPath(import.meta.resolve("./seal-caches.mjs"));
-const POSTJECT = fileURLToPath(import.meta.resolve("postject/dist/cli.js"));
+const CODE_CACHES = fileURLToPath(new URL("./code-caches.mjs", import.meta.url));
+const SEAL_CACHES = fileURLToPath(new URL("./seal-caches.mjs", import.meta.url));
+const POSTJECT = createRequire(import.meta.url).resolve("postject/dist/cli.js");
 
 /**
  * Explains why a version of Node can't become the executable; null if it can.

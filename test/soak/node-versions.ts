@@ -2,11 +2,12 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { copyCheckout } from "../needs/release/support/builds.ts";
 import {
+  assertLibraryPasses,
   assertSmokePasses,
   command,
   installFromGit,
@@ -46,11 +47,14 @@ test("the packed package passes smoke on every line of Node", async (t) => {
   }
 });
 
-for (const version of supported) {
-  test(`the package passes smoke when Node ${version} installs it from a git URL`, (t) => {
+for (const version of [PINNED.oldest, ...supported]) {
+  test(`the command and the library work when Node ${version} installs them from a git URL`, async (t) => {
     const folder = scratch(t);
     installFromGit(folder, nodeOf(version));
-    return undisturbed(t, () => assertSmokePasses(folder, nodeOf(version)), folder);
+    const tools = readdirSync(join(folder, "node_modules")).filter((name) => /^(node-|typescript|@deno)/.test(name));
+    assert.deepEqual(tools, []);
+    await undisturbed(t, () => assertSmokePasses(folder, nodeOf(version)), folder);
+    await undisturbed(t, () => assertLibraryPasses(folder), folder);
   });
 }
 

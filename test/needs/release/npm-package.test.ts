@@ -4,13 +4,13 @@ import { copyFileSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmS
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import test, { after, before, describe } from "node:test";
-import { scratch } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import {
+  assertLibraryPasses,
   assertSmokePasses,
   command,
-  installFromGit,
   installPacked,
+  LIBRARY_RUN,
   nodeOf,
   PINNED,
   REPOSITORY,
@@ -138,25 +138,7 @@ console.log(plan.document.name, typeof run);`,
     });
   }
 
-  // The test of the git URL runs smoke on the oldest Node that the package allows.
-  for (const version of [PINNED.oldestOwn, PINNED.newest]) {
-    test(`the npm package runs a local network under Node ${version}`, (t) =>
-      undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
-  }
-
-  test("init from the npm package creates a scenario folder, as the executable does", () => {
-    const { status, stdout } = nomosRun(process.execPath, "init", "kit");
-    assert.equal(status, 0);
-    assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
-  });
-
-  test("the oldest Node that the package allows is the one that is tested", () => {
-    for (const root of [REPOSITORY, join(folder, "node_modules/nomos-run")]) {
-      const { engines } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-      assert.equal(`${engines.node}.0.0`, `>=${PINNED.oldest}`);
-    }
-  });
-
+  // This test must see the first fetch, so it comes before the others that use this Node.
   test("on an old Node, the command fetches a newer one once and replaces itself with it", () => {
     const old = nodeOf(PINNED.oldest);
     const npmCache = join(folder, "empty-npm-cache");
@@ -179,6 +161,37 @@ console.log(plan.document.name, typeof run);`,
     assert.equal(nomosRun(old, "no-such-command").status, 64);
   });
 
+  for (const version of Object.values(PINNED)) {
+    test(`the npm package runs a local network under Node ${version}`, (t) =>
+      undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
+  }
+
+  test("the npm package runs a local network as a library", (t) =>
+    undisturbed(t, () => assertLibraryPasses(folder), folder));
+
+  // Installing from a git URL builds the package again, with all build tools, so test/soak/node-versions.ts does that.
+  test("the checkout's manifest, which an install from a git URL uses, leads to the same package", () => {
+    const manifestOf = (root: string) => JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+    const [outer, inner] = [manifestOf(REPOSITORY), manifestOf(join(folder, "node_modules/nomos-run"))];
+    const shorten = (value: unknown) => JSON.parse(JSON.stringify(value).replaceAll("dist/npm/package/", ""));
+    assert.deepEqual(shorten([outer.bin, outer.exports]), [inner.bin, inner.exports]);
+    assert.deepEqual([outer.files, outer.scripts], [["dist/npm/package"], { prepare: "node build.mjs --npm" }]);
+    assert.deepEqual([outer.dependencies, outer.optionalDependencies], [inner.dependencies, undefined]);
+  });
+
+  test("init from the npm package creates a scenario folder, as the executable does", () => {
+    const { status, stdout } = nomosRun(process.execPath, "init", "kit");
+    assert.equal(status, 0);
+    assert.match(stdout, /wrote kit\/\.nomos\/node_modules: \d+ files/);
+  });
+
+  test("the oldest Node that the package allows is the one that is tested", () => {
+    for (const root of [REPOSITORY, join(folder, "node_modules/nomos-run")]) {
+      const { engines } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+      assert.equal(`${engines.node}.0.0`, `>=${PINNED.oldest}`);
+    }
+  });
+
   test("the library reports the required Node version when run on an older one", () => {
     writeFileSync(join(folder, "old.mjs"), LIBRARY_RUN);
     const library = spawnSync(nodeOf("20.20.2"), ["old.mjs"], { cwd: folder, encoding: "utf8" });
@@ -195,27 +208,4 @@ console.log(plan.document.name, typeof run);`,
     assert.equal(status, 3);
     assert.match(stderr, /^nomos-run: this is Node 20\.0\.0, but the executable needs 24\.8 or newer\n.*scripts\/run/);
   });
-});
-
-/** A user's program that runs a network. */
-const LIBRARY_RUN = `import { run, scenario } from "nomos-run";
-const plan = scenario("library").topologyWith((t) => t.networkStar().validators(2)).withRunDuration("90s").build();
-const { verdict, inventory } = await run(plan, { profile: "fast" });
-console.log(verdict, inventory.created - inventory.removed);`;
-
-test("installed from a git URL, the command works on the oldest Node, and the library on a newer one", async (t) => {
-  const own = scratch(t);
-  installFromGit(own, nodeOf(PINNED.oldest));
-  const installed = readdirSync(join(own, "node_modules")).filter((name) => /^(node-|typescript|@deno)/.test(name));
-  assert.deepEqual(installed, []);
-
-  const runs = () => {
-    assertSmokePasses(own, nodeOf(PINNED.oldest), "--profile", "fast");
-    writeFileSync(join(own, "library.mjs"), LIBRARY_RUN);
-    const { stdout, stderr } = spawnSync(process.execPath, ["library.mjs"], { cwd: own, encoding: "utf8" });
-    const [verdict, left] = stdout.trimEnd().split(" ");
-    assert.equal(verdict, "passed", stderr);
-    assert.deepEqual([left, stderr], ["0", ""]);
-  };
-  await undisturbed(t, runs, own);
 });

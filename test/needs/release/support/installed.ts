@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { execFileSync, spawnSync } from "node:child_process";
-import { copyFileSync, existsSync, mkdirSync } from "node:fs";
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { latestRun, readReport, scenario } from "../../../support/program.ts";
 
@@ -71,6 +71,21 @@ export function assertSmokePasses(folder: string, node: string, ...flags: string
   const { created, removed } = readReport(latestRun(folder)).inventory;
   assert.ok(created > 0);
   assert.equal(removed, created);
+}
+
+/** A user's program that runs a network. */
+export const LIBRARY_RUN = `import { run, scenario } from "nomos-run";
+const plan = scenario("library").topologyWith((t) => t.networkStar().validators(2)).withRunDuration("90s").build();
+const { verdict, inventory } = await run(plan, { profile: "fast" });
+console.log(verdict, inventory.created - inventory.removed);`;
+
+/** Asserts that a program which imports the package passes a run, and leaves nothing behind. */
+export function assertLibraryPasses(folder: string): void {
+  writeFileSync(join(folder, "library.mjs"), LIBRARY_RUN);
+  const { stdout, stderr } = runIn(folder, process.execPath, ["library.mjs"], userWith(process.execPath, folder));
+  const [verdict, left] = stdout.trimEnd().split(" ");
+  assert.equal(verdict, "passed", stderr);
+  assert.deepEqual([left, stderr], ["0", ""]);
 }
 
 function runIn(cwd: string, program: string, args: readonly string[], env: NodeJS.ProcessEnv) {
