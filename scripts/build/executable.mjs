@@ -1,6 +1,5 @@
 import { execFileSync, spawnSync } from "node:child_process";
 import { chmodSync, copyFileSync, rmSync, writeFileSync } from "node:fs";
-import { createRequire } from "node:module";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { PAGE_SCRIPT } from "./report-page.mjs";
@@ -21,7 +20,6 @@ const START_MS = 120_000;
 
 const CODE_CACHES = fileURLToPath(new URL("./code-caches.mjs", import.meta.url));
 const SEAL_CACHES = fileURLToPath(new URL("./seal-caches.mjs", import.meta.url));
-const POSTJECT = createRequire(import.meta.url).resolve("postject/dist/cli.js");
 
 /**
  * Explains why a version of Node can't become the executable; null if it can.
@@ -113,8 +111,9 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
   spawnSync(target.strip, onMac ? ["-x", executable] : ["-s", executable], { stdio: "ignore" });
   if (onMac) execFileSync("codesign", ["--remove-signature", executable]);
   const segment = onMac ? ["--macho-segment-name", "NODE_SEA"] : [];
+  const postject = fileURLToPath(import.meta.resolve("postject/dist/cli.js"));
   // Runs in another process, since it prints warnings about the missing symbols.
-  run(POSTJECT, executable, "NODE_SEA_BLOB", "application.blob", "--sentinel-fuse", FUSE, ...segment);
+  run(postject, executable, "NODE_SEA_BLOB", "application.blob", "--sentinel-fuse", FUSE, ...segment);
   // Apple's processors run only signed programs.
   if (onMac) execFileSync("codesign", ["--sign", "-", executable]);
   if (target.isHost) tryOut(executable, folder, scenario);
