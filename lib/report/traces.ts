@@ -3,7 +3,6 @@ import { OTLPTraceExporter as GrpcExporter } from "@opentelemetry/exporter-trace
 import { OTLPTraceExporter as HttpExporter } from "@opentelemetry/exporter-trace-otlp-proto";
 import { resourceFromAttributes } from "@opentelemetry/resources";
 import { BatchSpanProcessor, type SpanExporter, TracerProvider } from "@opentelemetry/sdk-trace";
-import * as v from "valibot";
 import { errorText } from "../core/errors.ts";
 import { jsonOrNull } from "../host/files/attempt.ts";
 import { wallNow } from "../host/machine/system-clock.ts";
@@ -60,17 +59,18 @@ export function sendTraces(url: URL, protocol: string | undefined, warn: (text: 
   return { open: () => ({ ...SILENT, end }), close: async () => void (await Promise.all(sending)) };
 }
 
-const PARTIAL_SUCCESS = v.object({
-  rejectedSpans: v.optional(v.union([v.number(), v.string()])),
-  errorMessage: v.optional(v.string()),
-});
+/** OTLP's answer to spans that were accepted only in part, or with a warning. */
+interface PartialSuccess {
+  readonly rejectedSpans?: number | string;
+  readonly errorMessage?: string;
+}
 
 /** The exporters count a partial success as a success, and pass the collector's answer only to OpenTelemetry's log. */
-function onPartialSuccess(take: (answer: v.InferOutput<typeof PARTIAL_SUCCESS>) => void): void {
+function onPartialSuccess(take: (answer: PartialSuccess) => void): void {
   const ignore = () => undefined;
   const warn = (_message: string, json: unknown) => {
-    const answer = typeof json === "string" ? jsonOrNull(json) : null;
-    if (v.is(PARTIAL_SUCCESS, answer) && (Number(answer.rejectedSpans) > 0 || answer.errorMessage)) take(answer);
+    const answer = typeof json === "string" ? (jsonOrNull(json) as PartialSuccess | null) : null;
+    if (answer && (Number(answer.rejectedSpans) > 0 || answer.errorMessage)) take(answer);
   };
   diag.setLogger(
     { warn, error: ignore, info: ignore, debug: ignore, verbose: ignore },
