@@ -8,7 +8,7 @@ import { watchErrors } from "../host/runtime/caught-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
-import { renderError } from "../report/error-text.ts";
+import { renderError, renderOrigin } from "../report/error-text.ts";
 import { readArguments } from "./arguments.ts";
 import { COMMON_OPTIONS, type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
@@ -68,7 +68,7 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
   } finally {
     stopWatching?.();
     // Printed last, because they would tear the live panel apart.
-    for (const error of caught) world.errors.write(renderError(error, { debug }));
+    for (const error of caught) world.errors.write(renderOrigin(error));
     await Promise.all([world.output.drained(), world.errors.drained()]);
     ended();
   }

@@ -18,6 +18,24 @@ export function renderError(thrown: unknown, options: { debug: boolean }): strin
   return `${lines.join("\n")}\n`;
 }
 
+/**
+ * Formats the places that an error of a run and its causes come from. It leaves out their messages, which the run has
+ * shown with its secrets hidden.
+ */
+export function renderOrigin(thrown: unknown): string {
+  const lines: string[] = [];
+  for (let error = thrown; error instanceof Error; error = error.cause) {
+    const { stack = "", message, name } = error;
+    const frames = stack
+      .replace(message, "")
+      .split("\n")
+      .filter((line) => /^\s+at /.test(line));
+    const what = error instanceof CodedError ? error.code : name;
+    lines.push(`${error === thrown ? "stack of the run's" : "caused by"} ${what}:`, ...frames);
+  }
+  return lines.map((line) => `${printableOutput(line)}\n`).join("");
+}
+
 /** Errors whose messages quote the output of a command or the log of a node. */
 const QUOTING: ReadonlySet<string> = new Set<ErrorCode>(["NR-HOST-COMMAND", "NR-RUN-NODE-DIED", "NR-RUN-READY"]);
 

@@ -24,6 +24,8 @@ test("--debug shows the stack of an error inside a run, also in a child process"
   for (const flags of [[], ["--repeat", "2", "--jobs", "2"]]) {
     const { code, stderr } = await run("--debug", ...flags);
     assert.equal(code, 3);
-    assert.match(stderr, /TypeError: no such key\n\s+at \S*refusesKeys/);
+    assert.match(stderr, /stack of the run's TypeError:\n\s+at \S*refusesKeys/);
+    // Only the run knows which secrets to hide in a message.
+    assert.doesNotMatch(stderr, /no such key/);
   }
 });
