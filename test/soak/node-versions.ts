@@ -33,7 +33,7 @@ const supported = newest.filter((version) => lineOf(version) % 2 === 0 || versio
 test("the packed package passes smoke on every line of Node", async (t) => {
   const folder = scratch(t);
   installPacked(folder);
-  for (const version of supported) {
+  for (const version of [PINNED.oldestOwn, ...supported]) {
     await t.test(`Node ${version}`, (own) =>
       undisturbed(own, () => assertSmokePasses(folder, nodeOf(version)), folder),
     );

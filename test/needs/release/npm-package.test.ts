@@ -161,7 +161,7 @@ console.log(plan.document.name, typeof run);`,
     assert.equal(nomosRun(old, "no-such-command").status, 64);
   });
 
-  for (const version of Object.values(PINNED)) {
+  for (const version of [PINNED.oldest, PINNED.newest]) {
     test(`the npm package runs a local network under Node ${version}`, (t) =>
       undisturbed(t, () => assertSmokePasses(folder, nodeOf(version), "--profile", "fast"), folder));
   }
