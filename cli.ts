@@ -40,6 +40,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
       return runSweep(rest, print);
     }
+    case "hide-secrets": {
+      const { runHideSecrets } = await import("./lib/host/run-folder/hide-secrets.ts");
+      return runHideSecrets(rest, process.env, print);
+    }
     case "supervise": {
       const { runSupervisor } = await import("./lib/host/supervisor/main.ts");
       await leanHeap();

@@ -106,6 +106,7 @@ async function staticChecks(): Promise<void> {
     check("lint", "node_modules/.bin/oxlint", ["--type-aware", "-f", "unix"]),
     check("types", "node_modules/.bin/tsc", ["-p", "."]),
     check("types of the page", "node_modules/.bin/tsc", ["-p", "lib/report/browser"]),
+    check("types of the build", "node_modules/.bin/tsc", ["-p", "scripts/build"]),
     check("unused code", "node_modules/.bin/knip", ["--no-config-hints"]),
   ]);
 }

@@ -6,6 +6,7 @@ import { attempt } from "../host/files/attempt.ts";
 import { type Ended, summaryHtml } from "../report/summary.ts";
 import { forgetLastFailed, SUMMARY_FILE, writeLastFailed } from "./last-call.ts";
 import { notes } from "./notes.ts";
+import { ownSecrets } from "./own-secrets.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { Schedule } from "./schedule.ts";
 
@@ -48,7 +49,7 @@ export function openCallRecord({ out, page }: RunSettings, schedule: Schedule, h
     async writeSummary(ended) {
       if (schedule.planned === 1 || ended.length === 0 || !page) return undefined;
       try {
-        await writeFileAtomically(summary, summaryHtml(ended, schedule.planned));
+        await writeFileAtomically(summary, summaryHtml(ownSecrets().hide(ended), schedule.planned));
         return summary;
       } catch (thrown) {
         notes.warn(errorText(thrown));

@@ -20,7 +20,7 @@ const RESULT = '{"type":"result"';
 export async function runAsJob(words: readonly string[], { settings, interrupts, world }: Call): Promise<Outcome> {
   const { out, keep, page } = settings;
   const flags = ["--out", out, "--reporter", "json", ...KEEP_FLAGS[keep], ...(page ? [] : ["--no-report"])];
-  const { command, args } = selfCommand([...words, ...flags]);
+  const { command, args } = selfCommand([...words, ...flags, ...(settings.debug ? ["--debug"] : [])]);
   // The child gets a separate session, so it receives only the signals that this process forwards.
   const job = spawn(command, args, {
     cwd: world.folder,

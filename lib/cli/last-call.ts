@@ -5,6 +5,7 @@ import { withoutUrlPasswords } from "../core/redaction.ts";
 import { writeFileAtomicallySync } from "../host/files/atomic-files.ts";
 import { attempt } from "../host/files/attempt.ts";
 import type { Fields } from "../report/summary.ts";
+import { ownSecrets } from "./own-secrets.ts";
 import { unknownRunError } from "./refusals.ts";
 
 const FILE = "last-failed.json";
@@ -34,7 +35,7 @@ export interface OwedRun {
 
 /** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export function writeLastFailed(out: string, runs: readonly OwedRun[]): void {
-  writeFileAtomicallySync(join(out, FILE), `${withoutUrlPasswords(JSON.stringify(runs))}\n`);
+  writeFileAtomicallySync(join(out, FILE), `${withoutUrlPasswords(JSON.stringify(ownSecrets().hide(runs)))}\n`);
 }
 
 /** @throws CodedError NR-CLI-RUN-UNKNOWN */

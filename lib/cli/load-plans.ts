@@ -1,5 +1,4 @@
 import { statSync } from "node:fs";
-import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../core/errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
@@ -8,6 +7,7 @@ import type { Registry } from "../model/registry.ts";
 import type { Settings } from "../plan/choose.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import { refusedForAll } from "../plan/resolve.ts";
+import { cacheFolder } from "./cache-folder.ts";
 import { forgetOwnSecrets } from "./own-secrets.ts";
 import { SCENARIO_API } from "./scenario-api.ts";
 import type { World } from "./world.ts";
@@ -88,11 +88,4 @@ export async function loadPlanFor(
   } catch (thrown) {
     throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
   }
-}
-
-/** Returns the cache folder according to the XDG base directory specification; null if there is no home folder. */
-export function cacheFolder(env: World["env"]): string | null {
-  const { XDG_CACHE_HOME: caches, HOME: home } = env;
-  if (caches?.startsWith("/")) return join(caches, "nomos-run");
-  return home?.startsWith("/") ? join(home, ".cache", "nomos-run") : null;
 }

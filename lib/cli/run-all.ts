@@ -18,6 +18,7 @@ import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun
 import { commandLine } from "./again.ts";
 import type { Batch } from "./batch.ts";
 import { type CallRecord, openCallRecord } from "./call-record.ts";
+import { isCi } from "./ci.ts";
 import { type EndSignal, verdictExit } from "./exit-codes.ts";
 import { IS_CHILD, warnOfIdleVariables } from "./idle-variables.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
@@ -25,6 +26,7 @@ import { runAsJob } from "./job.ts";
 import type { OwedRun } from "./last-call.ts";
 import { notes } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
+import { ownSecrets } from "./own-secrets.ts";
 import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
 import type { RunSettings } from "./run-flags.ts";
@@ -117,7 +119,7 @@ export async function runAll(
   if (planned > 1 && ended.length > 0 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
   if (failure) throw failure.reason;
   server?.finish();
-  if (server && !interrupts.first.aborted)
+  if (server && !interrupts.first.aborted && !isCi(world.env))
     await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
   for (const outlet of outlets) await outlet.close();
   return verdictExit(verdict, interrupts.signal);
@@ -220,8 +222,9 @@ function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings,
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, { reporting, outlets, world }: Call): Reporter {
-  const { resolved, again, fields = [] } = run;
-  const { plan, sources } = resolved;
+  const { resolved, again } = run;
+  const { sources } = resolved;
+  const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
   const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandLine(again, world.env) };
   const reporter = together([reporting, ...outlets].map((each) => each.open(header)));

@@ -3,6 +3,7 @@ import { type Environment, readEnvironment } from "../plan/environment.ts";
 import { REPORTERS } from "../report/create.ts";
 import type { Keep } from "../run/run.ts";
 import type { Arguments } from "./arguments.ts";
+import { isCi } from "./ci.ts";
 import type { OptionSpec } from "./command.ts";
 import { invalidFlag, optionError } from "./refusals.ts";
 import type { ReporterRequest } from "./reporting.ts";
@@ -20,7 +21,7 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
     repeatable: true,
   },
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
-  { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C" },
+  { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C, except in CI" },
   { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
 ];
 
@@ -86,7 +87,7 @@ function readReporters(written: readonly string[], world: World): readonly Repor
     throw conflict("github", first, `Write the document to a file: --reporter ${first}=FILE.`);
   }
   // CI systems often provide a terminal, but their logs can't redraw the live panel.
-  const isWatched = world.output.isTerminal && ["", "0", "false"].includes(world.env["CI"] ?? "");
+  const isWatched = world.output.isTerminal && !isCi(world.env);
   return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null }, ...asked];
 }
 

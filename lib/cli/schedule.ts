@@ -2,6 +2,7 @@ import type { Verdict } from "../model/verdict.ts";
 import type { Unfinished } from "../report/reporter.ts";
 import { type Fields, labelled } from "../report/summary.ts";
 import type { OwedRun } from "./last-call.ts";
+import { ownSecrets } from "./own-secrets.ts";
 import type { PreparedRun } from "./run-all.ts";
 
 /** A plan and its rounds that haven't begun. */
@@ -87,7 +88,7 @@ export class Schedule {
 
 /** Returns a name for a run that is the same in every command, so that build servers can keep its history. */
 export function titleOf({ resolved, fields = [], title }: PreparedRun, more: Fields = []): string {
-  return title ?? labelled(resolved.plan.name, [...fields, ...more]);
+  return ownSecrets().hide(title ?? labelled(resolved.plan.name, [...fields, ...more]));
 }
 
 /** Returns one repeat of a plan. It has its own seed, which `--seed` accepts. */

@@ -209,6 +209,7 @@ export const ERROR_CODES = {
   "NR-LIB-OPTION": { class: "refused", title: "An option of the library is invalid" },
   "NR-LIB-PLAN": { class: "refused", title: "The library was given something other than a plan" },
   "NR-LIB-TX": { class: "error", title: "No node accepted a transfer" },
+  "NR-LIB-VERDICT": { class: "error", title: "A deployed network's run failed, and the program didn't read that" },
   // run
   "NR-RUN-BASELINE": { class: "error", title: "The nodes didn't agree on a block in time" },
   "NR-RUN-DIVERGED": { class: "error", title: "Nodes finalised different blocks during startup" },

@@ -23,10 +23,10 @@ export function faultTimes(
   }
   return events
     .filter((event) => event.type === "fault.started")
-    .map(({ fault, kind, target, t }) => ({
+    .map(({ fault, kind, targets, t }) => ({
       from: t,
       to: overAt.get(fault) ?? Number.POSITIVE_INFINITY,
-      stopsAll: STOPPING.has(kind) && target.split(", ").length === nodes.length,
+      stopsAll: STOPPING.has(kind) && targets?.length === nodes.length,
     }));
 }
 

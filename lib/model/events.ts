@@ -316,11 +316,15 @@ export const EVENT_SCHEMAS = {
   "fault.unhealed": v.object({ fault: v.string(), seen: v.string() }),
   /** A sample of a metric that a custom workload or expectation declares. */
   "metric.recorded": v.object({ by: v.string(), name: v.string(), value: v.number(), node: v.optional(id) }),
-  /** The answer to a PromQL query: the value of each series by its labels, or the reason why there is none. */
+  /**
+   * The answer to a PromQL query: the value of each series by its labels. `error` says why there is none, or why the
+   * answer is incomplete. `stale` counts the series that were left out, because their samples are from before the run.
+   */
   "promql.answered": v.object({
     query: v.string(),
     values: v.record(v.string(), v.number()),
     error: v.nullable(v.string()),
+    stale: v.optional(v.number()),
   }),
   /** The latencies of a round of requests to one endpoint of a node, or the failure that ended the round. */
   "bench.measured": v.object({
@@ -347,8 +351,12 @@ export const EVENT_SCHEMAS = {
   }),
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),
-  /** A human-readable warning that doesn't affect the verdict. */
-  warning: v.object({ text: v.string() }),
+  /** A human-readable warning. It doesn't change the outcome of the run. */
+  warning: v.object({
+    text: v.string(),
+    /** Set if the run gave up on something. The verdict then repeats the text. */
+    gaveUp: v.optional(v.literal(true)),
+  }),
   error: v.object({ code: v.string(), message: v.string(), hint: v.nullable(v.string()), stage: v.string() }),
   "run.verdict": v.object({
     verdict: v.picklist(["passed", "failed", "inconclusive", "error", "interrupted"]),

@@ -120,6 +120,8 @@ export interface WorkloadKind<Options = unknown> {
   attach?(options: Options, plan: Plan, means: AttachMeans): readonly Objection[];
   /** Returns lines for `nomos-run plan`. */
   describe(options: Options, plan: Plan, forecast: Forecast, nodeKind: Pick<NodeKind, "chain">): readonly string[];
+  /** Returns how much it sends during the drive, and the size of each payload in bytes. That decides the runner's memory. */
+  volume?(options: Options, plan: Plan, forecast: Forecast): Partial<Record<"transactions" | "blobs" | "size", number>>;
   /** Returns the workload's schedule, for `nomos-run plan --json`. */
   timetable?(options: Options, plan: Plan): readonly object[];
   /** Returns the expectations that a plan gets with this workload, unless it switches them off by name. */

@@ -75,6 +75,12 @@ const VARIABLES = {
   },
   deployer: text("NOMOS_RUN_DEPLOYER", "the name of a backend", "backend to run nodes on (local)"),
   out: path("NOMOS_RUN_OUT", "folder in which run folders are created (.nomos-run)"),
+  memoryMiB: {
+    name: "NOMOS_RUN_MEMORY_MIB",
+    meaning: "refuse a plan only if the runner needs more memory than this (what the machine can give)",
+    form: "a whole number of at least 1",
+    parse: (text: string) => positive(text, whole),
+  },
   keep: toggle("TESTNET_RUNNER_PRESERVE", "keep the nodes up after the run, like --keep (off)"),
   printEndpoints: toggle(
     "TESTNET_PRINT_ENDPOINTS",

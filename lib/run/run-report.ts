@@ -3,6 +3,7 @@ import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../core/errors.ts";
 import { RESTORE } from "../evidence/stream/event-reader.ts";
 import { readRegular } from "../host/run-folder/regular-file.ts";
+import { announceError } from "../host/runtime/caught-errors.ts";
 import { permissionError } from "../host/runtime/permission.ts";
 import { EVENT_SCHEMAS, type EventData } from "../model/events.ts";
 import type { InventorySummary } from "../model/inventory.ts";
@@ -18,6 +19,7 @@ export type ReportedError = Readonly<EventData<"error">>;
 
 /** Describes an error for the report. */
 export function describeError(thrown: unknown, stage: string): ReportedError {
+  announceError(thrown);
   const error = thrown instanceof CodedError ? thrown : permissionError(thrown);
   if (error) return { code: error.code, message: error.message, hint: error.hint ?? null, stage };
   return { code: "NR-CORE-INTERNAL", message: errorText(thrown), hint: null, stage };

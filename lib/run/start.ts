@@ -19,7 +19,6 @@ import type { RunEvent } from "../model/events.ts";
 import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
-import { proxiedFetch } from "../nodes/client/proxied-fetch.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { lockPlan, withoutSecretsIn } from "../plan/lock.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
@@ -30,6 +29,7 @@ import { prepareEarly } from "./node-program.ts";
 import { startGuardianIn } from "./part-from-guardian.ts";
 import type { RunOptions } from "./run.ts";
 import type { RunReport } from "./run-report.ts";
+import { prometheusFetch } from "./telemetry/prometheus-login.ts";
 import type { Unfinished } from "./unfinished.ts";
 
 /** The registry of everything that a plan can refer to, and the backends that implement it. */
@@ -81,7 +81,7 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   readonly sources?: KeptSources | undefined;
-  /** False to skip the HTML report. */
+  /** Whether to write the HTML report; by default only a run without `act` gets one. */
   readonly page?: boolean | undefined;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
@@ -163,7 +163,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
       return openShell({ folder: cwd, env: marked, clock: systemClock, signal }).$;
     },
     watchMachine: (options) => watchMachine({ ...options, folder: path }),
-    ...(plan.observability?.metricsQueryUrl && { fetch: proxiedFetch(parts.place().env) }),
+    ...(plan.observability?.metricsQueryUrl && { fetch: prometheusFetch(parts.place().env) }),
     signAhead: startSigningAhead,
     ...(setup && {
       setup: async (events, signal) => {
@@ -177,7 +177,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const report = ending.then(async (ended) => {
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
     // A network that is only deployed has no verdict to explain.
-    if (options.page !== false && !act)
+    if (options.page ?? !act)
       await parts.writePage?.({ folder: path, plan: recordedPlan, command, events: recorded, report: ended, hide });
     return ended;
   });

@@ -63,6 +63,9 @@ async function observe(expectation: Expectation, context: RunContext): Promise<v
     await expectation.observe?.(context);
   } catch (thrown) {
     if (context.signal.aborted) return;
-    context.events.emit("warning", { text: `expectation ${expectation.name} stopped observing: ${errorText(thrown)}` });
+    context.events.emit("warning", {
+      text: `expectation ${expectation.name} stopped observing: ${errorText(thrown)}`,
+      gaveUp: true,
+    });
   }
 }

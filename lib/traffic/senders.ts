@@ -124,7 +124,9 @@ export class Senders {
     const final = feed.head().height - plan.consensus.k;
     while ((this.#included[0]?.height ?? Number.POSITIVE_INFINITY) <= final) {
       const { sent } = this.#included.shift() as { sent: Sent };
-      if (!this.#pending.has(sent)) for (const tx of sent.txs) this.#byTx.delete(tx);
+      // That block may have been abandoned, and the transaction's present block may still be.
+      const isFinal = [...sent.txs].some((tx) => (feed.txDepth(tx) ?? 0) >= plan.consensus.k);
+      if (isFinal) for (const tx of sent.txs) this.#byTx.delete(tx);
     }
     this.#offerOverdue(stage);
   }

@@ -96,7 +96,8 @@ export function makeExecutable({ folder, target, node, program, scenario, files 
     output: "application.blob",
     assets: Object.fromEntries(assets.toSorted(([a], [b]) => (a < b ? -1 : 1))),
     disableExperimentalSEAWarning: true,
-    execArgv: ["--disable-warning=ExperimentalWarning"],
+    // V8 would stop at 4 GiB on any machine, which a long run exceeds. This flag doesn't invalidate the compiled code.
+    execArgv: ["--disable-warning=ExperimentalWarning", "--max-old-space-size-percentage=75"],
     // The user's NODE_OPTIONS are meant for other programs.
     execArgvExtension: "none",
   };

@@ -51,8 +51,8 @@ function readRow(variable: Variable, env: World["env"]): ReadRow {
   return { name, value, from: "problem" in found ? `refused: ${wrong}` : found.from, meaning };
 }
 
-function otherRow({ name, meaning }: (typeof OTHER_VARIABLES)[number], env: World["env"]): ReadRow {
-  const value = env[name] ?? "";
+function otherRow({ name, meaning, isSecret }: (typeof OTHER_VARIABLES)[number], env: World["env"]): ReadRow {
+  const value = isSecret && env[name] ? "***" : (env[name] ?? "");
   return value === "" ? { name, value: null, from: "default", meaning } : { name, value, from: name, meaning };
 }
 
@@ -63,8 +63,14 @@ function unreadRows({ name, fate, advice }: OriginalVariable, env: World["env"])
   return twin !== undefined && (env[twin] ?? "") !== "" ? [own, row(twin)] : [own];
 }
 
+interface OtherVariable {
+  readonly name: string;
+  readonly meaning: string;
+  readonly isSecret?: true;
+}
+
 /** Conventional variables that the command line reads besides the program's own. */
-export const OTHER_VARIABLES: readonly { readonly name: string; readonly meaning: string }[] = [
+export const OTHER_VARIABLES: readonly OtherVariable[] = [
   { name: "NO_COLOR", meaning: "turns off colours unless it is empty (no-color.org)" },
   { name: "FORCE_COLOR", meaning: "turns on colours even without a terminal; 0 or false turns them off" },
   { name: "TERM", meaning: "`dumb` turns off colours and the live panel" },
@@ -79,6 +85,11 @@ export const OTHER_VARIABLES: readonly { readonly name: string; readonly meaning
   { name: "OTEL_TRACES_EXPORTER", meaning: "`none` turns off this program's traces" },
   { name: "XDG_CACHE_HOME", meaning: "cache folder; compiled scenarios are in its nomos-run subfolder ($HOME/.cache)" },
   { name: "HOME", meaning: "home folder; compiled scenarios are in its .cache/nomos-run" },
+  {
+    name: "NOMOS_METRICS_QUERY_HEADERS",
+    meaning: "headers for Prometheus, such as `Authorization=Bearer TOKEN`; never recorded",
+    isSecret: true,
+  },
   { name: "GITHUB_STEP_SUMMARY", meaning: "file that --reporter github appends its table to" },
   { name: "GITHUB_WORKSPACE", meaning: "base folder for the file names in --reporter github" },
 ];

@@ -9,6 +9,7 @@ import type { CommandDetail } from "../command.ts";
 import { IS_CHILD } from "../idle-variables.ts";
 import { forgetLastSuccess, type OwedRun, readLastFailed } from "../last-call.ts";
 import { loadPlanFor } from "../load-plans.ts";
+import { ownSecrets } from "../own-secrets.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
@@ -68,7 +69,8 @@ function failedCalls(args: Arguments, out: string): readonly Call[] {
     );
   }
   const command = { ...runCommand, name: "run", parameters: "<file>", summary: "" };
-  return readLastFailed(out).map(({ again, ...rest }) => ({ ...rest, args: readArguments(command, again.slice(1)) }));
+  const owed = ownSecrets().reveal(readLastFailed(out), "the previous command");
+  return owed.map(({ again, ...rest }) => ({ ...rest, args: readArguments(command, again.slice(1)) }));
 }
 
 async function prepare(

@@ -51,8 +51,9 @@ export const whyCommand: CommandDetail = {
   },
 };
 
-/** Returns true if something besides the expectations, such as a workload or the host, has a share in the verdict. */
+/** Returns true if something besides the expectations, such as a workload, a stage or the host, has a share in the verdict. */
 function hasOtherReasons(verdict: string, events: readonly RunEvent[]): boolean {
+  if (events.some((event) => event.type === "warning" && event.gaveUp)) return true;
   return (
     verdictOf([], events).verdict === verdict || (verdict === "inconclusive" && foldMachineTrouble(events).length > 0)
   );

@@ -13,6 +13,7 @@ import {
 } from "../../model/cluster.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import type { EventSink, NodeProcess } from "../../model/events.ts";
+import { plainLines } from "../../model/log-text.ts";
 import { BackendCluster, controlOf, observationOf } from "../cluster.ts";
 import { nodeLog } from "../managed/node-files.ts";
 
@@ -69,7 +70,7 @@ export class AttachedCluster extends BackendCluster<Member> {
       events.emit("node.started", { node: planned.name, start: 1, handle, ...known, by: "foreign" });
     }
     if (!own) return;
-    this.log = (name) => logLines(nodeLog(own.folder, this.member(name).planned.name));
+    this.log = (name) => plainLines(logLines(nodeLog(own.folder, this.member(name).planned.name)));
     if (!own.hasProcesses) return;
     this.usage = async (name) => {
       const pid = this.#process(this.member(name).planned.name)?.pid;

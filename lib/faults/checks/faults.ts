@@ -104,6 +104,10 @@ function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnav
   }
   if (inTurn || gone.length <= maxUnavailable) return [];
   const message = `${fault.kind} takes down up to ${gone.length} nodes at the same time, but at most ${maxUnavailable} may be down`;
-  const hint = `Call maxUnavailable(${gone.length}), or choose fewer nodes.`;
+  // The kind of the nodes isn't known yet, and some kinds lose the chain if all nodes stop.
+  const unless = stopsAll(fault, nodes)
+    ? " Nodes of the kind nomos can't all stop: use rollingRestart() for them."
+    : "";
+  const hint = `Call maxUnavailable(${gone.length}), or choose fewer nodes.${unless}`;
   return [{ code: "NR-PLAN-QUORUM", path: "", message, hint }];
 }

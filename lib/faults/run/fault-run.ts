@@ -55,7 +55,7 @@ export class FaultRun {
     this.#phase = "begun";
     this.#startedAt = clock.now();
     const { fault, kind, targets } = this.planned;
-    events.emit("fault.started", { fault, kind, target: targets.join(", ") });
+    events.emit("fault.started", { fault, kind, target: targets.join(", "), targets: [...targets] });
     try {
       await this.#act.begin(ctx);
       await this.#hold(ctx);

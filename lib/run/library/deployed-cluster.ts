@@ -3,6 +3,7 @@ import type { TxHash } from "../../chain/types.ts";
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
+import { slownessMs } from "../../faults/slowness.ts";
 import type { Node, NodeControl, RunningNode } from "../../model/cluster.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { BlockFeed } from "../../model/feed.ts";
@@ -168,7 +169,7 @@ export function deployedCluster(
       try {
         for (const tx of payment.after) {
           const what = `transfer ${tx}, which made a note that ${from.label} spends, to be in the chain`;
-          await wait(what, () => hasTx(tx, 0), NOTE_SLOTS * plan.consensus.slotMs);
+          await wait(what, () => hasTx(tx, 0), NOTE_SLOTS * plan.consensus.slotMs + slownessMs(plan, run.nodeKind));
         }
         const answer = await node.client.submit(payment.signed, { signal });
         if (!answer.accepted) {

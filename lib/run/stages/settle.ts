@@ -5,6 +5,7 @@ import { slotsToJudge } from "../../plan/checks/window.ts";
 import { knownExpectations } from "../../plan/pieces.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
 import type { Window } from "../window.ts";
+import { watchSuspects } from "./watch-suspects.ts";
 
 /**
  * Waits until the drive's blocks are final, and until no workload has anything in flight. Then lets expectations collect evidence
@@ -12,10 +13,15 @@ import type { Window } from "../window.ts";
  */
 export async function settle(run: Run, network: Network, window: Window, plannedMs: number): Promise<void> {
   const { recorder, signal, stages } = run;
-  await stages.runForEvidence("settle", async (inner, timeoutMs) => {
+  let waitingFor = "the workloads, so no expectation collected its evidence";
+  const work = async (inner: AbortSignal, timeoutMs: number) => {
     await Promise.all([untilFinal(run, network, plannedMs, inner), settleWorkloads(run, window, timeoutMs, inner)]);
+    waitingFor = "the expectations to collect their evidence";
     await collect(run, window, inner);
-  });
+  };
+  await stages.runForEvidence("settle", work, () => waitingFor);
+  // A run that doesn't wait for finality judges only what has happened so far.
+  if (plannedMs > 0) await watchSuspects(run, network);
   const slot = currentSlot(run, network) - 1;
   await network.health.catchUp(signal);
   recorder.emit("window.closed", { slot, height: network.feed.head().height });
@@ -62,7 +68,7 @@ async function settleWorkloads(
         const why = errorText(thrown);
         // A built-in workload's pending items show in the events, so expectations can still judge them.
         if (custom) recorder.emit("workload.unsettled", { workload: name, why });
-        else recorder.emit("warning", { text: `workload ${name} did not settle: ${why}` });
+        else recorder.emit("warning", { text: `workload ${name} did not settle: ${why}`, gaveUp: true });
       }
     }),
   );
@@ -76,7 +82,10 @@ async function collect({ recorder }: Run, { context, expectations }: Window, sig
         await expectation.collect?.(context(name, signal));
       } catch (thrown) {
         signal.throwIfAborted();
-        recorder.emit("warning", { text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}` });
+        recorder.emit("warning", {
+          text: `expectation ${name} failed to collect its evidence: ${errorText(thrown)}`,
+          gaveUp: true,
+        });
       }
     }),
   );

@@ -41,6 +41,11 @@ export const inscriptions: WorkloadKind<InscriptionsOptions> = {
 
   attach: () => [],
 
+  volume: ({ rate, per, size }, plan, forecast) => ({
+    transactions: plan.durationMs * ratePerMs(rate, per, forecast.blockIntervalMs),
+    size,
+  }),
+
   describe(options, plan, { blockIntervalMs: interval }) {
     const { rate, per, size } = options;
     const count = Math.ceil(plan.durationMs * ratePerMs(rate, per, interval));

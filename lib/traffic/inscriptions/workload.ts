@@ -32,6 +32,10 @@ export class InscriptionsWorkload implements Workload {
     await this.#senders.drive(ctx, steady(1 / ratePerMs(rate, per, interval)), "channel");
   }
 
+  async resend(ctx: RunContext): Promise<void> {
+    await this.#senders?.resend(ctx);
+  }
+
   async settle(ctx: RunContext): Promise<void> {
     await this.#senders?.settle(ctx);
   }

@@ -3,8 +3,11 @@ import test from "node:test";
 import { txHash } from "../../../lib/chain/suite.ts";
 import { type TxHash, ZERO_ID } from "../../../lib/chain/types.ts";
 import { signInscription } from "../../../lib/chain/wallet.ts";
+import { must } from "../../../lib/core/errors.ts";
 import type { EventData, EventType } from "../../../lib/model/events.ts";
+import type { HeadChange } from "../../../lib/model/feed.ts";
 import type { RunContext } from "../../../lib/model/run-context.ts";
+import { BlockTree } from "../../../lib/run/feed/block-tree.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 import { steady } from "../../../lib/traffic/open-loop.ts";
 import { Senders, type TxSender } from "../../../lib/traffic/senders.ts";
@@ -109,4 +112,55 @@ test("a transaction that every node refuses is dropped after five rounds, which 
   for (const nodes of tried) assert.deepEqual(nodes.toSorted(), fiveEach);
   const onlyLast = [...Array<boolean>(9).fill(false), true];
   assert.deepEqual(finals, [...onlyLast, ...onlyLast]);
+});
+
+test("a transaction that loses its block a second time is resent, even if its first block is k blocks old", async () => {
+  const TX = "ab".repeat(32);
+  const tree = new BlockTree({ id: "main 0", parent: "", height: 0, slot: 0, txs: [], messages: [] });
+  const listeners = new Set<(change: HeadChange) => void>();
+  /** Moves the head to a branch that leaves the main chain after this height. Its first block has these transactions. */
+  function grow(branch: string, after: number, until: number, txs: readonly TxHash[] = []): void {
+    for (let height = after + 1; height <= until; height++) {
+      const isFirst = height === after + 1;
+      const parent = `${isFirst ? "main" : branch} ${height - 1}`;
+      tree.add({ id: `${branch} ${height}`, parent, height, slot: height, txs: isFirst ? txs : [], messages: [] });
+    }
+    const change = must(tree.moveHead(`${branch} ${until}`), "a new head");
+    for (const listener of listeners) listener(change);
+  }
+  const feed = {
+    head: () => tree.head(),
+    txDepth: (tx: TxHash) => tree.txDepth(tx),
+    subscribe(listener: (change: HeadChange) => void) {
+      listeners.add(listener);
+      return () => listeners.delete(listener);
+    },
+  };
+  const sentAt: number[] = [];
+  const sender: TxSender = {
+    send() {
+      sentAt.push(tree.head().height);
+      return Promise.resolve({ tx: TX });
+    },
+  };
+  const plan = scenario("twice")
+    .topologyWith((t) => t.validators(1).securityParam(4))
+    .withWorkload({
+      name: "twice",
+      async start(ctx) {
+        const scripted: RunContext = Object.create(silent(ctx), { feed: { value: feed } });
+        const once = (n: number) => (n === 0 ? 0 : Number.POSITIVE_INFINITY);
+        const driven = new Senders("twice", [sender]).drive(scripted, once, "channel");
+        await ctx.clock.sleep(1_000);
+        grow("first", 0, 1, [TX]);
+        grow("main", 0, 3);
+        grow("second", 3, 5, [TX]);
+        grow("main", 3, 6);
+        await driven;
+      },
+    })
+    .withRunDuration("40s")
+    .build();
+  await runVirtually(plan, { seed: "twice" });
+  assert.deepEqual(sentAt, [0, 6]);
 });

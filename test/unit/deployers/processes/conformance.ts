@@ -161,7 +161,11 @@ function contract(backend: BackendUnderTest): void {
     await startsSaid(cluster, "validator-0");
     await cluster.control.kill("validator-0");
     assert.equal((await cluster.observe("validator-0")).alive, false);
-    assert.deepEqual(ends, [{ node: "validator-0", start: 1, expected: true, why: "SIGKILL, as asked" }]);
+    // Backends differ in whether a killed program has an exit code.
+    assert.deepEqual(
+      ends.map(({ code: _code, ...end }) => end),
+      [{ node: "validator-0", start: 1, expected: true, why: "SIGKILL, as asked", signal: "SIGKILL" }],
+    );
     assert.equal((await cluster.observe("validator-1")).alive, true);
   });
 
