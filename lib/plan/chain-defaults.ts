@@ -1,5 +1,6 @@
+import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { Plan } from "../model/plan.ts";
+import { type Plan, PlanSchema } from "../model/plan.ts";
 import { builtInKind, type Kinds } from "./pieces.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenDocument } from "./written.ts";
@@ -10,6 +11,8 @@ export function withChainDefaults(
   nodeKind: NodeKind,
   { document, registry, sources }: { document: WrittenDocument; registry: Kinds; sources: Sources },
 ): Plan {
+  // `--set` may have put anything into the plan, which the checks report later.
+  if (!v.is(PlanSchema, plan)) return plan;
   const expectations = plan.expectations.map((piece) => {
     const isSet = (option: string) =>
       document.expectations.some(({ name, options }) => name === piece.name && option in options) ||

@@ -142,6 +142,12 @@ test("random --set flags are accepted or refused without a crash", () => {
     "full",
     "x",
   ];
+  for (const path of paths) {
+    for (const value of values) {
+      const sets = [{ path, value, at: `--set ${path}=${value}` }];
+      resolvesOrRefuses(() => resolve(chaos, { drawnSeed: "7", sets }, registry));
+    }
+  }
   fc.assert(
     fc.property(
       fc.array(fc.tuple(fc.constantFrom(...paths), fc.oneof(fc.constantFrom(...values), fc.string())), {
