@@ -22,7 +22,8 @@ export function scenario(name: string): string {
 /** Creates a folder for a test and deletes it afterwards. */
 export function scratch(t: TestContext): string {
   const folder = realpathSync(mkdtempSync(join(tmpdir(), "nomos-run-test-")));
-  t.after(() => rm(folder, { recursive: true, force: true }));
+  // The guardian of a killed run may still be writing into its folder.
+  t.after(() => rm(folder, { recursive: true, force: true, maxRetries: 10 }));
   return folder;
 }
 

@@ -5,8 +5,9 @@ import test, { type TestContext } from "node:test";
 import { systemCode } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
-import { nomosRun, readReport, scenario, scratch, start } from "../../support/program.ts";
+import { latestRun, nomosRun, readReport, scenario, scratch, start } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
+import { markedProcesses } from "../../support/world.ts";
 
 const SHIPPED = scenario("custom-node-kind");
 
@@ -213,11 +214,11 @@ test("removes all etcd members after the runner is killed", async (t) => {
   run.child.kill("SIGKILL");
   await waitFor({
     clock: systemClock,
-    what: "the guardian to remove the members",
+    what: "the guardian to remove the members and end",
     timeoutMs: 60_000,
     intervalMs: 100,
     look: () => {
-      const left = membersBelow(cwd);
+      const left = [...membersBelow(cwd), ...markedProcesses(basename(latestRun(cwd)))];
       return left.length === 0 ? { done: true, value: undefined } : { done: false, seen: `pids ${left.join(", ")}` };
     },
   });
