@@ -271,7 +271,14 @@ export const EVENT_SCHEMAS = {
     data: v.string(),
   }),
   "blob.failed": v.object({ workload: v.string(), n: int, why: v.string() }),
-  "blob.missed": v.object({ workload: v.string(), n: int, intended: ms, why: v.string() }),
+  /** A scheduled blob was not sent. `generator` is as in `tx.missed`. */
+  "blob.missed": v.object({
+    workload: v.string(),
+    n: int,
+    intended: ms,
+    why: v.string(),
+    generator: v.optional(v.boolean()),
+  }),
   /**
    * An included blob was read back. `ok` is true when the holders' shares were enough to recover it. `data` is then the
    * digest of the recovered data, to compare with that of `blob.dispersed`.

@@ -96,7 +96,8 @@ function disturbanceOf(folder: string): Disturbance | undefined {
 /** Returns the trouble that the product found in the machine, if any. A load generator that was late counts too. */
 export function machineTrouble(events: readonly RunEvent[]): string | undefined {
   const [trouble] = foldMachineTrouble(events);
-  return trouble ?? events.filter((event) => event.type === "tx.missed").find(({ generator }) => generator)?.why;
+  const missed = events.filter((event) => event.type === "tx.missed" || event.type === "blob.missed");
+  return trouble ?? missed.find(({ generator }) => generator)?.why;
 }
 
 /** Returns the events that didn't happen close to a machine problem. */

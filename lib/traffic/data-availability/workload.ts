@@ -51,7 +51,8 @@ export class DataAvailabilityWorkload implements Workload {
         delivery.send(channel, channel.append({ type: "blob", n, data }, intended));
         return null;
       },
-      miss: (start, why) => ctx.events.emit("blob.missed", { workload: this.name, ...start, why }),
+      miss: (start, why, generator) =>
+        ctx.events.emit("blob.missed", { workload: this.name, ...start, why, ...(generator && { generator }) }),
     });
     const main = () => {
       for (const channel of this.#channels) {
