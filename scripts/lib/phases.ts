@@ -17,22 +17,26 @@ export type Phase = readonly Lane[];
 const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 /** Computed tests that take more than two seconds. */
 const LONG = /\/(simulated|long)\//;
+/** Tests that keep a processor busy with programs that they start, but run no node in real time. */
+const COMPUTED_IN_CHILDREN =
+  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/compiled-code\.))/;
 /** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
 const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 /** Tests of whole runs that must keep up with short slots in real time. */
-const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(chaos|compose|run)\.))/;
+const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
-  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export)\.|k8s\/node-kinds\.))/;
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export)\.))/;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|rights|scenarios)\.test\.ts$/;
+const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights)\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take minutes. One that started last would leave processors idle. */
-const STARTS_FIRST = /^test\/(needs\/(release\/|deno\/|compose\/filter\.)|unit\/docs\/|runs\/(attach|executable)\/)/;
+const STARTS_FIRST =
+  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(chaos|node-kinds)\.)|runs\/attach\/|unit\/host\/processes\/guardian\/)/;
 
 /** Splits files into those that match and the others. */
 export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
@@ -65,12 +69,14 @@ export function phasesOf(files: readonly string[], processors: number): { onMach
 
 function machinePhases(files: readonly string[], processors: number): Phase[] {
   const [computed, live] = split(files, COMPUTED);
-  const [alone, sharing] = split(live, ALONE);
+  const [inChildren, timed] = split(live, COMPUTED_IN_CHILDREN);
+  const [alone, sharing] = split(timed, ALONE);
   const [longSlots, busy] = split(sharing, LONG_SLOTS);
   const [paced, unpaced] = split(busy, PACED);
   const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
   const [components, processes] = split(outsideBrowser, /^test\/needs\//);
-  const groups = split(computed, LONG).flatMap((some) => together(some, processors));
+  const shared = split(computed, LONG).flatMap((some) => together(some, processors));
+  const groups = [...shared, ...inChildren.map((file) => [file])];
   return [
     [each(alone)],
     // Paced runs leave most of the processors' time unused, and the computing tests get it.
@@ -84,8 +90,8 @@ function machinePhases(files: readonly string[], processors: number): Phase[] {
 
 function clusterPhases(files: readonly string[]): Phase[] {
   if (files.length === 0) return [];
-  const [longSlots, busy] = split(files, LONG_SLOTS);
-  const [sharing, sole] = split(busy, SHARES_CLUSTER);
+  const [sharing, sole] = split(files, SHARES_CLUSTER);
   const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
-  return [[each(sharing, 2), each(longSlots)], [each([...gentle, ...disrupting])]];
+  // The cluster itself needs much processor time, so a third run would starve the others.
+  return [[each(sharing, 2)], [each([...gentle, ...disrupting])]];
 }
