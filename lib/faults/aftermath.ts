@@ -3,7 +3,7 @@ import type { Plan } from "../model/plan.ts";
 import { kindOf } from "./kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions } from "./options.ts";
 
-/** What the faults of a plan leave behind when they end. */
+/** The effects that outlast the faults of a plan. */
 interface Aftermath {
   /** True if a node can miss blocks while it stays connected. Only a later block tells it what it missed. */
   readonly missesBlocks: boolean;

@@ -69,7 +69,7 @@ export interface Deployment {
   sweep(signal: AbortSignal): Promise<readonly Leftover[]>;
 }
 
-/** What a busy loop keeps doing: it sleeps for no time, schedules events for the present, or only reads the clock. */
+/** The kind of a busy loop: it sleeps for no time, schedules events for the present, or only reads the clock. */
 export type Standstill = "sleeps" | "events" | "reads";
 
 /** Virtual time of a simulated run. It passes only inside `drive`. */

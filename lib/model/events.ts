@@ -71,7 +71,7 @@ export const EVENT_SCHEMAS = {
     node: id,
     start: int,
     handle: v.string(),
-    /** What `handle` says, for programs. Absent if the node is simulated or its process is unknown. */
+    /** The process that `handle` names, as a value. Absent if the node is simulated or its process is unknown. */
     process: v.optional(nodeProcess),
     by: v.picklist(["run", "fault", "foreign"]),
   }),

@@ -1,6 +1,6 @@
 const [ESC, BELL] = [String.fromCharCode(0x1b), String.fromCharCode(0x07)];
 
-/** What a terminal obeys instead of showing it (ECMA-48). Real nodes write colours even into a file. */
+/** Control sequences of terminals (ECMA-48). Real nodes write colours even into a file. */
 const CONTROLS = new RegExp(
   [
     // Colours and cursor movements.

@@ -81,7 +81,7 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   readonly sources?: KeptSources | undefined;
-  /** Whether to write the HTML report; by default only a run without `act` gets one. */
+  /** True to write the HTML report; by default only a run without `act` gets one. */
   readonly page?: boolean | undefined;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;

@@ -2,7 +2,7 @@ import { atTime } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { RunReport } from "./run-report.ts";
 
-/** What is known about a run without a verdict. Its members have the meaning of those in `run.json`. */
+/** The state of a run without a verdict. Its members have the meaning of those in `run.json`. */
 export interface Unfinished extends Pick<RunReport, "why" | "errors" | "expectations"> {
   readonly verdict: "cut off" | "running";
 }

@@ -25,7 +25,7 @@ export class VirtualClock implements SimulatedTime {
   readonly #events = new EventQueue<() => void>();
   #now: number;
   #woken = false;
-  /** What code has done in the ms of virtual time that began at `#idleSince`. */
+  /** Counts of idle actions in the ms of virtual time that began at `#idleSince`. */
   #idle = { sleeps: 0, events: 0, reads: 0 };
   #idleSince = Number.NEGATIVE_INFINITY;
   #onStandstill: (standstill: Standstill) => void = () => undefined;
