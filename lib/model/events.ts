@@ -349,6 +349,25 @@ export const EVENT_SCHEMAS = {
     why: v.string(),
     figures,
   }),
+  /** A step began. `step` counts from 1, and `parent` is the step that it is part of. */
+  "step.started": v.object({
+    step: int,
+    title: v.string(),
+    parent: v.optional(int),
+    /** The call in the user's file. Absent if the stack doesn't show it. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
+    /** The nodes that the step acts on or watches. */
+    nodes: v.array(id),
+    /** The deadline of a wait, counted from now. */
+    withinMs: v.optional(ms),
+  }),
+  "step.ended": v.object({
+    step: int,
+    outcome: v.picklist(["passed", "failed", "cancelled"]),
+    ms,
+    /** Why it failed. `nodes` are those that didn't do what was expected. */
+    failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
+  }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */
   "workload.unsettled": v.object({ workload: v.string(), why: v.string() }),
   "expectation.judged": v.object({

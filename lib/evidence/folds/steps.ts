@@ -1,0 +1,31 @@
+import type { EventData, RunEvent } from "../../model/events.ts";
+
+/** The history of one step. */
+export interface StepLife extends EventData<"step.started"> {
+  /** In ms on the run's clock. */
+  readonly startedAt: number;
+  /** Null while the step runs, and if the run was cut off. */
+  readonly ended: Omit<EventData<"step.ended">, "step"> | null;
+}
+
+/** Returns all steps in the order of their start. */
+export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
+  const steps = new Map<number, StepLife>();
+  for (const event of events) {
+    if (event.type === "step.started") {
+      const { v, seq, type, t, ...started } = event;
+      steps.set(event.step, { ...started, startedAt: t, ended: null });
+    } else if (event.type === "step.ended") {
+      const { v, seq, type, t, step, ...ended } = event;
+      const life = steps.get(step);
+      if (life) steps.set(step, { ...life, ended });
+    }
+  }
+  return [...steps.values()];
+}
+
+/** Returns the step that failed first. A step fails before the steps that it is part of. */
+export function failedStep(events: readonly RunEvent[]): StepLife | undefined {
+  const first = events.find((event) => event.type === "step.ended" && event.outcome === "failed");
+  return first?.type === "step.ended" ? foldSteps(events).find(({ step }) => step === first.step) : undefined;
+}
