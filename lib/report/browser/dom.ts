@@ -1,4 +1,5 @@
-import type { RunData } from "../page/data.ts";
+import { shortId } from "../../diagnosis/words.ts";
+import type { RunData, ShownFigure } from "../page/data.ts";
 
 /** Content of an element. Strings are never parsed as HTML. */
 export type Child = Node | string;
@@ -6,6 +7,7 @@ export type Child = Node | string;
 /** A section of the page. It keeps the reader's input when newer data arrives. */
 export interface View {
   readonly element: HTMLElement;
+  /** Hides the element if the run has nothing for it. */
   show(run: RunData): void;
 }
 
@@ -16,18 +18,43 @@ export interface Links {
   jumpTo(t: number): void;
 }
 
+/** Renders a stateless section of the page. It returns nothing if the run has nothing for it. */
+export type Summary = (run: RunData, links: Links) => readonly Child[];
+
+/** Creates a view that renders into `body`, which is `element` or a part of it. */
+export function viewOf(render: Summary, links: Links, body: HTMLElement, element = body): View {
+  let drawn: string | undefined;
+  return {
+    element,
+    show(run) {
+      const next = h("div", {}, ...render(run, links));
+      element.hidden = !next.hasChildNodes();
+      // Leave unchanged sections alone, so that they keep their focus and expanded details.
+      if (next.textContent === drawn) return;
+      drawn = next.textContent;
+      body.replaceChildren(...next.childNodes);
+    },
+  };
+}
+
 export function h<Tag extends keyof HTMLElementTagNameMap>(
   tag: Tag,
-  properties: Partial<HTMLElementTagNameMap[Tag]>,
+  properties: Partial<Omit<HTMLElementTagNameMap[Tag], "style">> & { style?: string },
   ...children: readonly Child[]
 ): HTMLElementTagNameMap[Tag] {
-  const element = Object.assign(document.createElement(tag), properties);
+  const element = document.createElement(tag);
+  Object.assign(element, properties);
   element.append(...children);
   return element;
 }
 
+/** Creates an element that only needs a class. */
+export function box(className: string, ...children: readonly Child[]): HTMLElement {
+  return h("div", { className }, ...children);
+}
+
 export function section(title: string, ...children: readonly Child[]): HTMLElement {
-  return h("section", { ariaLabel: title }, h("h2", {}, title), ...children);
+  return h("section", { ariaLabel: title, className: "card" }, h("h2", {}, title), ...children);
 }
 
 export function table(
@@ -52,7 +79,7 @@ export function note(text: string): HTMLElement {
 
 /** Shows a verdict or another state in its colour. */
 export function state(word: string): HTMLElement {
-  return h("strong", { className: word }, word);
+  return h("strong", { className: `state ${word}` }, word);
 }
 
 export function link(text: string, onclick: () => void): HTMLElement {
@@ -63,6 +90,17 @@ export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(3)}s`;
 }
 
+/** Formats a duration or a moment for a glance: `250 ms`, `7.7 s`, `12 min 30 s`. */
+export function brief(ms: number): string {
+  if (ms > 0 && ms < 999.5) return `${Number(ms.toPrecision(3))} ms`;
+  if (ms < 600_000) return `${Number((ms / 1_000).toFixed(1))} s`;
+  const whole = Math.round(ms / 1_000);
+  const parts = { h: Math.floor(whole / 3_600), min: Math.floor(whole / 60) % 60, s: whole % 60 };
+  return Object.entries(parts)
+    .flatMap(([unit, count]) => (count > 0 ? `${count} ${unit}` : []))
+    .join(" ");
+}
+
 export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
   return link(seconds(t), () => jumpTo(t));
 }
@@ -70,5 +108,15 @@ export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
 /** Turns the ids, nodes and faults in a sentence into links to their histories. */
 export function linked(text: string, { lookUp }: Links): readonly Child[] {
   const parts = text.split(/\b([\da-f]{64}|[\da-f]{10}|(?:validator|executor)-\d+|chaos \d+)\b/);
-  return parts.map((part, i) => (i % 2 === 0 ? part : link(part, () => lookUp(part))));
+  return parts.map((part, i) => (i % 2 === 0 ? part : link(part.length === 64 ? shortId(part) : part, () => lookUp(part))));
+}
+
+export function list(texts: readonly string[], links: Links): HTMLElement {
+  return h("ul", {}, ...texts.map((text) => h("li", {}, ...linked(text, links))));
+}
+
+/** Shows how much of its allowance a figure uses up. */
+export function gauge({ used, isBroken }: NonNullable<ShownFigure["limit"]>): HTMLElement {
+  const bar = h("span", { className: isBroken ? "failed" : "passed", style: `width: ${100 * used}%` });
+  return h("span", { className: "gauge", role: "img", ariaLabel: `${Math.round(100 * used)} % of the allowance` }, bar);
 }

@@ -10,6 +10,11 @@ const LEVELS: Readonly<Record<string, RegExp>> = {
   errors: /\b(error|fatal|panic(ked)?)\b/i,
 };
 
+function toneOf(text: string): string {
+  if (LEVELS["errors"]?.test(text)) return "failed";
+  return LEVELS["warnings and errors"]?.test(text) ? "inconclusive" : "";
+}
+
 export function logsView(): View & { select(t: number): void; focus(): void } {
   let run: RunData;
   let moment: number | null = null;
@@ -31,7 +36,7 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
     box,
     status,
   );
-  element.className = "interactive";
+  element.classList.add("interactive");
 
   /** Returns the index of the first line at or after the selected time, or else of the last line. */
   function current(): number {
@@ -52,7 +57,7 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
     first = Math.max(0, Math.min(from, lines.length - PAGE));
     const rows = lines
       .slice(first, first + PAGE)
-      .map(([t, name, text]) => h("div", {}, h("span", { className: "dim" }, `${seconds(t)} ${name} `), text));
+      .map(([t, name, text]) => h("div", { className: toneOf(text) }, h("span", { className: "dim" }, `${seconds(t)} ${name} `), text));
     box.replaceChildren(...rows);
     const row = rows[current() - first];
     if (row && moment !== null) row.ariaCurrent = "time";

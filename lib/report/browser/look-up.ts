@@ -14,7 +14,7 @@ export function lookUpView(links: Links): View & Pick<Links, "lookUp"> {
   });
   const found = h("div", { ariaLive: "polite" });
   const element = section("Look up", h("label", {}, "Id or name ", input), found);
-  element.className = "interactive";
+  element.classList.add("interactive");
 
   function draw(): void {
     const lives =

@@ -1,47 +1,30 @@
-import { marginText, usedBy } from "../../diagnosis/margin.ts";
-import type { Figure, Margin } from "../../model/verdict.ts";
-import type { RunData } from "../page/data.ts";
-import { type Child, h, type Links, link, linked, note, pairs, seconds, state, table, timeLink } from "./dom.ts";
-
-/** Renders a stateless section of the page. */
-export type Summary = (run: RunData, links: Links) => readonly Child[];
-
-function list(texts: readonly string[], links: Links): HTMLElement {
-  return h("ul", {}, ...texts.map((text) => h("li", {}, ...linked(text, links))));
-}
+import type { ShownFigure } from "../page/data.ts";
+import { box, brief, gauge, h, link, linked, list, pairs, type Summary, seconds, state, table, timeLink } from "./dom.ts";
 
 export const reasons: Summary = (run, links) =>
-  run.reasons.length === 0
-    ? [note("There is nothing to explain so far.")]
-    : run.reasons.flatMap(({ title, culprits }) => [h("h3", {}, title), list(culprits, links)]);
+  run.reasons.flatMap(({ title, culprits }) => [h("h3", {}, title), list(culprits, links)]);
 
-export const expectations: Summary = (run, links) => {
-  if (run.expectations.length === 0) return [note("Nothing has been judged.")];
-  const named = (prefix: string, values: Readonly<Record<string, Figure>>) =>
-    Object.entries(values).map(([name, value]) => [prefix + name, value ?? "none"] as const);
-  return run.expectations.map(({ expectation, outcome, summary, margins, figures, limits, findings }) =>
+export const expectations: Summary = (run, links) =>
+  run.expectations.map(({ name, outcome, summary, margins, figures, limits, findings }) =>
     h(
       "details",
-      {},
-      h("summary", {}, state(outcome), " ", h("strong", {}, expectation), `: ${summary}`, ...margins.map(nearness)),
+      { className: "expectation" },
+      h("summary", {}, h("span", {}, state(outcome)), h("strong", {}, name), box("", summary, ...margins.map(nearness))),
       list(findings, links),
-      pairs([...named("", figures), ...named("limit ", limits)]),
+      box(
+        "beside",
+        ...Object.entries({ Figures: figures, Limits: limits })
+          .filter(([, entries]) => entries.length > 0)
+          .map(([title, entries]) => box("", h("h3", {}, title), pairs(entries))),
+      ),
     ),
   );
-};
 
-function nearness(margin: Margin): HTMLElement {
-  const meter = h("meter", {
-    value: Math.min(1, usedBy(margin)),
-    low: 0.9,
-    high: 0.999,
-    optimum: 0,
-    ariaLabel: "Allowance used",
-  });
-  return h("div", { className: "dim" }, meter, marginText(margin));
+function nearness({ name, text, limit }: ShownFigure): HTMLElement {
+  return box("dim margin", ...(limit ? [gauge(limit), `${name}: ${text}, ${limit.text}`] : []));
 }
 
-export const faults: Summary = ({ history }, links) => [
+export const faults: Summary = ({ history }, links) => history.faults.length === 0 ? [] : [
   table(
     ["Fault", "Kind", "Target", "Due", "In force", "Until", "State", "Seen"],
     history.faults.map(({ name, kind, target, intended, inForce, ...fault }) => [
@@ -68,17 +51,18 @@ export const gaps: Summary = ({ history }, links) => {
     cause,
     h("span", {}, ...linked(text, links)),
   ]);
-  return [table(["From", "Slots", "Cause", "Explanation"], rows)];
+  return rows.length === 0 ? [] : [table(["From", "Slots", "Cause", "Explanation"], rows)];
 };
 
-export const nodes: Summary = ({ history }, links) => {
+export const nodes: Summary = ({ history, lanes, focus }, links) => {
+  const ordered = lanes.flatMap(({ node }) => history.nodes.find(({ name }) => name === node) ?? []);
   const showsLeaders = history.blocks.some(({ leader }) => leader !== null);
-  const rows = history.nodes.map(({ name, stake, starts, heights, reorganisations, lag }) => {
+  const rows = ordered.map(({ name, stake, starts, heights, reorganisations, lag }) => {
     const [, height, final] = heights.at(-1) ?? [];
     const made = showsLeaders ? history.blocks.filter(({ leader }) => leader === name) : undefined;
     const kept = made?.filter(({ isCanonical }) => isCanonical);
     return [
-      link(name, () => links.lookUp(name)),
+      h("span", {}, link(name, () => links.lookUp(name)), ...(focus.nodes.includes(name) ? [" ", state("culprit")] : [])),
       stake,
       starts,
       height,
@@ -86,7 +70,7 @@ export const nodes: Summary = ({ history }, links) => {
       made?.length,
       kept?.length,
       reorganisations.length,
-      lag && seconds(lag.to - lag.from),
+      lag && brief(lag.to - lag.from),
     ];
   });
   return [

@@ -1,117 +1,86 @@
-import uPlot from "uplot";
 import type { RunData } from "../page/data.ts";
-import { type Chart, chartsOf } from "./charts.ts";
-import { h, note, seconds, section, type View } from "./dom.ts";
+import { type Chart, chartsOf, peakOf } from "./charts.ts";
+import { box, h, type Links, note, seconds, section, type View } from "./dom.ts";
+import { bandsOf, faultLabels, nodeLanes, stepLanes } from "./lanes.ts";
+import { board, figureOf, gutter, MARGIN, plot } from "./plot.ts";
+import type { TimeAxis } from "./time-axis.ts";
 
-const HEIGHT = 170;
-/** These greys are readable on both light and dark backgrounds. */
-const AXIS: uPlot.Axis = { stroke: "#7d8590", grid: { stroke: "#8882", width: 1 }, ticks: { show: false } };
 const KEY =
-  "Orange bands are active faults, and orange lines are faults that didn't start. Grey bands are slots without a block. Click to select a moment, drag to zoom, and double-click to zoom out.";
+  "Orange bands are faults, and grey bands are slots without a block. Click to select a moment, drag to zoom, and double-click to zoom out.";
+/** The first screen has room for this many lanes of nodes. */
+const FIRST_LANES = 5;
 
-/** Creates the charts, which share one time axis. @param onSelect called when the reader selects a moment */
-export function timelineView(onSelect: (t: number) => void): View & { select(t: number): void } {
+function labelled(chart: Chart, run: RunData, axis: TimeAxis, within: HTMLElement, links: Links): HTMLElement {
+  const width = within.clientWidth - gutter() - MARGIN;
+  return figureOf(chart.title, ...(chart.name === "histogram" ? [] : faultLabels(run, axis, width, links)));
+}
+
+/** Creates the chart that explains the verdict, above the steps and the lanes of the nodes that matter most. */
+export function explainingView(axis: TimeAxis, links: Links): View {
   let run: RunData;
-  let plots: readonly uPlot[] = [];
-  let moment: number | null = null;
-  let zoom: [from: number, to: number] | null = null;
-  const sync = { key: crypto.getRandomValues(new Uint32Array(1)).join() };
+  const { element, draw } = board(axis, (within) => {
+    const charts = chartsOf(run);
+    const [chart] = run.focus.charts.flatMap((wanted) => charts.find(({ name }) => name === wanted) ?? []);
+    const steps = stepLanes(run, axis, 2);
+    const lanes = [...steps, nodeLanes(run, axis, links, chart ? FIRST_LANES - Math.min(2, steps.length) : 3 * FIRST_LANES)];
+    if (!chart) {
+      const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
+      within.replaceChildren(figureOf(`State of each node from 0 to ${seconds(axis.end)}`, ...labels), ...lanes);
+      return [];
+    }
+    const figure = labelled(chart, run, axis, within, links);
+    within.replaceChildren(figure, ...lanes);
+    // The chart takes the room that the first screen has left.
+    const room = innerHeight - (within.getBoundingClientRect().bottom + scrollY) - 64;
+    const height = innerWidth < 900 ? 200 : Math.max(150, Math.min(300, room));
+    return [plot(chart, figure, { height, peak: peakOf(chart), axis, bands: bandsOf(run) })];
+  });
+  return {
+    element: h("section", { className: "card", ariaLabel: "Explaining chart" }, element),
+    show(next) {
+      run = next;
+      draw();
+    },
+  };
+}
+
+/** Creates the lanes and all charts. @param others returns the runs whose charts must have the same axes */
+export function timelineView(axis: TimeAxis, links: Links, others: () => readonly RunData[]): View {
+  let run: RunData;
   const shown = h("span", {});
   const slider = h("input", {
     type: "range",
     step: "500",
     value: "0",
     ariaLabel: "Moment",
-    oninput: () => onSelect(slider.valueAsNumber),
+    oninput: () => axis.select(slider.valueAsNumber),
   });
-  const figures = h("div", {});
-  const element = section(
-    "Timeline",
-    note(KEY),
-    h("label", { className: "moment interactive" }, "Moment ", shown, slider),
-    figures,
-  );
-  new ResizeObserver(() => {
-    for (const plot of plots) plot.setSize({ width: figures.clientWidth, height: HEIGHT });
-  }).observe(figures);
-
-  function draw(): void {
-    const width = figures.clientWidth;
-    for (const plot of plots) plot.destroy();
-    const charts = chartsOf(run).map((chart) => ({ chart, figure: h("figure", {}, h("figcaption", {}, chart.title)) }));
-    figures.replaceChildren(...charts.map(({ figure }) => figure));
-    plots = charts.map(
-      ({ chart, figure }) =>
-        new uPlot({ ...optionsOf(chart, width), ...(!chart.isHistogram && onTimeAxis()) }, chart.data, figure),
-    );
-  }
-
-  function onTimeAxis(): Partial<uPlot.Options> {
-    const zoomTo = (range: typeof zoom) => {
-      zoom = range;
-      requestAnimationFrame(draw);
-    };
-    const listen = (plot: uPlot) => {
-      plot.over.addEventListener("click", ({ offsetX }) => onSelect(1_000 * plot.posToVal(offsetX, "x")));
-      plot.over.addEventListener("dblclick", () => zoomTo(null));
-    };
-    const selected = (plot: uPlot) => {
-      const { left, width } = plot.select;
-      if (width > 0) zoomTo([plot.posToVal(left, "x"), plot.posToVal(left + width, "x")]);
-    };
-    return {
-      scales: { x: { time: false, range: zoom ?? [0, run.history.end / 1_000] } },
-      cursor: { sync, y: false, drag: { setScale: false, dist: 5 } },
-      hooks: { init: [listen], setSelect: [selected], drawAxes: [drawBands] },
-    };
-  }
-
-  function drawBands(plot: uPlot): void {
-    const { left, top, width, height } = plot.bbox;
-    const band = (from: number, to: number, colour: string) => {
-      const start = Math.max(left, plot.valToPos(from / 1_000, "x", true));
-      const end = Math.min(left + width, plot.valToPos(to / 1_000, "x", true));
-      plot.ctx.fillStyle = colour;
-      if (end >= start) plot.ctx.fillRect(start, top, from === to ? 2 : end - start, height);
-    };
-    plot.ctx.save();
-    for (const { from, to } of run.history.gaps) band(from, to, "#8883");
-    for (const { inForce, intended } of run.history.faults) {
-      if (inForce) band(inForce.from, inForce.to, "#f803");
-      else band(intended, intended, "#f80");
-    }
-    if (moment !== null) band(moment, moment, "#2f81f7");
-    plot.ctx.restore();
-  }
-
+  axis.addEventListener("moment", () => {
+    slider.valueAsNumber = axis.moment ?? 0;
+    shown.textContent = slider.ariaValueText = seconds(axis.moment ?? 0);
+  });
+  const { element, draw } = board(axis, (within) => {
+    // The bands of the other charts show the gaps.
+    const charts = chartsOf(run).filter(({ name }) => name !== "gaps");
+    const beside = others().flatMap(chartsOf);
+    const figures = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));
+    const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
+    const lanes = box("lanes", h("h3", {}, "State of each node"), ...labels, ...stepLanes(run, axis, 8), nodeLanes(run, axis, links));
+    within.replaceChildren(lanes, ...figures.map(({ figure }) => figure));
+    const bands = [...run.history.gaps.map(({ from, to }) => ({ from, to, colour: "#8882" })), ...bandsOf(run)];
+    return figures.map(({ chart, figure }) => {
+      const isAlike = ({ name, title }: Chart) => name === chart.name && (name !== "histogram" || title === chart.title);
+      const alike = [chart, ...beside.filter(isAlike)];
+      const longest = Math.max(...alike.map(({ data }) => data[0].at(-1) ?? 0));
+      return plot(chart, figure, { height: 160, peak: Math.max(...alike.map(peakOf)), longest, axis, bands });
+    });
+  });
   return {
-    element,
+    element: section("Timeline", note(KEY), h("label", { className: "moment interactive" }, "Moment ", shown, slider), element),
     show(next) {
       run = next;
-      slider.max = String(Math.ceil(run.history.end));
+      slider.max = String(Math.ceil(axis.end));
       draw();
     },
-    select(t) {
-      moment = t;
-      slider.valueAsNumber = t;
-      shown.textContent = slider.ariaValueText = seconds(t);
-      for (const plot of plots) plot.redraw(false);
-    },
-  };
-}
-
-function optionsOf({ series, isHistogram }: Chart, width: number): uPlot.Options {
-  const unit = isHistogram ? "ms" : "s";
-  return {
-    width,
-    height: HEIGHT,
-    padding: [8, 16, 0, 0],
-    // Leaves room for the outer halves of the first and the last bar.
-    scales: { x: { time: false, range: (_plot, first, last) => [0, last + first] } },
-    axes: [
-      { ...AXIS, size: 28, space: 70, values: (_plot, ticks) => ticks.map((tick) => `${tick}${unit}`) },
-      { ...AXIS, size: 56 },
-    ],
-    series: [{ label: `time in ${unit}` }, ...series],
   };
 }

@@ -1,5 +1,7 @@
 import type { History } from "../../diagnosis/history.ts";
-import type { Judgement, Margin, Verdict } from "../../model/verdict.ts";
+import type { Cause, Span } from "../../evidence/folds/away.ts";
+import type { StepLife } from "../../evidence/folds/steps.ts";
+import type { Outcome, Verdict } from "../../model/verdict.ts";
 import type { TxRow } from "./tx-rows.ts";
 
 /** Everything that the HTML report shows. Times are in ms on the run's clock. */
@@ -8,17 +10,33 @@ export interface PageData {
   readonly runs: readonly RunData[];
   /** The fields in which two plans differ, with both values. */
   readonly differences: readonly (readonly string[])[];
+  /** The figures that both runs have. */
+  readonly changes: readonly Change[];
   /** Set while the page should listen to its server for updates. */
   readonly isLive?: boolean;
 }
 
+export type Pairs = readonly (readonly [name: string, value: string])[];
+
 export interface RunData {
   readonly name: string;
   readonly verdict: Verdict | "running" | "cut off";
+  /** The reason for the verdict, in one sentence. */
   readonly why: string;
-  readonly facts: readonly (readonly [name: string, value: string])[];
+  /** What was tested. */
+  readonly description: readonly { readonly name: string; readonly text: string; readonly detail: string }[];
+  readonly keyFigures: readonly ShownFigure[];
+  /** Null once the run has ended. */
+  readonly progress: Progress | null;
+  readonly focus: Focus;
+  readonly limits: readonly Limit[];
+  readonly facts: Pairs;
   readonly reasons: readonly { readonly title: string; readonly culprits: readonly string[] }[];
-  readonly expectations: readonly (Judgement & { readonly expectation: string; readonly margins: readonly Margin[] })[];
+  /** The worst outcome comes first. */
+  readonly expectations: readonly ShownExpectation[];
+  readonly steps: readonly ShownStep[];
+  /** A lane for each node. Culprits come first, then the nodes that were down or behind for longest. */
+  readonly lanes: readonly Lane[];
   readonly stages: readonly { readonly stage: string; readonly outcome: string; readonly ms: number }[];
   readonly plan: string;
   readonly history: Omit<History, "transactions">;
@@ -31,6 +49,90 @@ export interface RunData {
   readonly shortenedLogs: readonly string[];
 }
 
+/** A figure in words, with its unit. */
+export interface ShownFigure {
+  readonly name: string;
+  readonly text: string;
+  /** `used` is the fraction of the allowance that the figure uses up, at most 1. */
+  readonly limit?: { readonly text: string; readonly used: number; readonly isBroken: boolean };
+}
+
+export interface ShownExpectation {
+  readonly name: string;
+  readonly outcome: Outcome;
+  readonly summary: string;
+  readonly findings: readonly string[];
+  /** The figures that have a limit. */
+  readonly margins: readonly ShownFigure[];
+  readonly figures: Pairs;
+  readonly limits: Pairs;
+}
+
+export interface ShownStep extends StepLife {
+  /** The number of steps that it is part of. */
+  readonly depth: number;
+  /** The line of the scenario that `source` names; null if the run folder doesn't have it. */
+  readonly code: string | null;
+}
+
+export interface Progress {
+  readonly stage: string;
+  readonly elapsedMs: number;
+  /** An estimate from the plan. */
+  readonly leftMs: number;
+}
+
+/** A figure of two runs. */
+export interface Change {
+  readonly name: string;
+  readonly before: string;
+  readonly after: string;
+  /** Null if the first value is 0 and the second is not. */
+  readonly percent: number | null;
+  /** Null if neither direction is better, or if nothing has changed. */
+  readonly isBetter: boolean | null;
+  readonly isKey: boolean;
+}
+
+export type ChartName =
+  | "heights"
+  | "lag"
+  | "gaps"
+  | "transactions"
+  | "refusals"
+  | "latency"
+  | "percentiles"
+  | "blobs"
+  | "memory"
+  | "waits"
+  | "histogram";
+
+/** Where the reader should look first. */
+export interface Focus {
+  /** The charts that can explain the verdict, the best first. The page shows the first one that has data. */
+  readonly charts: readonly ChartName[];
+  /** The moment of the failure; null if there is none. */
+  readonly t: number | null;
+  /** The number of the step that failed first. */
+  readonly step: number | null;
+  /** The culprits, the worst first. */
+  readonly nodes: readonly string[];
+}
+
+/** A line across a chart. `value` has the unit of that chart. */
+export interface Limit {
+  readonly chart: ChartName;
+  readonly value: number;
+  readonly label: string;
+  readonly isBroken: boolean;
+}
+
+/** The times in which a node was not up to date. For the rest of the run it was. */
+export interface Lane {
+  readonly node: string;
+  readonly spans: readonly (Span & { readonly state: Cause | "starting" | "behind" })[];
+}
+
 /** The named lines of a chart. Each has a value, or null, for every entry of `times`. */
 export interface Lines {
   readonly times: readonly number[];
@@ -40,13 +142,23 @@ export interface Lines {
 export interface Series {
   /** Cumulative counts over time. */
   readonly transactions: Lines;
+  readonly refusals: Lines;
   readonly blobs: Lines;
+  /** The inclusion latency of each transaction, by the time when it was due. Dots that would overlap are left out. */
+  readonly dots: Lines;
   /** Percentiles of inclusion latency, over the transactions that were scheduled in each interval. */
   readonly latency: Lines;
   /** The same percentiles over the entire run. */
   readonly percentiles: Readonly<Record<string, number | null>>;
   /** Duration histograms by title. Their `times` are the midpoints of equally wide bins. */
   readonly histograms: Readonly<Record<string, Lines>>;
+  /** For how long the nodes of the first lanes had lacked a height that the network had reached. */
+  readonly lag: Lines;
+  /** The resident memory of the largest node, in MiB. */
+  readonly memory: Lines;
   /** Percentage of time that nodes spent waiting for a processor. */
   readonly waits: Lines;
 }
+
+/** Maximum number of nodes that get a line in a chart. */
+export const MOST_LINES = 10;

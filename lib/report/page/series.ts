@@ -1,5 +1,6 @@
 import { largest } from "../../core/statistics/extremes.ts";
 import { blockOf, type History, latencyOf, type Scheduled } from "../../diagnosis/history.ts";
+import type { Span } from "../../evidence/folds/away.ts";
 import { foldBench } from "../../evidence/folds/bench.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Lines, Series } from "./data.ts";
@@ -8,11 +9,17 @@ import type { Lines, Series } from "./data.ts";
 const POINTS = 400;
 /** Percentile lines have fewer points, because each point needs many samples. */
 const COARSE_POINTS = 40;
+/** Number of rows of the grid in which each cell gets at most one dot. */
+const DOT_ROWS = 50;
 const BINS = 30;
 const PERCENTILES = { p50: 50, p95: 95, p99: 99, max: 100 };
 
-/** Computes the lines of a run's charts. */
-export function seriesOf(history: History, events: readonly RunEvent[]): Series {
+/** Computes the lines of a run's charts. @param lags those of the nodes that get a line */
+export function seriesOf(
+  history: History,
+  events: readonly RunEvent[],
+  lags: Readonly<Record<string, readonly Span[]>>,
+): Series {
   const { blobs } = history;
   const end = Math.max(1, history.end);
   const valid = history.transactions.filter(({ invalid }) => invalid === null);
@@ -31,11 +38,15 @@ export function seriesOf(history: History, events: readonly RunEvent[]): Series 
       accepted: valid.map((tx) => tx.acceptances[0]?.t ?? includedAt(tx)),
       included: valid.map(includedAt),
     }),
+    refusals: countsUpTo(end, {
+      refused: valid.map((tx) => (tx.acceptances.length === 0 && tx.block === null ? tx.refusals.at(-1)?.t : null)),
+    }),
     blobs: countsUpTo(end, {
       offered: blobs.map(({ sentAt }) => sentAt),
       dispersed: blobs.map(({ dispersedAt }) => dispersedAt),
       included: blobs.map(includedAt),
     }),
+    dots: dotsOf(valid, history, latencies.at(-1) ?? 0),
     latency: {
       times: coarse,
       values: mapValues(PERCENTILES, (percent) => samples.map((each) => percentile(each, percent))),
@@ -45,6 +56,8 @@ export function seriesOf(history: History, events: readonly RunEvent[]): Series 
       "Distribution of inclusion latency": histogramOf({ transactions: [...latencies] }),
       ...benchHistograms(events),
     },
+    lag: { times: timesUpTo(end, POINTS), values: mapValues(lags, (spans) => lagLine(spans, end)) },
+    memory: memoryOf(events, end),
     waits: { times: waits.map(({ t }) => t), values: { waiting: waits.map(({ percent }) => percent) } },
   };
 }
@@ -70,6 +83,38 @@ function countsUpTo(end: number, moments: Readonly<Record<string, readonly (numb
     return times.map((_, point) => (sum += byPoint.get(point)?.length ?? 0));
   });
   return { times, values };
+}
+
+function dotsOf(transactions: readonly Scheduled[], history: History, slowestMs: number): Lines {
+  const cells = new Map<number, readonly [t: number, ms: number]>();
+  for (const tx of transactions) {
+    const ms = latencyOf(tx, history);
+    if (ms === null) continue;
+    const cell = pointOf(tx.intended, history.end, POINTS) * (DOT_ROWS + 1) + pointOf(ms, slowestMs || 1, DOT_ROWS);
+    if (ms >= (cells.get(cell)?.[1] ?? ms)) cells.set(cell, [Math.round(tx.intended), Math.round(ms)]);
+  }
+  const dots = [...cells.values()].sort(([a], [b]) => a - b);
+  return { times: dots.map(([t]) => t), values: { transaction: dots.map(([, ms]) => ms) } };
+}
+
+/** Each point has the longest lag since the point before it, so that no peak is lost. */
+function lagLine(spans: readonly Span[], end: number): readonly number[] {
+  const line = new Array<number>(POINTS + 1).fill(0);
+  for (const { from, to } of spans) {
+    for (let point = pointOf(from, end, POINTS); point <= pointOf(to, end, POINTS); point++)
+      line[point] = Math.max(line[point] ?? 0, Math.round(Math.min(to, (point * end) / POINTS) - from));
+  }
+  return line;
+}
+
+function memoryOf(events: readonly RunEvent[], end: number): Lines {
+  const usage = events.filter((event) => event.type === "node.usage");
+  const byPoint = Map.groupBy(usage, ({ t }) => pointOf(t, end, COARSE_POINTS));
+  const most = [...byPoint.values()].map((all) => largest(all.map(({ residentBytes }) => residentBytes), 0));
+  return {
+    times: [...byPoint.keys()].map((point) => Math.round((point * end) / COARSE_POINTS)),
+    values: { "largest node": most.map((bytes) => Math.round(bytes / 2 ** 20)) },
+  };
 }
 
 /** Uses the nearest rank, so a percentile is always a sample. */

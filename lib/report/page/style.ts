@@ -1,47 +1,183 @@
-/** The style sheet of all pages. */
-export const STYLE = `
-:root { color-scheme: light dark; --ink: #1c2128; --dim: #57606a; --paper: #fff; --line: #d8dee4; --shade: #f3f5f7;
-  --good: #1a7f37; --bad: #cf222e; --unsure: #8a5d00; --link: #0757ba }
+const BASE = `
+:root { color-scheme: light dark; --ink: #171b22; --dim: #5b6472; --paper: #f6f7f9; --card: #fff; --line: #e2e5ea;
+  --shade: #f1f3f6; --good: #15793f; --bad: #cf2231; --unsure: #8a5d00; --link: #2457d6; --up: #bfe5cf }
 @media screen and (prefers-color-scheme: dark) {
-  :root { --ink: #e6edf3; --dim: #9aa5b1; --paper: #0f1318; --line: #30363d; --shade: #1a2028;
-    --good: #4ac26b; --bad: #ff7b72; --unsure: #e3b341; --link: #79b8ff }
+  :root { --ink: #e8ecf2; --dim: #98a2b0; --paper: #0f1318; --card: #171c23; --line: #2a313b; --shade: #1f252e;
+    --good: #4ec97f; --bad: #ff7b7b; --unsure: #e8b64a; --link: #8ab0ff; --up: #22493a }
 }
-body { margin: 0; font: 15px/1.45 system-ui, sans-serif; color: var(--ink); background: var(--paper) }
-main { max-width: 1400px; margin: auto; padding: 8px 16px 48px; overflow-wrap: anywhere }
-.beside { display: grid; gap: 0 32px; grid-template-columns: repeat(auto-fit, minmax(min(100%, 520px), 1fr)) }
-section { min-width: 0 }
-h2 { margin: 28px 0 8px; padding-bottom: 4px; border-bottom: 1px solid var(--line); font-size: 19px }
-h3, figcaption { margin: 12px 0 4px; font-size: 15px; font-weight: 600 }
-figure { margin: 0; break-inside: avoid; overflow: hidden }
+* { box-sizing: border-box }
+[hidden] { display: none !important }
+html { scroll-padding-top: 60px }
+body { margin: 0; font: 14px/1.45 Inter, system-ui, sans-serif; color: var(--ink); background: var(--paper) }
+main, nav > div { max-width: 1400px; margin: auto; padding: 0 clamp(12px, 2.2vw, 28px) }
+main { display: grid; grid-template-columns: minmax(0, 1fr); gap: 14px; padding-block: 18px 48px; overflow-wrap: anywhere }
+h1 { margin: 0; font-size: 24px; line-height: 1.3; letter-spacing: -.02em }
+h2 { margin: 0 0 10px; font-size: 16px; font-weight: 600 }
+h3, figcaption { margin: 12px 0 4px; font-size: 14px; font-weight: 600 }
+p, ul { margin: 6px 0 }
+ul { padding-left: 18px }
+li { margin: 3px 0 }
+li::marker { color: var(--dim) }
 .passed, .healed, .done { color: var(--good) }
-.failed, .error, .unhealed { color: var(--bad) }
+.failed, .error, .unhealed, .culprit { color: var(--bad) }
 .inconclusive, .interrupted, .cut.off, .skipped, .ineffective, .late { color: var(--unsure) }
-.dim, th, dt { color: var(--dim) }
+.running { color: var(--link) }
+.dim, th, dt, .cancelled { color: var(--dim) }
+.whole { white-space: nowrap }
 .scroll { overflow: auto; max-height: 80vh }
-.scroll table { border-collapse: collapse; width: max-content; min-width: 100%; max-width: max(100%, 900px); overflow-wrap: normal; font-variant-numeric: tabular-nums }
-.scroll th, .scroll td { padding: 4px 14px 4px 0; border-bottom: 1px solid var(--line); text-align: left; vertical-align: top }
+.scroll table { border-collapse: collapse; width: max-content; min-width: 100%; max-width: max(100%, 900px);
+  overflow-wrap: normal; font-variant-numeric: tabular-nums }
+.scroll th, .scroll td { padding: 6px 16px 6px 0; text-align: left; vertical-align: baseline }
+.scroll th { font-size: 12px; font-weight: 500 }
+.scroll td { border-top: 1px solid var(--line) }
 .scroll td:first-child { white-space: nowrap }
-dl { display: grid; grid-template-columns: minmax(6em, max-content) minmax(6em, 1fr); gap: 2px 16px; margin: 8px 0 }
+dl { display: grid; grid-template-columns: fit-content(60%) minmax(0, 1fr); gap: 3px 16px; margin: 8px 0 }
 dd { margin: 0 }
-details { padding: 6px 0; border-bottom: 1px solid var(--line) }
 summary, button { cursor: pointer }
 a, .link { color: var(--link) }
-.link { padding: 0; border: 0; background: none; font: inherit; text-decoration: underline; user-select: text }
-label { display: inline-block; margin: 4px 16px 4px 0; max-width: 100% }
+.link { padding: 0; border: 0; background: none; font: inherit; user-select: text }
+.link:hover, li .link, p .link { text-decoration: underline; text-decoration-color: #8886; text-underline-offset: 2px }
+label { display: inline-block; margin: 4px 16px 4px 0; max-width: 100%; color: var(--dim) }
 input, select, button { font: inherit; max-width: 100% }
-.moment, .moment input { width: 100%; margin: 0 }
-meter { margin-right: 8px }
-pre, .log { margin: 8px 0; padding: 8px; background: var(--shade); font: 12px/1.5 ui-monospace, monospace; white-space: pre-wrap }
+input[type=search], select, section > button { padding: 4px 10px; border: 1px solid var(--line); border-radius: 6px;
+  color: var(--ink); background: var(--card) }
+code, pre, .log { font: 12px/1.55 ui-monospace, monospace }
+pre, .log { margin: 8px 0; padding: 8px 10px; border-radius: 6px; background: var(--shade); white-space: pre-wrap }
 .log { position: relative; max-height: 420px; overflow: auto }
-.log [aria-current] { outline: 2px solid var(--link) }
+.log [aria-current] { outline: 2px solid var(--link); border-radius: 2px }
 :focus-visible { outline: 2px solid var(--link); outline-offset: 2px }
+`;
+
+const DASHBOARD = `
+nav { position: sticky; top: 0; z-index: 200; border-bottom: 1px solid var(--line); background: var(--card) }
+nav > div { display: flex; gap: 22px; align-items: center; height: 44px; overflow-x: auto; white-space: nowrap }
+nav a { color: var(--dim); font-size: 13px; text-decoration: none }
+nav a:hover, nav .brand { color: var(--ink) }
+nav .brand { margin-right: auto; font-size: 15px; font-weight: 700; letter-spacing: -.02em }
+.card { min-width: 0; padding: 16px 18px; border: 1px solid var(--line); border-radius: 10px; background: var(--card) }
+.beside { display: grid; gap: 14px; grid-template-columns: repeat(auto-fit, minmax(min(100%, 480px), 1fr)) }
+.state { padding: 1px 8px; border-radius: 99px; font-size: 12px; font-weight: 600; white-space: nowrap;
+  background: color-mix(in srgb, currentColor 12%, transparent) }
+h1 .state { display: inline-block; margin-right: 4px; padding: 4px 12px; border-radius: 7px; font-size: 16px;
+  font-weight: 700; letter-spacing: 0; vertical-align: 2px; background: currentColor; -webkit-text-fill-color: var(--card) }
+header { min-width: 0 }
+.sentence { margin: 8px 0 0; font-size: 17px; line-height: 1.4 }
+p.sentence { display: -webkit-box; -webkit-box-orient: vertical; -webkit-line-clamp: 2; overflow: hidden }
+progress { display: block; width: 100%; height: 18px; accent-color: var(--link) }
+.description { display: flex; gap: 8px 36px; margin: 14px 0 0; font-size: 13px }
+.description div { min-width: 0 }
+.description dt { font-size: 11px; font-weight: 600; letter-spacing: .05em; text-transform: uppercase }
+.description dt + dd { font-weight: 600 }
+.description dd, .tile > *, .name { overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
+.tiles { display: grid; gap: 14px; grid-template-columns: repeat(auto-fit, minmax(140px, 1fr)) }
+.tile { padding: 10px 14px; font-size: 12px }
+.tile strong { display: block; font-size: 24px; line-height: 1.3; font-weight: 650; letter-spacing: -.02em }
+.tile.broken { border-color: var(--bad); background: color-mix(in srgb, var(--bad) 6%, var(--card)) }
+.tile.broken strong { color: var(--bad) }
+.gauge { display: inline-flex; width: 32px; height: 5px; margin-right: 7px; border-radius: 3px; overflow: hidden;
+  vertical-align: 2px; background: var(--line) }
+.gauge span { background: currentColor }
+.explanation { display: grid; gap: 14px; grid-template-columns: minmax(0, 1fr) 340px }
+.explanation > section { padding: 14px 8px 12px 14px }
+aside { display: flex; flex-direction: column; gap: 12px; contain: size; min-height: 300px; font-size: 13px }
+aside h2 { margin-bottom: 6px; font-size: 14px }
+.causes { flex: 1; min-height: 45%; overflow: auto }
+.judged { overflow: auto }
+.causes + .judged { flex: none; max-height: 45%; padding-top: 12px; border-top: 1px solid var(--line) }
+.marks { display: grid; gap: 6px }
+.causes + .judged .marks { display: flex; flex-wrap: wrap; gap: 1px 12px; font-size: 12px }
+.mark::before { display: inline-block; width: 1.25em; font-weight: 700; content: "?" }
+.mark.passed { color: inherit }
+.mark.passed::before { color: var(--good); content: "✓" }
+.mark.failed::before { content: "✕" }
+.mark:not(.passed) { font-weight: 600 }
+.failure dd { white-space: pre-wrap }
+.expectation { padding: 8px 0; border-top: 1px solid var(--line) }
+.expectation summary { display: grid; gap: 2px 12px; grid-template-columns: 104px 180px minmax(0, 1fr) 12px }
+.expectation summary::after { color: var(--dim); content: "+" }
+.expectation[open] summary::after { content: "−" }
+.margin { font-size: 13px }
+[data-run] > h2::before, [data-run] > h1::before { display: inline-block; width: 1.5em; margin-right: 8px;
+  border-radius: 6px; text-align: center; color: #fff; background: #4c7cf3; content: "A" }
+[data-run=B] > h2::before, [data-run=B] > h1::before { background: #e8833a; content: "B" }
+[data-run] > h1::before { font-size: 19px; line-height: 1.5; vertical-align: 1px }
+[data-run] .sentence { font-size: 14px }
+[data-run] .description { display: grid; gap: 0; margin-top: 8px }
+[data-run] .description div { display: flex; gap: 8px; align-items: baseline }
+[data-run] .description dt { flex: none; width: 72px }
+[data-run] .description dt + dd { flex: none; max-width: 60% }
+[data-run] .expectation summary { grid-template-columns: 104px minmax(0, 1fr) 12px }
+[data-run] .expectation summary > div { grid-area: 2 / 1 / 3 / 4 }
+@media (max-width: 899px) {
+  .explanation { grid-template-columns: minmax(0, 1fr) }
+  aside { contain: none; min-height: 0 }
+  .causes, .causes + .judged { flex: none; max-height: none }
+  .card:not(.tile) { padding-inline: 12px }
+  p.sentence { -webkit-line-clamp: 8 }
+  .description { display: grid; gap: 10px 16px; grid-template-columns: 1fr 1fr }
+  .description dd { white-space: normal }
+  .expectation summary { grid-template-columns: 104px minmax(0, 1fr) 12px }
+  .expectation summary > div { grid-area: 2 / 1 / 3 / 4 }
+}
+`;
+
+const CHARTS = `
+figure { min-width: 0; margin: 0; break-inside: avoid }
+.board > figure + figure, .lanes + figure { margin-top: 16px }
+.heading { display: flex; flex-wrap: wrap; gap: 0 16px; justify-content: space-between; align-items: baseline; margin-bottom: 6px }
+.heading figcaption { margin: 0 }
+main .uplot { font-family: inherit }
 main .u-select { background: #8884 }
-main .u-legend { font-size: 13px; overflow-wrap: normal }
+main .u-legend { margin: 0; font-size: 12px; text-align: left; color: var(--dim); overflow-wrap: normal }
+main .u-legend th { padding: 0 12px 0 0; font-weight: 400 }
+main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
+.moment, .moment input { width: 100%; margin: 0; accent-color: var(--link) }
+.limit, .now, .tip { position: absolute; pointer-events: none }
+.limit { left: 0; right: 0; border-top: 1.5px dashed }
+.limit:not(.failed) { color: var(--dim) }
+.limit span { position: absolute; right: 0; top: -10px; padding: 0 7px; border: 1px solid; border-radius: 5px;
+  font-size: 11px; font-weight: 600; line-height: 17px; white-space: nowrap; background: var(--card) }
+.limit.left span { right: auto; left: 8px }
+.marked .now { top: 0; bottom: 0; left: var(--now); border-left: 1px solid var(--link); opacity: .7 }
+.tip { top: 0; z-index: 150; padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; font-size: 12px;
+  white-space: nowrap; background: var(--card); box-shadow: 0 4px 14px #0002 }
+.lane { display: flex; height: 19px; margin-right: var(--margin); font-size: 11px; line-height: 19px }
+.name { flex: none; width: var(--gutter); padding-right: 6px; text-align: right; color: var(--dim) }
+.name .link:not(.failed) { color: inherit }
+.name .failed { color: var(--bad); font-weight: 600 }
+.track { position: relative; flex: 1 }
+.bar { position: absolute; top: 4px; bottom: 4px; min-width: 2px; border-radius: 2px }
+.bar.step { top: 1px; bottom: 1px; overflow: hidden; border-left: 2px solid; line-height: 17px; text-indent: 4px;
+  text-overflow: ellipsis; white-space: nowrap; background: color-mix(in srgb, currentColor 14%, var(--card)) }
+.bar.step.passed { color: var(--link) }
+.bar.step.failed { z-index: 1; font-weight: 600 }
+.fault { position: absolute; top: 1px; bottom: 0; padding: 0 5px; overflow: hidden; border: 0; border-left: 2px solid #f59e0b;
+  border-radius: 0 4px 4px 0; line-height: 18px; text-overflow: ellipsis; white-space: nowrap; color: var(--unsure);
+  background: color-mix(in srgb, #f59e0b 22%, var(--card)) }
+.is-up { background: var(--up) }
+.is-starting { background: var(--line) }
+.is-behind { background: #f0b13c }
+.is-ended { background: #e5484d }
+.is-paused { background: #8f6be8 }
+.is-silent { background: #c4579b }
+.is-clock { background: #1b9aaa }
+.key { display: flex; flex-wrap: wrap; gap: 0 14px; margin: 4px var(--margin) 0 var(--gutter); font-size: 11px; color: var(--dim) }
+.key i { display: inline-block; width: 9px; height: 9px; margin-right: 5px; border-radius: 2px }
+.key .rest { margin-left: auto }
+`;
+
+const PRINT = `
 @media print {
-  :root { color-scheme: light }
+  :root { color-scheme: light; --paper: #fff; print-color-adjust: exact }
+  main { display: block }
+  main > * { margin-bottom: 14px }
+  p.sentence { display: block }
   .interactive { display: none }
   .scroll { max-height: none; overflow: visible }
   .scroll table { width: 100% }
   .uplot, .u-wrap, .u-wrap canvas { max-width: 100% }
 }
 `;
+
+/** The style sheet of all pages. */
+export const STYLE = BASE + DASHBOARD + CHARTS + PRINT;

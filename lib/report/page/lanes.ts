@@ -1,0 +1,61 @@
+import type { History, NodeHistory } from "../../diagnosis/history.ts";
+import { NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
+import { commonTimes } from "../../evidence/folds/staleness.ts";
+import type { Lane } from "./data.ts";
+
+/** Returns, for each node, the times from when the network reached a height until the node did. */
+export function lagsOf({ nodes, end }: History): ReadonlyMap<string, readonly Span[]> {
+  const reached = new Map(nodes.map((node) => [node.name, reachedBy(node)]));
+  const common = commonTimes(reached);
+  return new Map(
+    [...reached].map(([name, own]) => {
+      // A node that joins late isn't behind before it exists.
+      const [first] = own;
+      if (first === undefined) return [name, []];
+      const spans = common.map((from, height) => ({ from: Math.max(from, first), to: own[height] ?? end }));
+      return [name, spans.filter(({ from, to }) => to > from)];
+    }),
+  );
+}
+
+function reachedBy({ heights }: NodeHistory): readonly number[] {
+  const times: number[] = [];
+  for (const [t, height] of heights) while (times.length <= height) times.push(t);
+  return times;
+}
+
+/** Returns the lanes of all nodes: first the culprits, then the others by how long they were down or behind. */
+export function lanesOf(history: History, lags: ReturnType<typeof lagsOf>, culprits: readonly string[]): readonly Lane[] {
+  // Every node is behind for as long as a block needs to reach it and an observer needs to see that.
+  const usualMs = Math.max(history.slotMs, NOTICE_MS);
+  const lanes = history.nodes.map(({ name, absences }): Lane => {
+    const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));
+    const spans = [
+      ...behind.map((span) => ({ ...span, state: "behind" as const })),
+      // Later spans cover earlier ones, and a pause says more than the silence that it causes.
+      ...absences
+        .toSorted((a, b) => Number(b.cause === "silent") - Number(a.cause === "silent"))
+        .map(({ cause, from, to }) => ({ from, to, state: cause === "ended" && from === 0 ? ("starting" as const) : cause })),
+    ];
+    return { node: name, spans: spans.filter(({ from, to }) => to > from) };
+  });
+  const rank = ({ node }: Lane) => (culprits.includes(node) ? culprits.indexOf(node) : culprits.length);
+  const trouble = new Map(lanes.map((lane) => [lane, troubleMs(lane)]));
+  return lanes.sort((a, b) => rank(a) - rank(b) || (trouble.get(b) ?? 0) - (trouble.get(a) ?? 0));
+}
+
+function troubleMs({ spans }: Lane): number {
+  const troubles = spans.filter(({ state }) => state !== "starting").sort((a, b) => a.from - b.from);
+  return merged(troubles).reduce((sum, { from, to }) => sum + to - from, 0);
+}
+
+/** Joins spans that overlap. They must be sorted by their start. */
+function merged(spans: readonly Span[]): readonly Span[] {
+  const joined: Span[] = [];
+  for (const { from, to } of spans) {
+    const last = joined.at(-1);
+    if (last && from <= last.to) joined[joined.length - 1] = { from: last.from, to: Math.max(last.to, to) };
+    else joined.push({ from, to });
+  }
+  return joined;
+}
