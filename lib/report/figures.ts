@@ -1,0 +1,242 @@
+import { foldFaults } from "../evidence/folds/faults.ts";
+import { latencyOf } from "../evidence/folds/start.ts";
+import { foldTransactions } from "../evidence/folds/transactions.ts";
+import { findWindow } from "../evidence/folds/window.ts";
+import { latencyFigures } from "../evidence/latency.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Figure, Margin } from "../model/verdict.ts";
+import type { RunReport } from "../run/run-report.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
+
+/** The unit of a figure's raw value. It is empty for counts and for texts. */
+export type Unit = "ms" | "%" | "MiB" | "slots" | "tx/s" | "tx/block" | "";
+
+/** A figure or a limit as people read it. */
+export interface ShownFigure {
+  /** The identifier in `run.json`, such as `inclusionP95Ms`. */
+  readonly id: string;
+  /** Plain words, such as `p95 latency`. */
+  readonly name: string;
+  readonly unit: Unit;
+  readonly value: Figure;
+  /** The value with its unit, such as `7.67s`. */
+  readonly text: string;
+}
+
+/** The judgement that holds a figure. Some identifiers mean different things in different expectations. */
+type Owner = Pick<JudgedExpectation, "kind" | "figures">;
+
+/** Names that don't follow from the identifier. A key with a kind before it applies only to that expectation. */
+const NAMES = new Map<string, string | readonly [name: string, unit: Unit]>([
+  ["naturalConflict", "chance of a natural conflict"],
+  ["highestFinal", "highest final height"],
+  ["lowestFinal", "lowest final height"],
+  ["looks", "status reports"],
+  ["ends", "exits"],
+  ["unexpected", "unexpected exits"],
+  ["reorgsDepth1", "reorgs of 1 block"],
+  ["reorgsDepth2", "reorgs of 2 blocks"],
+  ["reorgsDeeper", "deeper reorgs"],
+  ["falseAlarm", "false-alarm probability"],
+  ["power", "detection probability"],
+  ["powerAtHalfSpeed", "chance to detect half speed"],
+  ["longestGap", ["longest gap between blocks", "slots"]],
+  ["withinMs", "time allowed"],
+  ["cpuPercent", "CPU use"],
+  ["residentMiB", "resident memory"],
+  ["privateMiB", "private memory"],
+  ["readPercent", "blobs read back"],
+  ["convergence.slowestMs", "recovery time"],
+  ["coverage.skippedPercent", "faults skipped"],
+  ["data-availability.includedPercent", "blobs included"],
+  ["transaction-inclusion.includedPercent", "transactions included"],
+  ["transaction-inclusion.refusedPercent", "transactions refused"],
+  ["transaction-inclusion.maxMs", "maximum latency"],
+  ["transaction-limit.low", "highest rate that passed"],
+  ["transaction-limit.high", "lowest rate that failed"],
+]);
+
+const SUFFIXES = [
+  ["Ms", "ms"],
+  ["Percent", "%"],
+  ["MiB", "MiB"],
+] as const;
+
+/** Returns the name and the unit of a figure or a limit. An unknown identifier is split into words. */
+export function labelOf(id: string, owner?: Owner): Pick<ShownFigure, "name" | "unit"> {
+  if (owner?.kind === "thresholds") return thresholdLabel(id);
+  // These identifiers are queries and patterns that the user wrote.
+  if (!/^[a-z][A-Za-z0-9]*$/.test(id) || owner?.kind === "promql") return { name: id, unit: "" };
+  if (owner?.kind === "transaction-throughput" && (id === "rate" || id === "atLeast")) {
+    const unit = owner.figures["per"] === "block" ? "tx/block" : "tx/s";
+    return { name: id === "rate" ? "throughput" : "minimum throughput", unit };
+  }
+  const [suffix = "", unit = ""] = SUFFIXES.find(([end]) => id.endsWith(end)) ?? [];
+  const known = NAMES.get(`${owner?.kind}.${id}`) ?? NAMES.get(id);
+  if (typeof known === "object") return { name: known[0], unit: known[1] };
+  const [, measure, rank = ""] = /^(inclusion|arrival)(P\d+|Max)Ms$/.exec(id) ?? [];
+  if (measure === undefined) return { name: known ?? wordsOf(id.slice(0, id.length - suffix.length)), unit };
+  const latency = owner?.kind === "data-availability" ? "blob latency" : "latency";
+  return { name: `${wordsOf(rank)} ${measure === "arrival" ? "block propagation" : latency}`, unit };
+}
+
+/** A threshold's figure is named after its subject, and its limit after the subject and the comparison. */
+function thresholdLabel(id: string): Pick<ShownFigure, "name" | "unit"> {
+  const [, subject = id, op = ""] = /^(.*?)( (?:[<>]=?|==))?$/s.exec(id) ?? [];
+  const [, over, kind, figure, node = ""] = /^(?:([\w.]+)\(\s*)?([\w-]+)\.(\w+)\s*\)?( +on +\S+)?$/.exec(subject) ?? [];
+  if (kind === undefined || figure === undefined) return { name: id, unit: "" };
+  const { name, unit } = labelOf(figure, { kind, figures: {} });
+  const of = BUILT_IN_EXPECTATIONS.has(kind) ? "" : ` of ${kind}`;
+  return {
+    name: `${over === undefined ? "" : `${over} `}${name}${of}${node}${op}`,
+    unit: over === "count" ? "" : unit,
+  };
+}
+
+const WORDS = new Map([
+  ["min", "minimum"],
+  ["max", "maximum"],
+  ["cpu", "CPU"],
+  ["p999", "p99.9"],
+]);
+
+function wordsOf(identifier: string): string {
+  const words = identifier.split(/(?=[A-Z])/).map((word) => word.toLowerCase());
+  return words.map((word) => WORDS.get(word) ?? word).join(" ");
+}
+
+/** Formats a value with its unit, to about three digits. */
+export function valueText(value: Figure, unit: Unit, digits = 3): string {
+  if (value === null) return "none";
+  if (typeof value === "boolean") return value ? "yes" : "no";
+  if (typeof value === "string") return value;
+  if (unit === "ms")
+    return Math.abs(value) < 1_000 ? `${rounded(value, digits)}ms` : `${rounded(value / 1_000, digits)}s`;
+  if (unit === "slots" && value === 1) return "1 slot";
+  // A share that is short of the whole must not read as 100 %.
+  if (unit === "%" && value < 100 && rounded(value, digits) === "100") return valueText(value, unit, digits + 1);
+  return `${rounded(value, digits)}${unit && ` ${unit}`}`;
+}
+
+function rounded(value: number, digits: number): string {
+  if (value !== 0 && Math.abs(value) < 0.001) return value.toExponential(Math.max(1, digits - 2));
+  return String(Math.abs(value) >= 10 ** digits ? Math.round(value) : Number(value.toPrecision(digits)));
+}
+
+/** Returns a figure or a limit with its name and its formatted value. */
+export function showFigure(id: string, value: Figure, owner?: Owner): ShownFigure {
+  const { name, unit } = labelOf(id, owner);
+  return { id, name, unit, value, text: valueText(value, unit) };
+}
+
+/** One of the few figures that sum up a run. */
+export interface KeyFigure extends ShownFigure {
+  readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery";
+  readonly value: number;
+  readonly better: "higher" | "lower";
+}
+
+const KEY_FIGURES = [
+  ["blocks", "blocks", "", "higher"],
+  ["throughput", "throughput", "tx/s", "higher"],
+  ["p50", "p50 latency", "ms", "lower"],
+  ["p95", "p95 latency", "ms", "lower"],
+  ["p99", "p99 latency", "ms", "lower"],
+  ["recovery", "recovery time", "ms", "lower"],
+] as const;
+
+/**
+ * Returns those key figures that a run has. Throughput is the included transactions per second of the drive. Recovery
+ * is the longest time from the end of a fault until the nodes shared a chain, or else until the fault had healed.
+ * @param events without them, p95 is known only if it had a limit, and recovery only if convergence was judged
+ */
+export function keyFigures(
+  { expectations, stages }: Pick<RunReport, "expectations" | "stages">,
+  events: readonly RunEvent[] = [],
+): readonly KeyFigure[] {
+  const of = (kind: string, id: string) => {
+    const value = expectations.find((judged) => judged.kind === kind)?.figures[id];
+    return typeof value === "number" ? value : undefined;
+  };
+  const included = of("transaction-throughput", "included") ?? of("transaction-inclusion", "included");
+  const driveMs = stages.find(({ stage }) => stage === "drive")?.ms;
+  const p50 = of("transaction-inclusion", "inclusionP50Ms");
+  const values = {
+    blocks: of("liveness", "blocks") ?? blocksIn(events),
+    throughput: included !== undefined && driveMs ? (1_000 * included) / driveMs : undefined,
+    p50,
+    p95: of("transaction-inclusion", "inclusionP95Ms") ?? (p50 === undefined ? undefined : p95In(events)),
+    p99: of("transaction-inclusion", "inclusionP99Ms"),
+    recovery: of("convergence", "faults") === undefined ? healingIn(events) : of("convergence", "slowestMs"),
+  };
+  return KEY_FIGURES.flatMap(([id, name, unit, better]) => {
+    const value = values[id];
+    return value === undefined ? [] : [{ id, name, unit, value, text: valueText(value, unit), better }];
+  });
+}
+
+function blocksIn(events: readonly RunEvent[]): number | undefined {
+  const opened = events.find((event) => event.type === "window.opened");
+  const closed = events.find((event) => event.type === "window.closed");
+  return opened && closed && closed.height > 0 ? closed.height - opened.height : undefined;
+}
+
+function p95In(events: readonly RunEvent[]): number | undefined {
+  const search = findWindow(events);
+  if (!("window" in search)) return undefined;
+  const included = foldTransactions(events, search.window.closedSeq).filter(
+    ({ invalid, startedAt, block }) => invalid === null && startedAt !== null && block !== null,
+  );
+  const p95 = latencyFigures(included.map(latencyOf), [95])["inclusionP95Ms"];
+  return typeof p95 === "number" ? p95 : undefined;
+}
+
+function healingIn(events: readonly RunEvent[]): number | undefined {
+  const ends = new Map(events.filter((event) => event.type === "fault.ended").map(({ fault, t }) => [fault, t]));
+  const faults = foldFaults(events);
+  // A network that never recovered has no recovery time.
+  if (faults.some(({ state }) => state === "unhealed")) return undefined;
+  const times = faults.flatMap(({ fault, healedAt }) =>
+    healedAt === null ? [] : healedAt - (ends.get(fault) ?? healedAt),
+  );
+  return times.length === 0 ? undefined : times.reduce((longest, ms) => Math.max(longest, ms));
+}
+
+/** A figure beside its limit. */
+export interface ShownLimit extends Margin, Pick<ShownFigure, "name" | "unit"> {
+  /** The value and the limit with their unit. They have enough digits to differ, unless they are equal. */
+  readonly valueText: string;
+  readonly limitText: string;
+}
+
+/** Returns the numeric limits of a judgement. Custom expectations have none. */
+export function limitsOf(judged: JudgedExpectation): readonly ShownLimit[] {
+  return (BUILT_IN_EXPECTATIONS.get(judged.kind)?.margins?.(judged) ?? []).map((margin) => {
+    const { value, limit, figure } = margin;
+    const { name, unit } = labelOf(figure, judged);
+    const digits = [3, 4, 5, 6, 9].find((n) => valueText(value, unit, n) !== valueText(limit, unit, n)) ?? 3;
+    return {
+      ...margin,
+      name,
+      unit,
+      valueText: valueText(value, unit, digits),
+      limitText: valueText(limit, unit, digits),
+    };
+  });
+}
+
+/** Returns the limits that a judgement broke. It can also fail for a reason that has no limit; its summary says which. */
+export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
+  if (judged.outcome === "passed") return [];
+  return limitsOf(judged).filter(({ figure, value, side, limit }) => {
+    if (value === limit) return judged.limits[`${figure} ${side === "at most" ? "<" : ">"}`] === limit;
+    return side === "at most" ? value > limit : value < limit;
+  });
+}
+
+/** Words a figure and its limit: `p95 latency was 7.67s, limit 6s`. */
+export function limitSentence(shown: ShownLimit): string {
+  const verb = /^(blocks|blobs|transactions|faults)\b/.test(shown.name) ? ":" : " was";
+  return `${shown.name}${verb} ${shown.valueText}, ${shown.side === "at most" ? "limit" : "minimum"} ${shown.limitText}`;
+}
