@@ -84,7 +84,13 @@ function drawn({ times, values }: Lines, style: uPlot.Series): Drawn {
 function histogram(title: string, bins: Lines): Omit<Chart, "limits"> {
   const { data, series } = drawn(bins, BARS);
   // Translucent, because the bars of several series overlap.
-  return { name: "histogram", title, unit: "", data, series: series.map((one, i) => ({ ...one, fill: `${colour(i)}c0` })) };
+  return {
+    name: "histogram",
+    title,
+    unit: "",
+    data,
+    series: series.map((one, i) => ({ ...one, fill: `${colour(i)}c0` })),
+  };
 }
 
 function latencies({ series, limits }: RunData): Drawn {

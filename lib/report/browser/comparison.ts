@@ -8,9 +8,11 @@ import { type Board, board, figureOf, plot } from "./plot.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
 export const LETTERS = ["A", "B"];
+/** A change of fewer per cent gets no colour, because two runs rarely agree better than that. */
+const SMALL = 5;
 
 function percentOf({ percent, isBetter }: Change): HTMLElement {
-  const className = isBetter === null ? "" : isBetter ? "passed" : "failed";
+  const className = isBetter === null || Math.abs(percent ?? SMALL) < SMALL ? "" : isBetter ? "passed" : "failed";
   if (percent === null) return h("strong", { className }, "from 0");
   const size = Number(Math.abs(percent).toFixed(Math.abs(percent) < 10 ? 1 : 0));
   if (size === 0) return h("strong", { className: "dim" }, "0 %");
@@ -51,10 +53,25 @@ function chainOf({ history }: RunData): uPlot.AlignedData {
 }
 
 const OVERLAID: readonly (Pick<Chart, "name" | "title" | "unit"> & { of(run: RunData): uPlot.AlignedData })[] = [
-  { name: "percentiles", title: "Time until inclusion, p50", unit: "ms", of: (run) => lineOf(run.series.latency, "p50") },
-  { name: "percentiles", title: "Time until inclusion, p95", unit: "ms", of: (run) => lineOf(run.series.latency, "p95") },
+  {
+    name: "percentiles",
+    title: "Time until inclusion, p50",
+    unit: "ms",
+    of: (run) => lineOf(run.series.latency, "p50"),
+  },
+  {
+    name: "percentiles",
+    title: "Time until inclusion, p95",
+    unit: "ms",
+    of: (run) => lineOf(run.series.latency, "p95"),
+  },
   { name: "heights", title: "Height of the chain", unit: "", of: chainOf },
-  { name: "transactions", title: "Transactions included", unit: "", of: (run) => lineOf(run.series.transactions, "included") },
+  {
+    name: "transactions",
+    title: "Transactions included",
+    unit: "",
+    of: (run) => lineOf(run.series.transactions, "included"),
+  },
 ];
 
 /** Draws both runs into the same charts. */
@@ -67,6 +84,8 @@ export function overlaid({ runs }: PageData, axis: TimeAxis): Board {
   return board(axis, (within) => {
     const figures = charts.map((chart) => ({ chart, figure: figureOf(chart.title) }));
     within.replaceChildren(box("beside", ...figures.map(({ figure }) => figure)));
-    return figures.map(({ chart, figure }) => plot(chart, figure, { height: 150, peak: peakOf(chart), axis, bands: [] }));
+    return figures.map(({ chart, figure }) =>
+      plot(chart, figure, { height: 150, peak: peakOf(chart), axis, bands: [] }),
+    );
   });
 }

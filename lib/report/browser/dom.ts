@@ -83,22 +83,27 @@ export function state(word: string): HTMLElement {
 }
 
 export function link(text: string, onclick: () => void): HTMLElement {
-  return h("button", { className: "link", onclick }, text);
+  // Unlike a button, a link wraps with the sentence around it.
+  const follow = (event: Event) => {
+    event.preventDefault();
+    onclick();
+  };
+  return h("a", { className: "link", href: "#", onclick: follow }, text);
 }
 
 export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(3)}s`;
 }
 
-/** Formats a duration or a moment for a glance: `250 ms`, `7.7 s`, `12 min 30 s`. */
+/** Formats a duration or a moment for a glance: `250ms`, `7.67s`, `12m30s`. */
 export function brief(ms: number): string {
-  if (ms > 0 && ms < 999.5) return `${Number(ms.toPrecision(3))} ms`;
-  if (ms < 600_000) return `${Number((ms / 1_000).toFixed(1))} s`;
+  if (ms > 0 && ms < 999.5) return `${Number(ms.toPrecision(3))}ms`;
+  if (ms < 600_000) return `${Number((ms / 1_000).toPrecision(3))}s`;
   const whole = Math.round(ms / 1_000);
-  const parts = { h: Math.floor(whole / 3_600), min: Math.floor(whole / 60) % 60, s: whole % 60 };
+  const parts = { h: Math.floor(whole / 3_600), m: Math.floor(whole / 60) % 60, s: whole % 60 };
   return Object.entries(parts)
-    .flatMap(([unit, count]) => (count > 0 ? `${count} ${unit}` : []))
-    .join(" ");
+    .flatMap(([unit, count]) => (count > 0 ? `${count}${unit}` : []))
+    .join("");
 }
 
 export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
@@ -108,7 +113,9 @@ export function timeLink(t: number, { jumpTo }: Links): HTMLElement {
 /** Turns the ids, nodes and faults in a sentence into links to their histories. */
 export function linked(text: string, { lookUp }: Links): readonly Child[] {
   const parts = text.split(/\b([\da-f]{64}|[\da-f]{10}|(?:validator|executor)-\d+|chaos \d+)\b/);
-  return parts.map((part, i) => (i % 2 === 0 ? part : link(part.length === 64 ? shortId(part) : part, () => lookUp(part))));
+  return parts.map((part, i) =>
+    i % 2 === 0 ? part : link(part.length === 64 ? shortId(part) : part, () => lookUp(part)),
+  );
 }
 
 export function list(texts: readonly string[], links: Links): HTMLElement {

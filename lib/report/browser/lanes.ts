@@ -46,8 +46,13 @@ export function spanOfStep({ startedAt, ended }: ShownStep, { history }: RunData
 /** Returns the bands of a run's faults and of the step that failed. */
 export function bandsOf(run: RunData): readonly Band[] {
   return [
-    ...run.history.faults.map((fault) => ({ ...spanOfFault(fault), colour: fault.inForce ? "#f59e0b26" : "#f59e0b80" })),
-    ...run.steps.filter(({ step }) => step === run.focus.step).map((step) => ({ ...spanOfStep(step, run), colour: "#e5484d1c" })),
+    ...run.history.faults.map((fault) => ({
+      ...spanOfFault(fault),
+      colour: fault.inForce ? "#f59e0b26" : "#f59e0b80",
+    })),
+    ...run.steps
+      .filter(({ step }) => step === run.focus.step)
+      .map((step) => ({ ...spanOfStep(step, run), colour: "#e5484d1c" })),
   ];
 }
 
@@ -85,13 +90,22 @@ export function faultLabels({ history }: RunData, axis: TimeAxis, width: number,
 
 /** Draws the steps as bars. A step that is part of another is below it. */
 export function stepLanes(run: RunData, axis: TimeAxis, mostRows: number): readonly HTMLElement[] {
-  const rows = packed(run.steps.map((step) => ({ ...spanOfStep(step, run), step })).filter((span) => axis.shows(span)));
+  const rows = packed(
+    run.steps
+      .toSorted((a, b) => a.step - b.step)
+      .map((step) => ({ ...spanOfStep(step, run), step }))
+      .filter((span) => axis.shows(span)),
+  );
   const shown = rows.filter((own, i) => i < mostRows || own.some(({ step }) => step.step === run.focus.step));
   return shown.map((own, i) => {
     const bars = own.map(({ step, ...span }) => {
       const className = `bar step ${step.ended?.outcome ?? "running"}`;
       const title = `${step.title}: ${brief(span.to - span.from)}`;
-      return h("span", { className, title, style: axis.place(span), onclick: () => axis.select(span.from) }, step.title);
+      return h(
+        "span",
+        { className, title, style: axis.place(span), onclick: () => axis.select(span.from) },
+        step.title,
+      );
     });
     return row(i === 0 ? "steps" : "", ...bars);
   });

@@ -57,7 +57,9 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
     first = Math.max(0, Math.min(from, lines.length - PAGE));
     const rows = lines
       .slice(first, first + PAGE)
-      .map(([t, name, text]) => h("div", { className: toneOf(text) }, h("span", { className: "dim" }, `${seconds(t)} ${name} `), text));
+      .map(([t, name, text]) =>
+        h("div", { className: toneOf(text) }, h("span", { className: "dim" }, `${seconds(t)} ${name} `), text),
+      );
     box.replaceChildren(...rows);
     const row = rows[current() - first];
     if (row && moment !== null) row.ariaCurrent = "time";

@@ -11,7 +11,13 @@ export const verdict: Summary = (run) => [
     "dl",
     { className: "description", ariaLabel: "What was tested" },
     ...run.description.map(({ name, text, detail }) =>
-      h("div", { title: `${text}\n${detail}` }, h("dt", {}, name), h("dd", {}, text), h("dd", { className: "dim" }, detail)),
+      h(
+        "div",
+        { title: `${text}\n${detail}` },
+        h("dt", {}, name),
+        h("dd", {}, text),
+        h("dd", { className: "dim" }, detail),
+      ),
     ),
   ),
 ];
@@ -48,7 +54,7 @@ export const findings: Summary = (run, links) => {
       ? [h("h2", {}, "Causes"), h("ul", {}, ...reason.culprits.map((text) => h("li", {}, ...linked(text, links))))]
       : [];
   const marks = run.expectations.map(({ name, outcome, summary }) =>
-    h("span", { className: `mark ${outcome}`, title: `${outcome}: ${summary}` }, name),
+    h("div", { className: `mark ${outcome}`, title: `${outcome}: ${summary}` }, name, box("dim", summary)),
   );
   const judged =
     marks.length === 0

@@ -57,7 +57,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
       padding: [4, MARGIN, 0, 0],
       scales: { x: { time: false, range: [from, to] }, y: { range: [0, top] } },
       axes: [
-        { ...AXIS, size: 24, gap: 2, space: 70, incrs: ROUND_MS, values: (_plot, ticks) => ticks.map(brief) },
+        { ...AXIS, size: 26, gap: 6, space: 70, incrs: ROUND_MS, values: (_plot, ticks) => ticks.map(brief) },
         {
           ...AXIS,
           size: gutter(),
@@ -81,7 +81,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
   const limits = chart.limits
     .filter(({ value }) => value <= top)
     .map(({ value, label, isBroken }, i) => {
-      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 0 ? "" : "left"}`;
+      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 0 ? "" : "aside"}`;
       return h("div", { className, style: `bottom: ${(100 * value) / top}%` }, h("span", {}, label));
     });
   drawn.over.append(...limits, ...(onTime ? [box("now")] : []), tip);

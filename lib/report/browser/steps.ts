@@ -16,7 +16,11 @@ export function failureOf(step: ShownStep, links: Links): readonly HTMLElement[]
     ["Seen", failure.seen],
   ] as const;
   return [
-    h("dl", { className: "failure" }, ...entries.flatMap(([name, text]) => [h("dt", {}, name), h("dd", {}, ...linked(text, links))])),
+    h(
+      "dl",
+      { className: "failure" },
+      ...entries.flatMap(([name, text]) => [h("dt", {}, name), h("dd", {}, ...linked(text, links))]),
+    ),
     ...(step.source ? [h("pre", {}, h("span", { className: "dim" }, `${placeOf(step)}\n`), step.code ?? "")] : []),
   ];
 }

@@ -1,5 +1,19 @@
 import type { ShownFigure } from "../page/data.ts";
-import { box, brief, gauge, h, link, linked, list, pairs, type Summary, seconds, state, table, timeLink } from "./dom.ts";
+import {
+  box,
+  brief,
+  gauge,
+  h,
+  link,
+  linked,
+  list,
+  pairs,
+  type Summary,
+  seconds,
+  state,
+  table,
+  timeLink,
+} from "./dom.ts";
 
 export const reasons: Summary = (run, links) =>
   run.reasons.flatMap(({ title, culprits }) => [h("h3", {}, title), list(culprits, links)]);
@@ -9,7 +23,13 @@ export const expectations: Summary = (run, links) =>
     h(
       "details",
       { className: "expectation" },
-      h("summary", {}, h("span", {}, state(outcome)), h("strong", {}, name), box("", summary, ...margins.map(nearness))),
+      h(
+        "summary",
+        {},
+        h("span", {}, state(outcome)),
+        h("strong", {}, name),
+        box("", summary, ...margins.map(nearness)),
+      ),
       list(findings, links),
       box(
         "beside",
@@ -24,21 +44,24 @@ function nearness({ name, text, limit }: ShownFigure): HTMLElement {
   return box("dim margin", ...(limit ? [gauge(limit), `${name}: ${text}, ${limit.text}`] : []));
 }
 
-export const faults: Summary = ({ history }, links) => history.faults.length === 0 ? [] : [
-  table(
-    ["Fault", "Kind", "Target", "Due", "In force", "Until", "State", "Seen"],
-    history.faults.map(({ name, kind, target, intended, inForce, ...fault }) => [
-      link(name, () => links.lookUp(name)),
-      kind,
-      target,
-      seconds(intended),
-      inForce && timeLink(inForce.from, links),
-      inForce && seconds(inForce.to),
-      state(fault.state),
-      fault.seen,
-    ]),
-  ),
-];
+export const faults: Summary = ({ history }, links) =>
+  history.faults.length === 0
+    ? []
+    : [
+        table(
+          ["Fault", "Kind", "Target", "Due", "In force", "Until", "State", "Seen"],
+          history.faults.map(({ name, kind, target, intended, inForce, ...fault }) => [
+            link(name, () => links.lookUp(name)),
+            kind,
+            target,
+            seconds(intended),
+            inForce && timeLink(inForce.from, links),
+            inForce && seconds(inForce.to),
+            state(fault.state),
+            fault.seen,
+          ]),
+        ),
+      ];
 
 /** Maximum number of gaps in the table. The timeline shows all of them. */
 const MOST_GAPS = 10;
@@ -62,7 +85,12 @@ export const nodes: Summary = ({ history, lanes, focus }, links) => {
     const made = showsLeaders ? history.blocks.filter(({ leader }) => leader === name) : undefined;
     const kept = made?.filter(({ isCanonical }) => isCanonical);
     return [
-      h("span", {}, link(name, () => links.lookUp(name)), ...(focus.nodes.includes(name) ? [" ", state("culprit")] : [])),
+      h(
+        "span",
+        {},
+        link(name, () => links.lookUp(name)),
+        ...(focus.nodes.includes(name) ? [" ", state("culprit")] : []),
+      ),
       stake,
       starts,
       height,

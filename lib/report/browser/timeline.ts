@@ -22,7 +22,10 @@ export function explainingView(axis: TimeAxis, links: Links): View {
     const charts = chartsOf(run);
     const [chart] = run.focus.charts.flatMap((wanted) => charts.find(({ name }) => name === wanted) ?? []);
     const steps = stepLanes(run, axis, 2);
-    const lanes = [...steps, nodeLanes(run, axis, links, chart ? FIRST_LANES - Math.min(2, steps.length) : 3 * FIRST_LANES)];
+    const lanes = [
+      ...steps,
+      nodeLanes(run, axis, links, chart ? FIRST_LANES - Math.min(2, steps.length) : 3 * FIRST_LANES),
+    ];
     if (!chart) {
       const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
       within.replaceChildren(figureOf(`State of each node from 0 to ${seconds(axis.end)}`, ...labels), ...lanes);
@@ -30,10 +33,12 @@ export function explainingView(axis: TimeAxis, links: Links): View {
     }
     const figure = labelled(chart, run, axis, within, links);
     within.replaceChildren(figure, ...lanes);
-    // The chart takes the room that the first screen has left.
-    const room = innerHeight - (within.getBoundingClientRect().bottom + scrollY) - 64;
-    const height = innerWidth < 900 ? 200 : Math.max(150, Math.min(300, room));
-    return [plot(chart, figure, { height, peak: peakOf(chart), axis, bands: bandsOf(run) })];
+    const drawn = plot(chart, figure, { height: 200, peak: peakOf(chart), axis, bands: bandsOf(run) });
+    // The chart takes the room that the first screen has left, which depends on its legend.
+    const bottom = (lanes.at(-1)?.getBoundingClientRect().bottom ?? 0) + scrollY - drawn.root.clientHeight;
+    const height = Math.max(150, Math.min(340, Math.floor(innerHeight - bottom - 28)));
+    if (innerWidth >= 900) drawn.setSize({ width: drawn.width, height });
+    return [drawn];
   });
   return {
     element: h("section", { className: "card", ariaLabel: "Explaining chart" }, element),
@@ -65,18 +70,30 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
     const beside = others().flatMap(chartsOf);
     const figures = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));
     const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
-    const lanes = box("lanes", h("h3", {}, "State of each node"), ...labels, ...stepLanes(run, axis, 8), nodeLanes(run, axis, links));
+    const lanes = box(
+      "lanes",
+      h("h3", {}, "State of each node"),
+      ...labels,
+      ...stepLanes(run, axis, 8),
+      nodeLanes(run, axis, links),
+    );
     within.replaceChildren(lanes, ...figures.map(({ figure }) => figure));
     const bands = [...run.history.gaps.map(({ from, to }) => ({ from, to, colour: "#8882" })), ...bandsOf(run)];
     return figures.map(({ chart, figure }) => {
-      const isAlike = ({ name, title }: Chart) => name === chart.name && (name !== "histogram" || title === chart.title);
+      const isAlike = ({ name, title }: Chart) =>
+        name === chart.name && (name !== "histogram" || title === chart.title);
       const alike = [chart, ...beside.filter(isAlike)];
       const longest = Math.max(...alike.map(({ data }) => data[0].at(-1) ?? 0));
       return plot(chart, figure, { height: 160, peak: Math.max(...alike.map(peakOf)), longest, axis, bands });
     });
   });
   return {
-    element: section("Timeline", note(KEY), h("label", { className: "moment interactive" }, "Moment ", shown, slider), element),
+    element: section(
+      "Timeline",
+      note(KEY),
+      h("label", { className: "moment interactive" }, "Moment ", shown, slider),
+      element,
+    ),
     show(next) {
       run = next;
       slider.max = String(Math.ceil(axis.end));

@@ -1,5 +1,5 @@
 import type { History, NodeHistory } from "../../diagnosis/history.ts";
-import { NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
+import { type Absence, NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
 import { commonTimes } from "../../evidence/folds/staleness.ts";
 import type { Lane } from "./data.ts";
 
@@ -25,23 +25,40 @@ function reachedBy({ heights }: NodeHistory): readonly number[] {
 }
 
 /** Returns the lanes of all nodes: first the culprits, then the others by how long they were down or behind. */
-export function lanesOf(history: History, lags: ReturnType<typeof lagsOf>, culprits: readonly string[]): readonly Lane[] {
+export function lanesOf(
+  history: History,
+  lags: ReturnType<typeof lagsOf>,
+  culprits: readonly string[],
+): readonly Lane[] {
   // Every node is behind for as long as a block needs to reach it and an observer needs to see that.
   const usualMs = Math.max(history.slotMs, NOTICE_MS);
   const lanes = history.nodes.map(({ name, absences }): Lane => {
     const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));
     const spans = [
       ...behind.map((span) => ({ ...span, state: "behind" as const })),
-      // Later spans cover earlier ones, and a pause says more than the silence that it causes.
+      // Later spans cover earlier ones.
       ...absences
-        .toSorted((a, b) => Number(b.cause === "silent") - Number(a.cause === "silent"))
-        .map(({ cause, from, to }) => ({ from, to, state: cause === "ended" && from === 0 ? ("starting" as const) : cause })),
+        .filter((absence) => !isExplained(absence, absences))
+        .map(({ cause, from, to }) => ({
+          from,
+          to,
+          state: cause === "ended" && from === 0 ? ("starting" as const) : cause,
+        })),
     ];
     return { node: name, spans: spans.filter(({ from, to }) => to > from) };
   });
   const rank = ({ node }: Lane) => (culprits.includes(node) ? culprits.indexOf(node) : culprits.length);
   const trouble = new Map(lanes.map((lane) => [lane, troubleMs(lane)]));
   return lanes.sort((a, b) => rank(a) - rank(b) || (trouble.get(b) ?? 0) - (trouble.get(a) ?? 0));
+}
+
+/** Returns true for a silence that was noticed while the node was down or paused. Its start is only a guess. */
+function isExplained({ cause, from, to }: Absence, all: readonly Absence[]): boolean {
+  const covers = (other: Absence) =>
+    other.from <= from + 2 * NOTICE_MS && to >= other.from && to <= other.to + NOTICE_MS;
+  return (
+    cause === "silent" && all.some((other) => (other.cause === "ended" || other.cause === "paused") && covers(other))
+  );
 }
 
 function troubleMs({ spans }: Lane): number {

@@ -7,10 +7,17 @@ import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts"
 import type { Registry } from "../../model/registry.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import type { RunRecord } from "../../run/start.ts";
-import { marginsIn, reasonsFor } from "../explanation.ts";
+import { reasonsFor } from "../explanation.ts";
+import { brokenLimits, limitSentence } from "../figures.ts";
 import { printable, printableOutput } from "../printable.ts";
-import type { RunData } from "./data.ts";
+import { MOST_LINES, type RunData } from "./data.ts";
+import { descriptionOf } from "./description.ts";
+import { explainingCharts, failureOf } from "./focus.ts";
+import { lagsOf, lanesOf } from "./lanes.ts";
+import { linesOf } from "./limits.ts";
 import { seriesOf } from "./series.ts";
+import { shownExpectation, tilesOf, worstFirst } from "./shown-figures.ts";
+import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
 
 /** These limits keep the page of a large run small enough to open within a second. */
@@ -24,25 +31,48 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const history = foldHistory(evidenceOf(plan, events, registry));
   const { transactions: all, ...rest } = history;
   const transactions = worstTransactions(history).map(rowOf);
-  const judged = report ?? { errors: [], expectations: [] };
+  const shown = { ...record, plan };
+  const judged = worstFirst(record);
+  const trouble = foldMachineTrouble(events);
+  const failure = failureOf(judged, history, events);
+  const lags = lagsOf(history);
+  const lanes = lanesOf(history, lags, failure.nodes);
+  const lines = lanes.slice(0, MOST_LINES).map(({ node }) => [node, lags.get(node) ?? []] as const);
+  const series = seriesOf(history, events, Object.fromEntries(lines));
+  const limits = judged.flatMap((one) => linesOf(one, series, events));
+  const isStarved = report?.verdict === "inconclusive" && trouble.length > 0;
   return {
     ...printable({
       name: plan.name,
-      why: report?.why ?? `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`,
-      facts: factsOf({ ...record, plan }),
+      why: sentenceOf(record),
+      description: descriptionOf(shown, history),
+      keyFigures: tilesOf(record, history, series),
+      focus: { ...failure, charts: explainingCharts(judged, limits, { step: failure.step, isStarved }) },
+      limits,
+      facts: factsOf(shown),
       // No reasons are given until the run ends, because transactions in flight would count as lost.
-      reasons: report ? reasonsFor(report, foldMachineTrouble(events), history) : [],
-      expectations: judged.expectations.map((one) => ({ ...one, margins: marginsIn(one) })),
+      reasons: report ? reasonsFor(report, trouble, history) : [],
+      expectations: judged.map(shownExpectation),
+      steps: stepsOf(record),
     }),
+    progress: null,
+    lanes,
     verdict: report?.verdict ?? "running",
     stages: events.filter((event) => event.type === "stage.ended"),
     plan: JSON.stringify(plan, null, 1),
     history: rest,
     transactions,
     omittedTransactions: all.length - transactions.length,
-    series: seriesOf(history, events),
+    series,
     ...logsOf(record),
   };
+}
+
+function sentenceOf(record: RunRecord): string {
+  const { report, events } = record;
+  if (!report) return `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`;
+  const broken = worstFirst(record).flatMap(brokenLimits);
+  return report.verdict === "failed" && broken.length > 0 ? broken.map(limitSentence).join("; ") : report.why;
 }
 
 function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"] {

@@ -110,7 +110,12 @@ function lagLine(spans: readonly Span[], end: number): readonly number[] {
 function memoryOf(events: readonly RunEvent[], end: number): Lines {
   const usage = events.filter((event) => event.type === "node.usage");
   const byPoint = Map.groupBy(usage, ({ t }) => pointOf(t, end, COARSE_POINTS));
-  const most = [...byPoint.values()].map((all) => largest(all.map(({ residentBytes }) => residentBytes), 0));
+  const most = [...byPoint.values()].map((all) =>
+    largest(
+      all.map(({ residentBytes }) => residentBytes),
+      0,
+    ),
+  );
   return {
     times: [...byPoint.keys()].map((point) => Math.round((point * end) / COARSE_POINTS)),
     values: { "largest node": most.map((bytes) => Math.round(bytes / 2 ** 20)) },

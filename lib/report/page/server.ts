@@ -32,7 +32,12 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
   let record: RunRecord | undefined;
   let isLive = true;
   let nextUpdateAt = 0;
-  const dataOf = (run: RunRecord): PageData => ({ runs: [runData(run, registry)], differences: [], isLive });
+  const dataOf = (run: RunRecord): PageData => ({
+    runs: [runData(run, registry)],
+    differences: [],
+    changes: [],
+    isLive,
+  });
 
   const sendUpdate = () => {
     const ready = [...viewers].filter((viewer) => !isLive || !viewer.writableNeedDrain);

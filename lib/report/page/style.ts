@@ -34,8 +34,8 @@ li::marker { color: var(--dim) }
 dl { display: grid; grid-template-columns: fit-content(60%) minmax(0, 1fr); gap: 3px 16px; margin: 8px 0 }
 dd { margin: 0 }
 summary, button { cursor: pointer }
-a, .link { color: var(--link) }
-.link { padding: 0; border: 0; background: none; font: inherit; user-select: text }
+a { color: var(--link) }
+.link { text-decoration: none }
 .link:hover, li .link, p .link { text-decoration: underline; text-decoration-color: #8886; text-underline-offset: 2px }
 label { display: inline-block; margin: 4px 16px 4px 0; max-width: 100%; color: var(--dim) }
 input, select, button { font: inherit; max-width: 100% }
@@ -49,7 +49,7 @@ pre, .log { margin: 8px 0; padding: 8px 10px; border-radius: 6px; background: va
 `;
 
 const DASHBOARD = `
-nav { position: sticky; top: 0; z-index: 200; border-bottom: 1px solid var(--line); background: var(--card) }
+nav { position: sticky; top: 0; height: 45px; z-index: 200; border-bottom: 1px solid var(--line); background: var(--card) }
 nav > div { display: flex; gap: 22px; align-items: center; height: 44px; overflow-x: auto; white-space: nowrap }
 nav a { color: var(--dim); font-size: 13px; text-decoration: none }
 nav a:hover, nav .brand { color: var(--ink) }
@@ -68,7 +68,7 @@ progress { display: block; width: 100%; height: 18px; accent-color: var(--link) 
 .description div { min-width: 0 }
 .description dt { font-size: 11px; font-weight: 600; letter-spacing: .05em; text-transform: uppercase }
 .description dt + dd { font-weight: 600 }
-.description dd, .tile > *, .name { overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
+.description dd, .tile > *, .name, .mark div { overflow: hidden; text-overflow: ellipsis; white-space: nowrap }
 .tiles { display: grid; gap: 14px; grid-template-columns: repeat(auto-fit, minmax(140px, 1fr)) }
 .tile { padding: 10px 14px; font-size: 12px }
 .tile strong { display: block; font-size: 24px; line-height: 1.3; font-weight: 650; letter-spacing: -.02em }
@@ -84,7 +84,9 @@ aside h2 { margin-bottom: 6px; font-size: 14px }
 .causes { flex: 1; min-height: 45%; overflow: auto }
 .judged { overflow: auto }
 .causes + .judged { flex: none; max-height: 45%; padding-top: 12px; border-top: 1px solid var(--line) }
-.marks { display: grid; gap: 6px }
+.marks { display: grid; gap: 7px; grid-template-columns: minmax(0, 1fr) }
+.mark div { margin-left: 1.25em; font-size: 12px; font-weight: 400 }
+.causes + .judged .mark div { display: none }
 .causes + .judged .marks { display: flex; flex-wrap: wrap; gap: 1px 12px; font-size: 12px }
 .mark::before { display: inline-block; width: 1.25em; font-weight: 700; content: "?" }
 .mark.passed { color: inherit }
@@ -102,9 +104,9 @@ aside h2 { margin-bottom: 6px; font-size: 14px }
 [data-run=B] > h2::before, [data-run=B] > h1::before { background: #e8833a; content: "B" }
 [data-run] > h1::before { font-size: 19px; line-height: 1.5; vertical-align: 1px }
 [data-run] .sentence { font-size: 14px }
-[data-run] .description { display: grid; gap: 0; margin-top: 8px }
+[data-run] .description { display: block; margin-top: 8px }
 [data-run] .description div { display: flex; gap: 8px; align-items: baseline }
-[data-run] .description dt { flex: none; width: 72px }
+[data-run] .description dt { flex: none; width: 84px }
 [data-run] .description dt + dd { flex: none; max-width: 60% }
 [data-run] .expectation summary { grid-template-columns: 104px minmax(0, 1fr) 12px }
 [data-run] .expectation summary > div { grid-area: 2 / 1 / 3 / 4 }
@@ -129,6 +131,7 @@ figure { min-width: 0; margin: 0; break-inside: avoid }
 main .uplot { font-family: inherit }
 main .u-select { background: #8884 }
 main .u-legend { margin: 0; font-size: 12px; text-align: left; color: var(--dim); overflow-wrap: normal }
+main .u-inline .u-series { margin: 0 }
 main .u-legend th { padding: 0 12px 0 0; font-weight: 400 }
 main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .moment, .moment input { width: 100%; margin: 0; accent-color: var(--link) }
@@ -137,7 +140,7 @@ main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .limit:not(.failed) { color: var(--dim) }
 .limit span { position: absolute; right: 0; top: -10px; padding: 0 7px; border: 1px solid; border-radius: 5px;
   font-size: 11px; font-weight: 600; line-height: 17px; white-space: nowrap; background: var(--card) }
-.limit.left span { right: auto; left: 8px }
+.limit.aside span { right: 32% }
 .marked .now { top: 0; bottom: 0; left: var(--now); border-left: 1px solid var(--link); opacity: .7 }
 .tip { top: 0; z-index: 150; padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; font-size: 12px;
   white-space: nowrap; background: var(--card); box-shadow: 0 4px 14px #0002 }

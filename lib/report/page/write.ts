@@ -3,9 +3,11 @@ import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { documentDifferences } from "../differences.ts";
+import { printable } from "../printable.ts";
 import { PAGE_FILE } from "../reporter.ts";
 import { pageHtml } from "./html.ts";
 import { runData } from "./run-data.ts";
+import { changesOf } from "./shown-figures.ts";
 
 /**
  * Writes the HTML report of one run, or a comparison of two, and resolves with its path.
@@ -14,11 +16,12 @@ import { runData } from "./run-data.ts";
  */
 export async function writePage(records: readonly RunRecord[], registry: Registry, to?: string): Promise<string> {
   const [first, second] = records as [RunRecord, RunRecord?];
-  const changes = second ? documentDifferences(first.plan, second.plan) : [];
+  const fields = second ? documentDifferences(first.plan, second.plan) : [];
   const cell = (value: unknown) => JSON.stringify(value) ?? "-";
-  const differences = changes.map(({ path, before, after }) => [path, cell(before), cell(after)]);
+  const differences = fields.map(({ path, before, after }) => [path, cell(before), cell(after)]);
   const file = to ?? (second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE));
   const runs = records.map((record) => runData(record, registry));
-  await writeFileAtomically(file, pageHtml({ runs, differences }));
+  const changes = second ? printable(changesOf(first, second)) : [];
+  await writeFileAtomically(file, pageHtml({ runs, differences, changes }));
   return file;
 }

@@ -1,0 +1,69 @@
+import type { History } from "../../diagnosis/history.ts";
+import { counted, names, seconds } from "../../evidence/text.ts";
+import type { Plan } from "../../model/plan.ts";
+import type { RunRecord } from "../../run/start.ts";
+import { loadStages } from "../../traffic/transactions/load.ts";
+import { transactionsIn } from "../../traffic/transactions/options.ts";
+import { valueText } from "../figures.ts";
+import type { RunHeader } from "../reporter.ts";
+import type { RunData } from "./data.ts";
+
+type Words = Omit<RunData["description"][number], "name">;
+
+/** Says what a run tested: its nodes, their software, the load, the faults, and when. */
+export function descriptionOf(record: RunRecord, history: History): RunData["description"] {
+  const parts = {
+    Nodes: nodesOf(record.plan),
+    Software: softwareOf(record),
+    Load: loadOf(record.plan, history),
+    Faults: faultsOf(history),
+    When: timeOf(record),
+  };
+  return Object.entries(parts).map(([name, words]) => ({ name, ...words }));
+}
+
+function nodesOf({ topology, deployer, customNodeKind }: Plan): Words {
+  const byRole = Map.groupBy(topology.nodes, ({ role }) => (customNodeKind ? "node" : role));
+  const text = [...byRole].map(([role, { length }]) => counted(length, role)).join(", ");
+  return { text, detail: `${topology.layout} layout, on ${deployer}` };
+}
+
+function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "program">): Words {
+  const found = (report && "nodeProgram" in report ? report.nodeProgram : undefined) ?? program;
+  const detail = found ? `${found.program.split("/").at(-1)} ${found.version}` : "version not recorded";
+  return { text: `${plan.nodeKind} nodes`, detail };
+}
+
+function loadOf(plan: Plan, { transactions, blobs }: History): Words {
+  const sent = Object.entries({ transaction: transactions, blob: blobs }).flatMap(([noun, all]) => {
+    const { length } = all.filter(({ sentAt }) => sentAt !== null);
+    return length > 0 ? counted(length, noun) : [];
+  });
+  const detail = sent.length > 0 ? `${sent.join(", ")} sent` : "";
+  const options = transactionsIn(plan);
+  if (!options) {
+    const others = plan.workloads.filter(({ kind }) => kind !== "chaos").map(({ name }) => name);
+    return { text: names(others) || "none", detail };
+  }
+  const rates = loadStages(options).flatMap(({ rate, to }) => [rate, to]);
+  const [least, most] = [Math.min(...rates), Math.max(...rates)];
+  const from = options.limit ? "up to " : least < most ? `${valueText(least, "")} to ` : "";
+  return { text: from + valueText(most, options.per === "block" ? "tx/block" : "tx/s"), detail };
+}
+
+function faultsOf({ faults }: History): Words {
+  if (faults.length === 0) return { text: "none", detail: "" };
+  const started = faults.filter(({ inForce }) => inForce !== null).length;
+  const kinds = [...Map.groupBy(faults, ({ kind }) => kind)];
+  return {
+    text: `${started < faults.length ? `${started} of ` : ""}${counted(faults.length, "fault")}`,
+    detail: kinds.map(([kind, { length }]) => (length > 1 ? `${length} × ${kind}` : kind)).join(", "),
+  };
+}
+
+function timeOf({ events }: RunRecord): Words {
+  const wallTime = events.find((event) => event.type === "run.started")?.wallTime;
+  // A simulation records no date, so that equal seeds give equal files.
+  const text = wallTime ? `${wallTime.slice(0, 10)} ${wallTime.slice(11, 16)} UTC` : "in virtual time";
+  return { text, detail: `for ${seconds(events.at(-1)?.t ?? 0)}` };
+}

@@ -1,0 +1,52 @@
+import type { RunEvent } from "../../model/events.ts";
+import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
+import type { Limit, Series } from "./data.ts";
+
+/** Returns the limits of a judgement as lines in charts. */
+export function linesOf(judged: JudgedExpectation, series: Series, events: readonly RunEvent[]): readonly Limit[] {
+  const broken = brokenLimits(judged);
+  const lines = limitsOf(judged).flatMap((margin) => {
+    const isBroken = broken.some(({ figure, limit }) => figure === margin.figure && limit === margin.limit);
+    const label = `${margin.name}: ${margin.side === "at most" ? "limit" : "minimum"} ${margin.limitText}`;
+    const place = placeOf(margin, series, events);
+    // A line that the data may cross in a healthy run would only confuse.
+    return place && (isBroken || place.isAlwaysShown)
+      ? { chart: place.chart, value: place.value, label, isBroken }
+      : [];
+  });
+  const { withinMs } = judged.limits;
+  if (judged.kind !== "keep-up" || judged.outcome === "passed" || typeof withinMs !== "number") return lines;
+  return [{ chart: "lag", value: withinMs, label: `keep-up: limit ${valueText(withinMs, "ms")}`, isBroken: true }];
+}
+
+interface Place extends Pick<Limit, "chart" | "value"> {
+  readonly isAlwaysShown?: true;
+}
+
+/** Finds the chart of a limit, and converts it to the unit of that chart. */
+function placeOf(
+  { figure, topic, unit, value, limit }: ShownLimit,
+  series: Series,
+  events: readonly RunEvent[],
+): Place | null {
+  const total = (chart: "transactions" | "blobs", name: string) => series[chart].values[name]?.at(-1) ?? 0;
+  // A threshold names a figure after its expectation.
+  const id = figure.split(".").at(-1);
+  if (topic === "slow-transactions" && unit === "ms") return { chart: "latency", value: limit, isAlwaysShown: true };
+  if (id === "rate" && value > 0)
+    return { chart: "transactions", value: (total("transactions", "included") * limit) / value };
+  if (topic === "lost-transactions" && unit === "%")
+    return { chart: "transactions", value: (total("transactions", "accepted") * limit) / 100 };
+  if (topic === "refusals" && unit === "%")
+    return { chart: "refusals", value: (total("transactions", "offered") * limit) / 100 };
+  if (topic === "lost-blobs" && id === "includedPercent")
+    return { chart: "blobs", value: (total("blobs", "dispersed") * limit) / 100 };
+  if (id === "longestGap") return { chart: "gaps", value: limit, isAlwaysShown: true };
+  if (topic === "gaps" && id === "blocks") {
+    const from = events.find((event) => event.type === "window.opened")?.height ?? 0;
+    return { chart: "heights", value: from + limit, isAlwaysShown: true };
+  }
+  if (id === "longestLagMs" || id === "slowestMs") return { chart: "lag", value: limit };
+  return id === "residentMiB" ? { chart: "memory", value: limit, isAlwaysShown: true } : null;
+}

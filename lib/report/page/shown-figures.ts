@@ -1,0 +1,107 @@
+/* The figures of the page, in the words that the terminal uses too. */
+
+import type { History } from "../../diagnosis/history.ts";
+import { usedBy } from "../../diagnosis/margin.ts";
+import type { Figure } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { RunRecord } from "../../run/start.ts";
+import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
+import type { Change, Pairs, Series, ShownExpectation, ShownFigure } from "./data.ts";
+
+/** The first screen has room for this many figures in a row. */
+const MOST_TILES = 7;
+
+/** Returns the judgements of a run, the worst outcome first. */
+export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] {
+  return (["failed", "inconclusive", "passed"] as const).flatMap(
+    (wanted) => report?.expectations.filter(({ outcome }) => outcome === wanted) ?? [],
+  );
+}
+
+function marginsOf(judged: JudgedExpectation): readonly ShownFigure[] {
+  const broken = brokenLimits(judged);
+  return limitsOf(judged).map((margin) => ({
+    name: margin.name,
+    text: margin.valueText,
+    limit: {
+      text: `${margin.side === "at most" ? "limit" : "minimum"} ${margin.limitText}`,
+      used: Math.min(1, usedBy(margin)),
+      isBroken: broken.some(({ figure, limit }) => figure === margin.figure && limit === margin.limit),
+    },
+  }));
+}
+
+export function shownExpectation(judged: JudgedExpectation): ShownExpectation {
+  const { expectation: name, outcome, summary, findings } = judged;
+  const worded = (values: Readonly<Record<string, Figure>>): Pairs =>
+    Object.entries(values)
+      .map(([id, value]) => showFigure(id, value, judged))
+      .map((figure) => [figure.name, figure.text]);
+  const margins = marginsOf(judged);
+  return { name, outcome, summary, findings, margins, figures: worded(judged.figures), limits: worded(judged.limits) };
+}
+
+function keyFiguresOf({ report, events }: RunRecord): readonly KeyFigure[] {
+  return report && "stages" in report ? keyFigures(report, events) : [];
+}
+
+/** Returns the figures of the first screen: the key figures with their limits, after any others that broke a limit. */
+export function tilesOf(record: RunRecord, history: History, series: Series): readonly ShownFigure[] {
+  const margins = worstFirst(record).flatMap(marginsOf);
+  const judged = keyFiguresOf(record).map(
+    ({ name, text }): ShownFigure => margins.find((margin) => margin.name === name) ?? { name, text },
+  );
+  const key = judged.length > 0 ? judged : countsOf(history, series);
+  const broken = margins.filter((margin) => margin.limit?.isBroken && !key.includes(margin)).slice(0, 2);
+  const spare = key.filter(({ limit }) => !limit?.isBroken).toReversed();
+  const dropped = spare.slice(0, Math.max(0, broken.length + key.length - MOST_TILES));
+  const tiles = [...broken, ...key.filter((figure) => !dropped.includes(figure))];
+  // A run without traffic has few key figures.
+  const more = countsOf(history, series).filter(({ name }) => !tiles.some((tile) => tile.name === name));
+  return [...tiles, ...more.slice(0, Math.max(0, 4 - tiles.length))];
+}
+
+/** Returns figures that need no judgement, so a run in progress has them too. */
+function countsOf({ blocks, nodes, end }: History, { transactions, percentiles }: Series): readonly ShownFigure[] {
+  const up = nodes.filter(({ absences }) => !absences.some(({ cause, to }) => cause !== "clock" && to >= end));
+  const chain = blocks.filter(({ isCanonical }) => isCanonical);
+  const [offered, included] = ["offered", "included"].map((name) => transactions.values[name]?.at(-1) ?? 0);
+  const latencies = Object.entries(percentiles).flatMap(([name, ms]) =>
+    ms === null || name === "max" ? [] : { name: `${name} latency`, text: valueText(ms, "ms") },
+  );
+  const ofChain = [
+    { name: "height", text: String(chain.reduce((most, { height }) => Math.max(most, height), 0)) },
+    { name: "final blocks", text: String(chain.filter(({ finalAt }) => finalAt !== null).length) },
+  ];
+  return [
+    { name: "nodes up", text: `${up.length} of ${nodes.length}` },
+    ...(chain.length > 0 ? ofChain : []),
+    ...(offered ? [{ name: "included", text: `${included} of ${offered}` }] : []),
+    ...latencies,
+  ];
+}
+
+/** Returns how the numeric figures that both runs have changed, the key figures first. */
+export function changesOf(first: RunRecord, second: RunRecord): readonly Change[] {
+  const later = new Map(numbersOf(second).map((figure) => [figure.name, figure.value]));
+  return numbersOf(first).flatMap(({ name, unit, value: before, better, isKey }) => {
+    const after = later.get(name);
+    if (after === undefined) return [];
+    const percent = after === before ? 0 : before === 0 ? null : (100 * (after - before)) / Math.abs(before);
+    const isBetter = better === undefined || after === before ? null : after > before === (better === "higher");
+    return { name, before: valueText(before, unit), after: valueText(after, unit), percent, isBetter, isKey };
+  });
+}
+
+function numbersOf(record: RunRecord) {
+  const others = (record.report?.expectations ?? []).flatMap((judged) =>
+    Object.entries(judged.figures).flatMap(([id, value]) => {
+      if (typeof value !== "number") return [];
+      const { name, unit } = labelOf(id, judged);
+      const side = limitsOf(judged).find(({ figure }) => figure === id)?.side;
+      const better = side && (side === "at most" ? "lower" : "higher");
+      return { name: `${judged.expectation}: ${name}`, unit, value, better, isKey: false };
+    }),
+  );
+  return [...keyFiguresOf(record).map((figure) => ({ ...figure, isKey: true })), ...others];
+}
