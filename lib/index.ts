@@ -53,3 +53,6 @@ export type {
   TransactionsBuilder,
   TransferShares,
 } from "./scenario/transactions.ts";
+export type { WaitOptions } from "./steps/check.ts";
+export type { StepNode } from "./steps/nodes/node.ts";
+export type { Steps } from "./steps/steps.ts";

@@ -203,6 +203,8 @@ export const ERROR_CODES = {
   "NR-TASK-TOOL": { class: "error", title: "A program that a task needs is not on the PATH" },
   "NR-TASK-UNKNOWN": { class: "refused", title: "Unknown task" },
   // library
+  "NR-STEP-FAILED": { class: "error", title: "The network didn't do what a step expected" },
+  "NR-STEP-USE": { class: "error", title: "A step is written wrongly, or these nodes can't do it" },
   "NR-LIB-CLOSED": { class: "error", title: "The deployed network is closed" },
   "NR-LIB-EVENT": { class: "error", title: "The function given as onEvent threw an error" },
   "NR-LIB-FUNDS": { class: "error", title: "A wallet can't pay for a transfer" },

@@ -3,6 +3,7 @@ import { largest, smallest } from "../core/statistics/extremes.ts";
 import { NOTICE_MS } from "../evidence/folds/away.ts";
 import { foldChain } from "../evidence/folds/chain.ts";
 import { type FinalityEvidence, finalHeights, findDivergence, foldFinality } from "../evidence/folds/finality.ts";
+import { groupsEver } from "../evidence/folds/peering.ts";
 import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
 import { slotsOf, type Window } from "../evidence/folds/window.ts";
 import {
@@ -14,6 +15,7 @@ import { atTime, counted, names } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
+import { hasSteps } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
@@ -42,7 +44,8 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   ],
 
   warn(_options, plan, forecast, nodeKind) {
-    if (forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
+    // Nobody knows how long steps take.
+    if (hasSteps(plan) || forecast.naturalConflict <= NATURAL_CONFLICT_LIMIT) return [];
     const { k, tieBreak } = plan.consensus;
     const enough = sufficientSecurityParam({ ...healthyNetwork(plan, nodeKind), slots: forecast.windowSlots });
     const other = tieBreak === "first-seen" && !hasOwnPace(nodeKind) ? ', or tieBreak("smaller-id")' : "";
@@ -66,7 +69,10 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
       highestFinal: Math.max(0, ...heights),
       lowestFinal: heights.length === 0 ? 0 : Math.min(...heights),
     };
-    const divergence = findDivergence(chains);
+    const [divergence] = groupsEver(evidence.events, evidence.plan).flatMap((group) => {
+      const members = new Set(group.map(({ name }) => name));
+      return findDivergence(chains.filter(({ node }) => members.has(node))) ?? [];
+    });
     if (divergence) {
       const findings = divergence.blocks.map((block) => {
         const seen = blocks.get(block.id);
@@ -85,7 +91,8 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     const { topology, consensus } = evidence.plan;
     if (nodes.size < Math.min(2, topology.nodes.length)) {
       const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
-      return { ...undecided(why), figures };
+      // Steps decide how long a run lasts, and they wait for finality if it matters to them.
+      return { ...undecided(why), figures, ...(hasSteps(evidence.plan) && { outcome: "passed" as const }) };
     }
     const reach = reachText(chains, nodes);
     const silent = foldSilent(evidence.events, window);

@@ -20,6 +20,7 @@ import { promql } from "./promql.ts";
 import { arrivalSamples, propagation } from "./propagation.ts";
 import { resources } from "./resources.ts";
 import { sometimes } from "./sometimes.ts";
+import { steps } from "./steps.ts";
 import { createThresholds } from "./thresholds.ts";
 import { transactionInclusion } from "./transaction-inclusion.ts";
 import { transactionLimit } from "./transaction-limit.ts";
@@ -47,6 +48,7 @@ const WITH_FIGURES = {
   promql,
   propagation,
   "keep-up": keepUp,
+  steps,
 } as const;
 
 const thresholds = createThresholds(

@@ -3,11 +3,13 @@ import { formatDuration } from "../core/duration.ts";
 import { largest } from "../core/statistics/extremes.ts";
 import { awayTimes, NOTICE_MS, type Span } from "../evidence/folds/away.ts";
 import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
-import { connectedPeers, linkFaults } from "../evidence/folds/stake-alive.ts";
+import { connectedPeers } from "../evidence/folds/peering.ts";
+import { linkFaults } from "../evidence/folds/stake-alive.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted, seconds } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
+import { hasSteps } from "../model/steps.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { faultTimes } from "./fault-times.ts";
@@ -54,10 +56,12 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   },
 
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {
-    const faults = foldFaults(events);
+    // Steps end the drive when they like, and stop whichever nodes they like.
+    const faults = foldFaults(events).filter(({ state }) => state !== "planned" || !hasSteps(plan));
     const skipped = faults.filter(({ state }) => state === "skipped" || state === "planned");
     const skippedPercent = faults.length === 0 ? 0 : (100 * skipped.length) / faults.length;
-    const all = foldOutages(events, plan.topology.nodes, window);
+    const found = foldOutages(events, plan.topology.nodes, window);
+    const all = hasSteps(plan) ? found.map((outage) => ({ ...outage, what: "planned" as const })) : found;
     const outages = all.filter(({ what }) => what !== "planned");
     const lengths = outages.map(({ from, to }) => to - from);
     const longestOutageMs = Math.round(largest([0, ...lengths]));

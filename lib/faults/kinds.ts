@@ -37,3 +37,14 @@ export function kindOf(fault: {
 }): FaultKind {
   return FAULT_KINDS[fault.options?.kind ?? fault.kind];
 }
+
+type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Name;
+
+/** The name of the method that adds or injects a fault, such as `clockOffset`. */
+export type FaultMethod = CamelCase<FaultName>;
+
+export function faultMethod(kind: FaultName): FaultMethod {
+  return kind.replace(/-(\w)/g, (_, first: string) => first.toUpperCase()) as FaultMethod;
+}

@@ -16,7 +16,7 @@ export type FaultOptions = {
     : never);
 }[FaultName];
 
-const fault = v.variant(
+export const FaultSchema = v.variant(
   "kind",
   Object.entries(FAULT_KINDS).map(([kind, { fields }]) => {
     const options = Object.values({ ...TIMES, ...fields }).map(({ key, schema }) => [key, schema] as const);
@@ -39,7 +39,7 @@ export type RandomRestarts = v.InferOutput<typeof RandomRestartsSchema>;
 /** Options of the chaos workload: random restarts, and scheduled faults of any kind. */
 export const ChaosOptionsSchema = v.strictObject({
   restart: v.optional(v.nullable(RandomRestartsSchema), null),
-  faults: v.optional(v.array(fault), []),
+  faults: v.optional(v.array(FaultSchema), []),
   /** The maximum number of nodes that faults may take down at the same time. */
   maxUnavailable: v.optional(v.pipe(wholeFromOne, v.maxValue(MAX_NODES)), 1),
 });

@@ -82,7 +82,8 @@ function entryStream(seed: string, entry: number): Random {
   return randomStream(seed, WORKLOAD, "faults", entry);
 }
 
-function occurrence(
+/** Chooses the targets of one occurrence. A fault that takes them in turn becomes one fault for each. */
+export function occurrence(
   options: FaultOptions,
   id: string,
   at: number,

@@ -75,6 +75,8 @@ export const EVENT_SCHEMAS = {
     process: v.optional(nodeProcess),
     by: v.picklist(["run", "fault", "foreign"]),
   }),
+  /** A step gave the node these peers. With `atStart`, it has no others. */
+  "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
   /** The node answered for the first time since that start. */
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */

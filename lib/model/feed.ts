@@ -45,10 +45,17 @@ export interface BlockFeed {
   txDepth(tx: TxHash): number | undefined;
   messageDepth(message: MessageId): number | undefined;
   /** Returns each node's last report about its chain. */
-  views(): readonly {
-    readonly node: string;
-    readonly tip: HeaderId;
-    readonly height: number;
-    readonly lib: HeaderId;
-  }[];
+  views(): readonly NodeView[];
+}
+
+/** A node's last report about its chain. */
+export interface NodeView {
+  readonly node: string;
+  /** The start of the node that made the report, counted from 1. */
+  readonly start: number;
+  readonly tip: HeaderId;
+  readonly height: number;
+  readonly lib: HeaderId;
+  /** Set if the last request to the node failed. It has the reason. */
+  readonly silence?: string;
 }

@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { CAPABILITIES } from "./capability.ts";
 import { KubernetesSchema } from "./kubernetes.ts";
 
 export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
@@ -30,7 +31,7 @@ const plannedNode = v.object({
   stake: wholeFromOne,
   /** The node's peers in the layout, whichever side opens the connection. */
   neighbours: v.array(v.string()),
-  /** Set when a fault of the plan starts the node during the run, later than the others. */
+  /** Set when a fault or a step starts the node during the run, later than the others. */
   joinsLate: v.optional(v.literal(true)),
   /** Patch from `nodeConfigPatch` that is merged into the node's configuration. */
   configPatch: v.optional(json),
@@ -135,7 +136,7 @@ export const PlanSchema = v.object({
    * no blockchain.
    */
   customNodeKind: v.optional(v.literal(true)),
-  /** Length of the drive, scaled by the profile. */
+  /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */
   durationMs: ms,
   /** Factor that the scenario's durations were multiplied by: 1, or slot length / 2 s with the profile `fast`. */
   timeScale: v.pipe(v.number(), v.gtValue(0)),
@@ -146,6 +147,8 @@ export const PlanSchema = v.object({
     limits: v.optional(nodeLimits),
     /** How long a stopped node must stay down. Absent if it can start again at once. */
     restMs: v.optional(ms),
+    /** Set if no node starts by itself. Steps choose the peers, so the layout is a full mesh of possible links. */
+    startedBySteps: v.optional(v.literal(true)),
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
   wallets: v.object({ count, totalFunds: count }),
@@ -153,6 +156,8 @@ export const PlanSchema = v.object({
   da: v.nullable(da),
   workloads: v.array(piece),
   expectations: v.array(piece),
+  /** The capabilities that the faults of `allowFaults` need. */
+  allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
   /** Tasks that run before deployment, in order. */
   setup: v.optional(v.array(plannedTask)),
   observability: v.optional(observability),

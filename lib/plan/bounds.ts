@@ -25,3 +25,6 @@ export const notNegative = v.pipe(v.number(), v.minValue(0), v.finite());
 export { wholeFromOne } from "../model/plan.ts";
 export const percent = v.pipe(v.number(), v.minValue(0), v.maxValue(100));
 export const noOptions = v.strictObject({});
+
+/** The default limit on the time of all steps together. */
+export const DEFAULT_STEPS_MS = 3_600_000;

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 
 /** Matches a stack frame: `at name (file:line:column)` or `at file:line:column`. */
-const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/gm;
+const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):(\d+)\)?$/gm;
 
 /**
  * Returns `file:line` of the code that called `call`, a public function that is running now; undefined if the stack trace
@@ -11,12 +11,21 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   const trace: { stack?: string } = {};
   Error.captureStackTrace(trace, call);
   const [place] = placesIn(trace.stack ?? "");
-  return place && `${place.path}:${place.line}`;
+  return place && `${place.file}:${place.line}`;
 }
 
-/** Yields the file and line of each frame in a stack trace, innermost first. */
-export function* placesIn(stack: string): Generator<{ readonly path: string; readonly line: string }> {
-  for (const [, place = "", line = ""] of stack.matchAll(FRAME)) yield { path: pathOf(place), line };
+/** The position of a call. Lines and columns count from 1. */
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+}
+
+/** Yields the place of each frame in a stack trace, innermost first. */
+export function* placesIn(stack: string): Generator<Place> {
+  for (const [, place = "", line, column] of stack.matchAll(FRAME)) {
+    yield { file: pathOf(place), line: Number(line), column: Number(column) };
+  }
 }
 
 /** Converts a module URL to a path. Drops the query string, which loaders add to tell versions apart. */

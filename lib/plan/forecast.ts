@@ -3,6 +3,7 @@ import { type HealthyNetwork, naturalConflict } from "../evidence/judgement/natu
 import { lotteryOf, type NodeKind } from "../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { hasLoad, hasSteps } from "../model/steps.ts";
 import type { Forecast } from "../model/workload.ts";
 import { knownExpectations } from "./pieces.ts";
 import { stakeOf } from "./topology.ts";
@@ -63,6 +64,8 @@ function withoutChain(driveSlots: number): Forecast {
  * final. It is 0 if the plan has no workload and judges no final blocks.
  */
 export function settleSlotsOf(plan: Plan, p: number, { expectations }: Expectations): number {
+  // Steps wait for finality themselves if they need it.
+  if (hasSteps(plan) && !hasLoad(plan)) return 0;
   const awaitsFinality = plan.expectations.some(({ kind }) => expectations.get(kind)?.awaitsFinality);
   return awaitsFinality || plan.workloads.length > 0 ? settleSlots(plan.consensus.k, p) : 0;
 }

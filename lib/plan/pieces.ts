@@ -2,6 +2,7 @@ import * as v from "valibot";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { hasSteps, STEPS } from "../model/steps.ts";
 import type { Objection } from "../model/workload.ts";
 import { available } from "./nearest.ts";
 import { optionObjections } from "./option-objections.ts";
@@ -91,9 +92,10 @@ function defaultExpectations(
   kinds: Kinds,
 ): Map<string, PlannedPiece> {
   // A custom workload can stop nodes, whatever capabilities it declares.
-  const control =
-    nodeControl || workloads.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
+  const others = workloads.filter(({ kind }) => kind !== STEPS);
+  const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
   const pieces = [
+    ...(hasSteps({ workloads }) ? [{ kind: STEPS, name: STEPS, options: {} }] : []),
     ...["always", ...(control ? ["with-control"] : [])]
       .flatMap((when) => [...kinds.expectations.values()].filter(({ comes }) => comes === when))
       .filter(({ needsChain }) => hasChain || !needsChain)

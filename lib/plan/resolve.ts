@@ -3,8 +3,9 @@ import { must } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import { OBSERVABILITY_URLS, type Plan } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { hasSteps } from "../model/steps.ts";
 import type { Forecast, Objection } from "../model/workload.ts";
-import { DEFAULT_RUN_MS } from "./bounds.ts";
+import { DEFAULT_RUN_MS, DEFAULT_STEPS_MS } from "./bounds.ts";
 import { withChainDefaults } from "./chain-defaults.ts";
 import { checkAll, type Findings } from "./checks/all.ts";
 import type { CapabilityRow } from "./checks/capabilities.ts";
@@ -155,11 +156,13 @@ function draftPlan(
   const pieces = new PieceResolver(registry, timeScale);
   const workloads = pieces.workloads(document);
   const expectations = pieces.expectations(document, workloads, !nodeKind.service);
-  const asWritten = document.durationMs ?? DEFAULT_RUN_MS;
-  pieces.writtenMs.set("durationMs", asWritten);
+  // The duration of steps is only a limit, which a profile has no reason to shorten.
+  const isLimit = hasSteps(document);
+  const asWritten = document.durationMs ?? (isLimit ? DEFAULT_STEPS_MS : DEFAULT_RUN_MS);
+  if (!isLimit) pieces.writtenMs.set("durationMs", asWritten);
   if (settings.durationMs !== undefined) sources.override("durationMs", "--duration");
   // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
-  const layout = nodeKind.service ? "full" : topology.layout;
+  const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
   const nodes = withNeighbours(layout, roster(topology));
   const { restMs } = nodeKind.program;
   const plan: Plan = {
@@ -170,7 +173,7 @@ function draftPlan(
     deployer: deployer.name,
     nodeKind: nodeKind.name,
     ...(nodeKind.service && { customNodeKind: true as const }),
-    durationMs: settings.durationMs ?? asWritten * timeScale,
+    durationMs: settings.durationMs ?? asWritten * (isLimit ? 1 : timeScale),
     timeScale,
     consensus: { ...consensus },
     topology: {
@@ -178,11 +181,13 @@ function draftPlan(
       nodes,
       ...(Object.keys(topology.limits).length > 0 && { limits: { ...topology.limits } }),
       ...(restMs !== undefined && { restMs }),
+      ...(topology.startedBySteps && { startedBySteps: true as const }),
     },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,
     workloads,
     expectations,
+    ...(document.allowed && { allowed: [...document.allowed] }),
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
@@ -192,9 +197,11 @@ function draftPlan(
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */
 function withDerived(plan: Plan, nodeKind: NodeKind, registry: Registry): Plan {
-  const { layout, nodes } = plan.topology;
+  const { layout, nodes, startedBySteps } = plan.topology;
   const late = new Set(knownWorkloads(plan, registry).flatMap(({ kind, options }) => kind.joinsLate?.(options) ?? []));
-  const marked = nodes.map((node) => (late.has(node.name) ? { ...node, joinsLate: true as const } : node));
+  const marked = nodes.map((node) =>
+    startedBySteps || late.has(node.name) ? { ...node, joinsLate: true as const } : node,
+  );
   const placed = canBeLaidOut(layout, marked.length) ? withNeighbours(layout, marked) : marked;
   return { ...plan, topology: { ...plan.topology, nodes: placed }, da: nodeKind.chain?.da(placed) ?? null };
 }

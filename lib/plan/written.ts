@@ -40,6 +40,8 @@ export interface Customs {
   readonly tasks: ReadonlyMap<string, Task>;
   /** The custom node kind; absent if the nodes are of a built-in kind. */
   readonly nodeKind?: CustomNodeKind | undefined;
+  /** The function of `.steps`. A later layer knows its argument. */
+  readonly steps?: ((steps: never) => Promise<unknown>) | undefined;
 }
 
 /** A workload or expectation as the author wrote it: no defaults, and unscaled durations in ms. */
@@ -67,10 +69,12 @@ export interface WrittenDocument {
     readonly configPatches: Readonly<Record<number, Json>>;
     /** Limits on the resources of each node. */
     readonly limits: NodeLimits;
+    readonly startedBySteps?: true;
   };
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly wallets: Plan["wallets"];
   readonly nodeControl: boolean;
+  readonly allowed?: readonly Capability[];
   readonly observability: Observability;
   readonly kubernetes?: Partial<KubernetesSettings>;
   readonly workloads: readonly WrittenPiece[];
@@ -88,7 +92,9 @@ const WRITTEN = Symbol.for("nomos-run.written-plan");
 const REFUSED = Symbol.for("nomos-run.refused-plan");
 
 /** The result of `build()`, which scenario files export. Everything except `customs` can be serialised. */
-export interface WrittenPlan {
+export interface WrittenPlan<Wallets extends object = object> {
+  /** Only a type, which gives `deploy` the names of the plan's wallets. */
+  readonly wallets?: Wallets;
   readonly [WRITTEN]: 1;
   readonly document: WrittenDocument;
   /** The source line (`file:line`) of each part, by dotted path in the plan. The empty path is the scenario itself. */

@@ -2,6 +2,7 @@ import { CodedError, errorText } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { PreparedNodes } from "../model/node-program.ts";
+import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { quoteLog } from "./log-quote.ts";
 import { endGuardian } from "./part-from-guardian.ts";
@@ -12,10 +13,11 @@ import { type Conducted, judge } from "./stages/judge.ts";
 import { settle } from "./stages/settle.ts";
 import { openWindow } from "./window.ts";
 
-/** Boots a network, and waits until all nodes share a first block. */
+/** Boots a network, and waits until all nodes share a first block, unless steps are to start them. */
 export async function boot(run: Run): Promise<Network> {
   const prepared = (await preflight(run)) ?? (await tasks(run));
   const network = await deploy(run, await reserve(run, prepared));
+  if (run.plan.topology.startedBySteps) return network;
   await ready(run, network);
   await baseline(run, network);
   return network;
@@ -24,10 +26,16 @@ export async function boot(run: Run): Promise<Network> {
 /** Runs every stage up to the judgement. Throws if a stage fails in a way that prevents judging. */
 export async function conduct(run: Run): Promise<Conducted> {
   const { forecast, plan } = run;
+  if (plan.topology.startedBySteps && !hasSteps(plan)) {
+    throw new CodedError("NR-STEP-USE", "steps are to start the nodes, but the scenario has none", {
+      hint: "Add .steps(...), or remove startedBySteps().",
+      at: run.sources.at("topology.startedBySteps"),
+    });
+  }
   const network = await boot(run);
   const window = openWindow(run, network, plan.durationMs);
-  await drive(run, window);
-  await heal(run, network);
+  await drive(run, network, window);
+  if (hasLoad(plan) || !hasSteps(plan)) await heal(run, network);
   await settle(run, network, window, forecast.settleSlots * plan.consensus.slotMs);
   return await judge(run, window);
 }
@@ -39,14 +47,16 @@ async function baseline({ stages }: Run, { health }: Network): Promise<void> {
 
 /**
  * Ends every active fault: restores links, and resumes or starts the nodes that the run paused or stopped. Then waits
- * until the nodes are healthy again. Nodes that crashed or froze by themselves stay as they are.
+ * until the nodes are healthy again. Nodes that crashed or froze by themselves stay as they are, and so do those that
+ * steps left down.
  */
-async function heal({ stages }: Run, { cluster, dead, health }: Network): Promise<void> {
+async function heal({ stages }: Run, { cluster, dead, health, leftDown }: Network): Promise<void> {
   await stages.runForEvidence("heal", async (signal, timeoutMs) => {
     await cluster.control.release(signal);
-    const stopped = cluster.nodes().filter((node) => node.state === "stopped" && !dead.has(node.planned.name));
+    const down = new Set([...leftDown, ...dead]);
+    const stopped = cluster.nodes().filter((node) => node.state === "stopped" && !down.has(node.planned.name));
     await Promise.all(stopped.map((node) => cluster.control.start(node.planned.name, signal)));
-    await health.healed(dead, timeoutMs, signal);
+    await health.healed(down, timeoutMs, signal);
   });
 }
 

@@ -12,19 +12,23 @@ import type { Network, Run } from "./run.ts";
 import { runningKind } from "./running-kind.ts";
 import { prometheusAt } from "./telemetry/prometheus.ts";
 
-/** Creates the context of one workload or expectation, with its own random streams and metrics. */
+/**
+ * Creates the context of one workload or expectation, with its own random streams and metrics.
+ * @param isSteps true for steps, which record events as built-in workloads do
+ */
 export function contextFor(
   run: Run,
   network: Network,
   driveEnds: number,
   piece: string,
   signal: AbortSignal,
+  isSteps = false,
 ): RunContext {
   const { clock, fetch, nodeKind, plan, recorder, runId } = run;
   const { chainStart, cluster, feed, health, wallets } = network;
   const own = [...plan.workloads, ...plan.expectations].filter(({ name }) => name === piece);
   const declared = own.flatMap(({ metrics }) => metrics ?? []);
-  const custom = own.every((each) => each.custom);
+  const custom = own.every((each) => each.custom) && !isSteps;
   const queryUrl = plan.observability?.metricsQueryUrl;
   let shell: RunContext["$"] | undefined;
   return {

@@ -11,10 +11,11 @@ import type { Conducted } from "./stages/judge.ts";
 export function networkOnly<Resolved extends Pick<ResolvedPlan, "plan">>(resolved: Resolved): Resolved {
   const { fitted: allFitted = [], ...plan } = resolved.plan;
   const fitted = allFitted.filter(({ path }) => /^(topology|consensus|wallets)\./.test(path));
-  const { layout, nodes } = plan.topology;
+  const { startedBySteps: _, ...topology } = plan.topology;
+  const { layout, nodes } = topology;
   const plain = {
     ...plan,
-    topology: { ...plan.topology, nodes: withNeighbours(layout, nodes.map(fromTheStart)) },
+    topology: { ...topology, nodes: withNeighbours(layout, nodes.map(fromTheStart)) },
     workloads: [],
     expectations: [],
     ...(fitted.length > 0 && { fitted }),

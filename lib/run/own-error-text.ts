@@ -2,7 +2,7 @@ import { isAbsolute, sep } from "node:path";
 import { fileURLToPath } from "node:url";
 import { CodedError, errorText } from "../core/errors.ts";
 import { insideExecutable } from "../host/runtime/self.ts";
-import { placesIn } from "../plan/call-site.ts";
+import { type Place, placesIn } from "../plan/call-site.ts";
 
 /** Folder of this program's modules; null in the executable, which has none on disk. */
 const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.url));
@@ -14,8 +14,13 @@ const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.
 export function ownErrorText(thrown: unknown): string {
   const text = errorText(thrown);
   if (!(thrown instanceof Error) || thrown instanceof CodedError) return text;
-  const place = [...placesIn(String(thrown.stack))].find(
-    ({ path }) => isAbsolute(path) && !path.includes(`${sep}node_modules${sep}`) && !(OWN && path.startsWith(OWN)),
+  const place = userPlace(String(thrown.stack));
+  return place ? `${text} (${place.file}:${place.line})` : text;
+}
+
+/** Returns the innermost frame of a stack that is in the user's own files. */
+export function userPlace(stack: string): Place | undefined {
+  return [...placesIn(stack)].find(
+    ({ file }) => isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`) && !(OWN && file.startsWith(OWN)),
   );
-  return place ? `${text} (${place.path}:${place.line})` : text;
 }

@@ -3,12 +3,15 @@ import { must } from "../core/errors.ts";
 import type { Expectation, ExpectationKind } from "../model/expectation.ts";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { STEPS } from "../model/steps.ts";
 import type { Workload } from "../model/workload.ts";
+import type { Customs } from "../plan/written.ts";
 
 /** Custom workloads and expectations, by their names in the plan. */
 export interface CustomPieces {
   readonly workloads: ReadonlyMap<string, Workload>;
   readonly expectations: ReadonlyMap<string, Expectation>;
+  readonly steps?: Customs["steps"];
 }
 
 /** An expectation of the plan, ready to observe and judge. */
@@ -21,13 +24,15 @@ export interface PlannedExpectation {
   readonly margins?: ExpectationKind["margins"] | undefined;
 }
 
-/** Creates the plan's workloads, in the plan's order. */
+/** Creates the plan's workloads in the plan's order, except for its steps. */
 export function makeWorkloads(plan: Plan, registry: Registry, customs: CustomPieces): readonly Workload[] {
-  return plan.workloads.map((piece) =>
-    piece.custom
-      ? must(customs.workloads.get(piece.name), `custom workload ${piece.name}`)
-      : must(registry.workloads.get(piece.kind), `workload kind ${piece.kind}`).create(piece, plan),
-  );
+  return plan.workloads
+    .filter(({ kind }) => kind !== STEPS)
+    .map((piece) =>
+      piece.custom
+        ? must(customs.workloads.get(piece.name), `custom workload ${piece.name}`)
+        : must(registry.workloads.get(piece.kind), `workload kind ${piece.kind}`).create(piece, plan),
+    );
 }
 
 /** Creates the plan's expectations, in the plan's order. */

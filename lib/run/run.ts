@@ -4,13 +4,14 @@ import { redactor } from "../core/redaction.ts";
 import type { Guardian } from "../host/guardian/client.ts";
 import type { MachineWatch } from "../host/machine/machine-watch.ts";
 import type { LineWriter } from "../host/run-folder/line-writer.ts";
+import type { Capability } from "../model/capability.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { Deployer } from "../model/deployer.ts";
 import type { EventSink, RunEvent } from "../model/events.ts";
 import type { BlockFeed } from "../model/feed.ts";
 import type { Health } from "../model/health.ts";
 import type { NodeKind } from "../model/node-kind.ts";
-import type { FoundProgram, NodeAccess, PreparedNodes, PrepareRequest } from "../model/node-program.ts";
+import type { BoundNodes, FoundProgram, PreparedNodes, PrepareRequest } from "../model/node-program.ts";
 import type { Registry } from "../model/registry.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
@@ -73,6 +74,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly signAhead?: NonNullable<RunContext["signAhead"]>;
   /** Starts monitoring the host for problems that affect the run; absent in a simulation. */
   readonly watchMachine?: (options: { events: EventSink; onBroken: (error: CodedError) => void }) => MachineWatch;
+  /** Does real work while virtual time stands still. Only a simulation has it. */
+  readonly outside?: <T>(work: () => Promise<T>) => Promise<T>;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }
@@ -151,10 +154,14 @@ export function beginRun(options: RunOptions): Run {
 
 /** A deployed network, with what a run needs to follow it. */
 export interface Network {
-  readonly access: NodeAccess;
+  readonly access: BoundNodes;
+  /** The capabilities that the network was prepared for. */
+  readonly needs: readonly Capability[];
   readonly cluster: Cluster;
   /** Nodes that exited unexpectedly. */
   readonly dead: ReadonlySet<string>;
+  /** Nodes that steps have stopped, or have yet to start. */
+  readonly leftDown: Set<string>;
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
   readonly feed: BlockFeed;

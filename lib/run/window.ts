@@ -23,7 +23,10 @@ export interface Window {
 /** Opens the window. Its expectations observe in the background until the network is taken down. */
 export function openWindow(run: Run, network: Network, driveMs: number): Window {
   const { clock, customs, plan, recorder, registry, teardown } = run;
-  recorder.emit("window.opened", { slot: currentSlot(run, network) + 1, height: network.feed.head().height });
+  recorder.emit("window.opened", {
+    slot: Math.max(0, currentSlot(run, network)) + 1,
+    height: network.feed.head().height,
+  });
   const driveEnds = clock.now() + driveMs;
   const context = (piece: string, signal: AbortSignal) => contextFor(run, network, driveEnds, piece, signal);
   const workloads = makeWorkloads(plan, registry, customs);

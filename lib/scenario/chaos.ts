@@ -9,7 +9,7 @@ import type { Join } from "../faults/kinds/join.ts";
 import type { Loss } from "../faults/kinds/loss.ts";
 import type { Partition } from "../faults/kinds/partition.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
-import { FAULT_KINDS, type FaultName } from "../faults/kinds.ts";
+import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
 import { ChaosOptionsSchema, RandomRestartsSchema } from "../faults/options.ts";
 import type { FaultTargets } from "../faults/targets.ts";
 import type { Json } from "../model/plan.ts";
@@ -151,7 +151,7 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
 
   /** Adds a fault, unless one of its options is refused. */
   #add(kind: FaultName, options: object, at: Site): this {
-    const call = kind.replace(/-(\w)/g, (_, first: string) => first.toUpperCase());
+    const call = faultMethod(kind);
     const faults = (this.piece.options["faults"] ?? []) as Json[];
     const part = this.optionsPart(at).child(`faults.${faults.length}`);
     part.wrote();
@@ -213,9 +213,5 @@ export class ChaosRestartBuilder extends ChaosBuilder {
   }
 }
 
-type CamelCase<Name extends string> = Name extends `${infer First}-${infer Rest}`
-  ? `${First}${Capitalize<CamelCase<Rest>>}`
-  : Name;
-
 /** Makes the compiler check that the builder has a method for each kind of fault. */
-type FaultMethods = { readonly [Name in FaultName as CamelCase<Name>]: (options: never) => unknown };
+type FaultMethods = { readonly [Name in FaultMethod]: (options: never) => unknown };

@@ -7,6 +7,7 @@ import { asText, shown } from "../plan/shown.ts";
 import { Sources } from "../plan/sources.ts";
 import {
   type CustomExpectation,
+  type Customs,
   type CustomWorkload,
   refusedPlan,
   type WrittenDocument,
@@ -38,6 +39,7 @@ export class Draft {
   readonly customExpectations = new Map<string, CustomExpectation>();
   readonly customTasks = new Map<string, Task>();
   customNodeKind: CustomNodeKind | undefined;
+  steps: Customs["steps"];
   readonly log = new CallLog();
   /** How a refusal refers to this plan. */
   readonly #title: string;
@@ -78,6 +80,7 @@ export class Draft {
         expectations: new Map(this.customExpectations),
         tasks: new Map(this.customTasks),
         nodeKind: this.customNodeKind,
+        steps: this.steps,
       },
     });
     if (problems.length === 0) return written;

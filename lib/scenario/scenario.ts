@@ -1,5 +1,6 @@
 import type { Duration } from "../core/duration.ts";
 import { chaos } from "../faults/chaos.ts";
+import type { FaultMethod } from "../faults/kinds.ts";
 import { OBSERVABILITY_URLS, type Observability } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
 import type { WorkloadKind } from "../model/workload.ts";
@@ -9,6 +10,7 @@ import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
+import type { StepsFunction } from "../steps/steps.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
@@ -22,6 +24,7 @@ import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import type { Site } from "./part.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
+import { allowFaults, setSteps } from "./steps.ts";
 import { TopologyBuilder } from "./topology.ts";
 import { TransactionsBuilder } from "./transactions.ts";
 import { addBuiltIn } from "./workload-builder.ts";
@@ -44,7 +47,7 @@ export function scenarioOfFile(name: string): ScenarioBuilder {
  * repeated, the last one counts. `build()` checks everything and reports all problems together, each with the line of its
  * call.
  */
-export class ScenarioBuilder extends ExpectationCalls {
+export class ScenarioBuilder<Wallets extends object = object> extends ExpectationCalls {
   readonly #topology: TopologyBuilder;
   readonly #refusals: "thrown" | "kept";
 
@@ -180,6 +183,25 @@ export class ScenarioBuilder extends ExpectationCalls {
   }
 
   /**
+   * Drives the network step by step. The run ends when the steps do, and fails when one of them fails.
+   * @example .steps(async ({ nodes, expect }) => await expect(nodes).toReachHeight(5))
+   */
+  steps(steps: StepsFunction<Wallets>): this {
+    setSteps(this.draft, steps, callSite(this.steps));
+    return this;
+  }
+
+  /**
+   * Prepares the network for faults that steps inject. Faults of links and clocks need this. `plan` refuses those that
+   * the backend or the nodes can't take.
+   * @example .allowFaults("partition", "delay")
+   */
+  allowFaults(...faults: readonly FaultMethod[]): this {
+    allowFaults(this.draft, faults, callSite(this.allowFaults));
+    return this;
+  }
+
+  /**
    * Runs a task before the network is deployed, unless its outputs are up to date. Tasks run in the order of these calls.
    * @param task the task itself, or the name of a built-in one or of one that this file or `nomos.tasks.ts` next to it
    *   exports
@@ -192,7 +214,8 @@ export class ScenarioBuilder extends ExpectationCalls {
   }
 
   /**
-   * Sets how long workloads drive the network. Afterwards the run waits for finality and judges.
+   * Sets how long workloads drive the network. Afterwards the run waits for finality and judges. With steps, it
+   * is the limit on their time, `"1h"` by default.
    * @param length at least two slots; `"60s"` by default. `plan` shows the shortest length for judging liveness
    */
   withRunDuration(length: Duration): this {
@@ -260,11 +283,11 @@ export class ScenarioBuilder extends ExpectationCalls {
    * @throws RefusedPlan, a CodedError NR-PLAN-REFUSED, with all problems that don't depend on the backend. When nomos-run
    *   loads a scenario file, it reports them only if a user chooses the plan, so the file's other plans stay usable
    */
-  build(): WrittenPlan {
+  build(): WrittenPlan<Wallets> {
     const written = this.draft.finish(checkDocument(this.draft));
     const refusal = refusalOf(written);
     if (refusal && this.#refusals === "thrown") throw refusal;
-    return written;
+    return written as WrittenPlan<Wallets>;
   }
 
   /** Adds a built-in workload and passes its builder to the closure that `method` was called with. */

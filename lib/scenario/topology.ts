@@ -41,6 +41,13 @@ export class TopologyBuilder {
     return this.#layout("full", callSite(this.networkFull));
   }
 
+  /** Starts no node by itself: steps start each one, and choose its peers. The layout then has no effect. */
+  startedBySteps(): this {
+    this.#draft.part("topology.startedBySteps", callSite(this.startedBySteps)).wrote();
+    this.#draft.document.topology.startedBySteps = true;
+    return this;
+  }
+
   /**
    * Sets the number of validators, the nodes that make blocks: `validator-0`, `validator-1` ...
    * @param count 0 to 65,000; 0 by default, but a network has at least one node

@@ -3,7 +3,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import type { Span } from "./away.ts";
 import { foldChain } from "./chain.ts";
-import { connectedGroups } from "./stake-alive.ts";
+import { connectedGroups, foldUnconnected, type Unconnected } from "./peering.ts";
 import type { Window } from "./window.ts";
 
 /** A period in which a node lacked blocks that nodes in its reach had long built on, and didn't gain on them. */
@@ -50,7 +50,7 @@ export interface Lags {
 export function foldLags({ events, plan }: Evidence, window: Window, rules: LagRules): Lags {
   const forked = forkedNodes(events, window);
   const nodes = plan.topology.nodes.filter(({ name }) => !forked.has(name));
-  const excuses = new Excuses(nodes, rules.afterFaultMs);
+  const excuses = new Excuses(nodes, rules.afterFaultMs, foldUnconnected(events, plan.topology.nodes));
   const race = new Race(rules.blocks);
   let grewAt = window.openedAt;
   let next = window.openedAt + window.slotMs;
@@ -101,6 +101,7 @@ class Excuses {
   lastUntil = Number.NEGATIVE_INFINITY;
   readonly #nodes: readonly PlannedNode[];
   readonly #afterMs: number;
+  readonly #unconnected: readonly Unconnected[];
   readonly #down: Set<string>;
   readonly #paused = new Set<string>();
   readonly #offsets = new Map<string, number>();
@@ -110,7 +111,8 @@ class Excuses {
   readonly #until = new Map<string, number>();
   #known: { readonly groups: readonly Group[]; readonly until: number } | null = null;
 
-  constructor(nodes: readonly PlannedNode[], afterMs: number) {
+  constructor(nodes: readonly PlannedNode[], afterMs: number, unconnected: readonly Unconnected[]) {
+    this.#unconnected = unconnected;
     this.#nodes = nodes;
     this.#afterMs = afterMs;
     this.#down = new Set(nodes.map(({ name }) => name));
@@ -137,7 +139,7 @@ class Excuses {
     } else if (event.type === "links.set") {
       for (const link of this.#impaired) this.#ended(link, event.t);
       this.#impaired = new Set(event.conditions.map(({ from, to }) => `${from}>${to}`));
-    } else {
+    } else if (event.type !== "node.dialled") {
       return;
     }
     this.#known = null;
@@ -152,6 +154,12 @@ class Excuses {
       if (end <= t) continue;
       excused.add(name);
       until = Math.min(until, end);
+    }
+    // Nodes that steps have just connected get as long to catch up as after a partition.
+    for (const { from, to, cut } of this.#unconnected) {
+      if (from > t || to + this.#afterMs <= t) continue;
+      for (const link of cut) excused.add(link);
+      until = Math.min(until, to + this.#afterMs);
     }
     const up = this.#nodes.filter(({ name }) => !excused.has(name) && !this.#offsets.get(name));
     this.#known = { groups: connectedGroups(up, excused), until };

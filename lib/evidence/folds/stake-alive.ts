@@ -3,6 +3,7 @@ import type { RunEvent } from "../../model/events.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { type Absence, awayTimes, overlap, plannedAbsences, type Span } from "./away.ts";
+import { connectedGroups, foldUnconnected } from "./peering.ts";
 import { slotStart, slotsOf, type Window } from "./window.ts";
 
 /** The nodes that could extend the main chain in each slot. */
@@ -29,7 +30,7 @@ export interface StakeAlive {
 export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly PlannedNode[], window: Window): StakeAlive {
   const down = awayTimes(events, nodes, window.closedSeq);
   const excused = plannedAbsences(down, events, window.closedSeq);
-  const links = linkFaults(events, window.closedSeq);
+  const links = [...linkFaults(events, window.closedSeq), ...foldUnconnected(events, nodes)];
   const groups = new Map<string, readonly PlannedNode[]>();
   const members = new Map<number, ReadonlySet<string>>();
   const counts = (slot: number, node: string) =>
@@ -51,32 +52,6 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
 /** Returns the connected group with the most stake, or the first of several equal ones. */
 function largestGroup(up: readonly PlannedNode[], cut: ReadonlySet<string>): readonly PlannedNode[] {
   return connectedGroups(up, cut).reduce((largest, group) => (stakeOf(group) > stakeOf(largest) ? group : largest), []);
-}
-
-/** Splits these nodes into groups that can reach each other without the links in `cut`, written `from>to`. */
-export function connectedGroups(
-  up: readonly PlannedNode[],
-  cut: ReadonlySet<string>,
-): readonly (readonly PlannedNode[])[] {
-  const left = new Map(up.map((node) => [node.name, node]));
-  const groups: PlannedNode[][] = [];
-  for (const first of up) {
-    const group: PlannedNode[] = [];
-    const open = [first.name];
-    for (let name = open.pop(); name !== undefined; name = open.pop()) {
-      const node = left.get(name);
-      if (!node || !left.delete(name)) continue;
-      group.push(node);
-      open.push(...connectedPeers(node, cut));
-    }
-    if (group.length > 0) groups.push(group);
-  }
-  return groups;
-}
-
-/** Returns the neighbours of a node whose links work in both directions. */
-export function connectedPeers({ name, neighbours }: PlannedNode, cut: ReadonlySet<string>): readonly string[] {
-  return neighbours.filter((peer) => !cut.has(`${name}>${peer}`) && !cut.has(`${peer}>${name}`));
 }
 
 export function stakeOf(nodes: readonly PlannedNode[]): number {

@@ -55,7 +55,8 @@ export function checkDelayOrder(minDelayMs: number, maxDelayMs: number): Objecti
   return [{ code: "NR-PLAN-DELAYS", path: "minDelayMs", message, hint }];
 }
 
-function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
+/** Checks that the nodes and the role that a fault names exist. */
+export function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
   const known = nodes.map(({ name }) => name);
   const { targets } = fault;
   const written = [

@@ -14,6 +14,13 @@ const EFFECT_TIMEOUT_MS = 10_000;
 /** Recorded if the drive ended before any effect was seen. Later observations can't be attributed to the fault. */
 const NOT_IN_TIME = "the drive ended before any effect was seen";
 
+/** Steps that run while a fault is in force. */
+export interface Meanwhile {
+  run(): Promise<unknown>;
+  /** True if the fault ends with them, and has no duration of its own. */
+  readonly isOpen: boolean;
+}
+
 type Phase = "planned" | "begun" | "ended" | "over";
 
 /**
@@ -24,6 +31,7 @@ export class FaultRun {
   readonly planned: PlannedFault;
   readonly #act: Act;
   readonly #heldByOthers: () => ReadonlySet<string>;
+  readonly #meanwhile: Meanwhile | undefined;
   #phase: Phase = "planned";
   #effective = false;
   /** True once `fault.ineffective` has been recorded. */
@@ -33,7 +41,8 @@ export class FaultRun {
   #recovery: Recovery | null = null;
 
   /** @param heldByOthers returns the nodes that other faults currently affect, which may explain a stalled chain */
-  constructor(planned: PlannedFault, act: Act, heldByOthers: () => ReadonlySet<string>) {
+  constructor(planned: PlannedFault, act: Act, heldByOthers: () => ReadonlySet<string>, meanwhile?: Meanwhile) {
+    this.#meanwhile = meanwhile;
     this.planned = planned;
     this.#act = act;
     this.#heldByOthers = heldByOthers;
@@ -81,11 +90,12 @@ export class FaultRun {
   /** Keeps the fault active for its duration, and polls for its effect in the meantime. */
   async #hold(ctx: RunContext): Promise<void> {
     const { clock, signal } = ctx;
-    const held = heldMs(this.planned.options);
+    const held = this.#meanwhile?.isOpen ? 0 : heldMs(this.planned.options);
     const until = clock.now() + held;
     const changes = this.#act.during?.(ctx, until);
     changes?.catch(() => undefined); // `await changes` rethrows the error below.
     if (!this.#act.showsAfterEnd) await this.#awaitEffect(ctx, held || effectTimeoutMs(ctx));
+    await this.#meanwhile?.run();
     await clock.sleep(Math.max(0, until - clock.now()), signal);
     await changes;
   }

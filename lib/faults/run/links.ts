@@ -1,3 +1,4 @@
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { Look } from "../../core/wait.ts";
 import type { Cluster, LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
@@ -37,6 +38,13 @@ export function linksAct<Options>(
 export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[]): readonly LinkCondition[] {
   const running = new Map(cluster.running().map(({ planned }) => [planned.name, planned.neighbours]));
   return conditions.filter(({ from, to }) => running.has(to) && running.get(from)?.includes(to));
+}
+
+const books = new WeakMap<Cluster, LinkBook>();
+
+/** Returns the book that all faults of a network share, whether chaos or a step injects them. */
+export function linkBookOf(cluster: Cluster): LinkBook {
+  return getOrMake(books, cluster, () => new LinkBook());
 }
 
 /** Combines the link conditions of all current faults and applies them to the network, one change at a time. */

@@ -8,7 +8,7 @@ import { chaosIn, type ForeseenFault, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import type { ChaosOptions } from "../options.ts";
 import { FaultRun } from "./fault-run.ts";
-import { LinkBook } from "./links.ts";
+import { linkBookOf } from "./links.ts";
 
 type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
 
@@ -16,7 +16,6 @@ type Successor = (fault: ForeseenFault) => ForeseenFault | undefined;
 export class ChaosWorkload implements Workload {
   readonly name: string;
   readonly #options: ChaosOptions;
-  readonly #links = new LinkBook();
   readonly #runs = new Map<string, FaultRun>();
 
   constructor(name: string, options: ChaosOptions) {
@@ -68,7 +67,11 @@ export class ChaosWorkload implements Workload {
       return;
     }
     const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
-    const run = new FaultRun(planned, kindOf(planned).act(planned.options, planned.targets, this.#links), others);
+    const run = new FaultRun(
+      planned,
+      kindOf(planned).act(planned.options, planned.targets, linkBookOf(ctx.cluster)),
+      others,
+    );
     this.#runs.set(planned.fault, run);
     await run.run(ctx);
   }
@@ -105,7 +108,7 @@ const LOG_DELAY_MS = 2_000;
 const LOG_LOOK_MS = 250;
 
 /** Returns the node that made the newest canonical block; null if unknown. */
-async function newestLeader({ clock, feed, signal }: RunContext): Promise<string | null> {
+export async function newestLeader({ clock, feed, signal }: RunContext): Promise<string | null> {
   const { id } = feed.head();
   const deadline = clock.now() + LOG_DELAY_MS;
   for (;;) {

@@ -1,6 +1,7 @@
 import { CAPABILITIES, type Capability } from "../../model/capability.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import { STEPS } from "../../model/steps.ts";
 import type { Objection } from "../../model/workload.ts";
 import { knownWorkloads } from "../pieces.ts";
 import { figure } from "../shown.ts";
@@ -18,15 +19,17 @@ export interface CapabilityRow {
 
 /** Returns the capabilities that each workload needs. */
 export function needsOf(
-  plan: Pick<Plan, "workloads">,
+  plan: Pick<Plan, "workloads" | "allowed" | "topology">,
   registry: Pick<Registry, "workloads">,
   customs: Pick<Customs, "workloads">,
 ): readonly { readonly name: string; readonly capabilities: readonly Capability[] }[] {
   const known = new Map(knownWorkloads(plan, registry).map(({ piece, kind, options }) => [piece, kind.needs(options)]));
-  return plan.workloads.map((piece) => ({
+  const ofWorkloads = plan.workloads.map((piece) => ({
     name: piece.name,
     capabilities: known.get(piece) ?? customs.workloads.get(piece.name)?.needs ?? [],
   }));
+  const ofSteps = [...(plan.allowed ?? []), ...(plan.topology.startedBySteps ? (["node.join"] as const) : [])];
+  return ofSteps.length === 0 ? ofWorkloads : [...ofWorkloads, { name: STEPS, capabilities: ofSteps }];
 }
 
 export function capabilityMatrix({ plan, deployer, nodeKind, registry, customs }: CheckContext): CapabilityRow[] {

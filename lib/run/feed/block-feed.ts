@@ -2,19 +2,11 @@ import type { HeaderId, MessageId, TxHash } from "../../chain/types.ts";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { RunningNode } from "../../model/cluster.ts";
-import type { BlockFeed, BlockOutline, HeadChange, SeenBlock } from "../../model/feed.ts";
+import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
 import { hasCode } from "../coded.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
 import { type ProposalOptions, Proposals } from "./proposals.ts";
-
-interface View {
-  readonly node: string;
-  readonly start: number;
-  readonly tip: HeaderId;
-  readonly height: number;
-  readonly lib: HeaderId;
-}
 
 export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
@@ -36,7 +28,7 @@ const FINAL_BRANCH_NODES = 5;
 export class ClusterFeed implements BlockFeed {
   readonly #options: FeedOptions;
   readonly #tree: BlockTree;
-  readonly #views = new Map<string, View>();
+  readonly #views = new Map<string, NodeView>();
   /** The distinct tips that nodes report, and how many nodes report each. Even a large network has only a few. */
   readonly #tips = new Map<HeaderId, { readonly height: number; nodes: number }>();
   readonly #poller: NodePoller;
@@ -128,8 +120,11 @@ export class ClusterFeed implements BlockFeed {
     return this.#tree.messageDepth(message);
   }
 
-  views(): readonly View[] {
-    return [...this.#views.values()];
+  views(): readonly NodeView[] {
+    return [...this.#views.values()].map((view) => {
+      const silence = this.#poller.silenceOf(view.node);
+      return silence === undefined ? view : { ...view, silence };
+    });
   }
 
   subscribe(listener: (change: HeadChange) => void): () => void {
@@ -175,7 +170,7 @@ export class ClusterFeed implements BlockFeed {
     const name = node.planned.name;
     const now = this.#options.cluster.node(name);
     const same = now.state === "running" && now.start === node.start;
-    if (!hasCode(thrown, "NR-RUN-FEED") || !same || this.#poller.isUnreachable(name)) return;
+    if (!hasCode(thrown, "NR-RUN-FEED") || !same || this.#poller.silenceOf(name) !== undefined) return;
     const { events } = this.#options;
     events.emit("node.contradiction", { node: name, about: "block", tip, said: tip, seen: errorText(thrown) });
   }
@@ -227,7 +222,7 @@ export class ClusterFeed implements BlockFeed {
     this.#options.events.emit("warning", { text });
   }
 
-  #setView(name: string, view: View | undefined): void {
+  #setView(name: string, view: NodeView | undefined): void {
     const before = this.#views.get(name);
     const left = before && this.#tips.get(before.tip);
     if (before && left && --left.nodes === 0) this.#tips.delete(before.tip);
@@ -254,9 +249,10 @@ export class ClusterFeed implements BlockFeed {
 /**
  * Returns the pause between two requests to one node: a fifth of a slot, between 25 and 400 ms. It is longer for large
  * networks, so that the runner sends at most 250 requests a second.
+ * @param isAwaited true if steps wait for what the nodes show. The pause is then at most 100 ms
  */
-export function feedIntervalMs(slotMs: number, nodes: number): number {
-  return Math.max(25, Math.min(400, slotMs / 5), nodes * 4);
+export function feedIntervalMs(slotMs: number, nodes: number, isAwaited = false): number {
+  return Math.max(25, Math.min(isAwaited ? 100 : 400, slotMs / 5), nodes * 4);
 }
 
 /** The run gives each node an empty folder, so only a patch can lead it to stored blocks. */

@@ -20,7 +20,8 @@ export class NodePoller {
   readonly #options: PollerOptions;
   /** For each node, its start count when it last answered. A different count means that it has restarted. */
   readonly #starts = new Map<string, number>();
-  readonly #unreachable = new Set<string>();
+  /** The error of each node that has stopped answering. */
+  readonly #unreachable = new Map<string, string>();
 
   constructor(options: PollerOptions) {
     this.#options = options;
@@ -51,7 +52,7 @@ export class NodePoller {
         events.emit("node.reachable", { node: name, reachable: true, why: "answers" });
     } catch (thrown) {
       if (cluster.node(name).state === "stopped" || signal.aborted || this.#unreachable.has(name)) return;
-      this.#unreachable.add(name);
+      this.#unreachable.set(name, errorText(thrown));
       events.emit("node.reachable", { node: name, reachable: false, why: errorText(thrown) });
     }
   }
@@ -63,7 +64,8 @@ export class NodePoller {
     this.#options.events.emit("node.answered", { node: name, start });
   }
 
-  isUnreachable(name: string): boolean {
-    return this.#unreachable.has(name);
+  /** Returns why a node doesn't answer; undefined if it does. */
+  silenceOf(name: string): string | undefined {
+    return this.#unreachable.get(name);
   }
 }

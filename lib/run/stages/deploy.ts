@@ -7,6 +7,7 @@ import type { SeenBlock } from "../../model/feed.ts";
 import { genesisOf } from "../../model/node-kind.ts";
 import type { BoundNodes, MetricsUrlOf, PreparedNodes } from "../../model/node-program.ts";
 import type { Spawner } from "../../model/spawner.ts";
+import { hasSteps } from "../../model/steps.ts";
 import { needsOf } from "../../plan/checks/capabilities.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
 import { ChainHealth } from "../health/chain.ts";
@@ -18,7 +19,7 @@ import { makeWallets, walletsOf } from "../wallets.ts";
 /** Starts all nodes, and follows them until the network is taken down. */
 export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   const { plan, stages, teardown } = run;
-  const { deployment, nodes, genesis, chainStart } = reserved;
+  const { deployment, nodes, genesis, chainStart, needs } = reserved;
   const cluster = await stages.run("deploy", (signal) => deployment.deploy(nodes, signal));
   const dead = new Set<string>();
   cluster.onEnd((end) => {
@@ -29,7 +30,9 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   teardown.background("the block feed", (over) => followed.health.follow(over));
   teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
-  return { access: nodes, cluster, dead, chainStart, ...followed, wallets: found?.wallets ?? ownWallets() };
+  const wallets = found?.wallets ?? ownWallets();
+  const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
+  return { access: nodes, needs, cluster, dead, leftDown, chainStart, ...followed, wallets };
 }
 
 /**
@@ -39,13 +42,14 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
 const MOST_SIMULATED_PAUSE_MS = 2_000;
 
 function follow(
-  { clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
+  { act, clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
   root: SeenBlock,
   found: FoundChain | undefined,
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
   const most = deployer.simulate ? MOST_SIMULATED_PAUSE_MS : Number.POSITIVE_INFINITY;
+  const isAwaited = !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
   const feed = new ClusterFeed({
     cluster,
     root,
@@ -54,7 +58,7 @@ function follow(
     events: recorder,
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
     logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
-    intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes)),
+    intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),
   });
   const { service } = nodeKind;
   if (service) return { feed, health: new ServiceHealth(service, { cluster, clock, events: recorder }) };
@@ -73,6 +77,7 @@ interface Reserved {
   readonly deployment: Deployment;
   readonly nodes: BoundNodes;
   readonly genesis: Genesis;
+  readonly needs: readonly Capability[];
   /** The time of slot 0 on the run's clock. */
   readonly chainStart: number;
 }
@@ -98,7 +103,7 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
   await folder.writeJson("binding.json", binding);
   const chainStart = binding.chainStartMs - run.wallAtStart;
   recorder.emit("chain.scheduled", { chainStart, slotMs: plan.consensus.slotMs });
-  return { deployment, nodes, genesis, chainStart };
+  return { deployment, nodes, genesis, needs, chainStart };
 }
 
 async function receiverOf({ keep, recorder, teardown }: Run, gateway: string): Promise<MetricsUrlOf | null> {

@@ -2,9 +2,11 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { EventData } from "../../model/events.ts";
+import { hasSteps } from "../../model/steps.ts";
 import type { Workload } from "../../model/workload.ts";
 import { ownErrorText } from "../own-error-text.ts";
-import type { Run } from "../run.ts";
+import type { Network, Run } from "../run.ts";
+import { stepsWorkload } from "../steps.ts";
 import type { Window } from "../window.ts";
 
 /** Time limit for workloads to stop after the drive has ended. */
@@ -16,19 +18,22 @@ function driveEnded(): CodedError {
 }
 
 /**
- * Runs all workloads for the planned time, even if they finish early. A workload that rejects ends the drive, because
- * the run can no longer show what it was meant to show.
+ * Runs all workloads for the planned time, even if they finish early, or until the plan's steps end. A workload that
+ * rejects ends the drive, because the run can no longer show what it was meant to show.
  * @throws CodedError a workload's coded error, which means that the environment failed, not the network under test
  */
-export async function drive(run: Run, window: Window): Promise<void> {
+export async function drive(run: Run, network: Network, window: Window): Promise<void> {
   const readLoad = run.machine?.measureLoad();
-  await run.stages.run("drive", (signal) => driveWorkloads(run, window, signal));
+  await run.stages.run("drive", (signal) => driveWorkloads(run, network, window, signal));
   const load = readLoad?.();
   if (load) run.recorder.emit("machine.load", load);
 }
 
-async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: AbortSignal): Promise<void> {
-  const { context, driveEnds, workloads } = window;
+async function driveWorkloads(run: Run, network: Network, window: Window, signal: AbortSignal): Promise<void> {
+  const { clock, plan, recorder } = run;
+  const { context, driveEnds } = window;
+  const steps = hasSteps(plan) ? stepsWorkload(run, network) : undefined;
+  const workloads = steps ? [steps, ...window.workloads] : window.workloads;
   const over = new AbortController();
   const driving = AbortSignal.any([signal, over.signal]);
   let broken: CodedError | undefined;
@@ -42,6 +47,8 @@ async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: 
   const driveOne = async (workload: Workload) => {
     const { name } = workload;
     try {
+      // Other workloads need a network, which the steps have yet to start.
+      if (workload !== steps && plan.topology.startedBySteps) await firstBlock(run, network, driving);
       await workload.start(context(name, driving));
       end(name, "done", "");
     } catch (thrown) {
@@ -54,7 +61,8 @@ async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: 
   };
   const work = workloads.map(async (workload) => {
     await driveOne(workload);
-    window.resend(workload);
+    if (workload === steps) over.abort(driveEnded());
+    else window.resend(workload);
   });
 
   try {
@@ -66,6 +74,11 @@ async function driveWorkloads({ clock, recorder }: Run, window: Window, signal: 
   await settleWithin(clock, WORKLOAD_STOP_MS, Promise.all(work), signal);
   for (const name of running) end(name, "cancelled", ABANDONED);
   if (broken) throw broken;
+}
+
+/** The end of the drive limits this wait. */
+async function firstBlock({ clock, plan }: Run, { feed }: Network, signal: AbortSignal): Promise<void> {
+  while (!plan.customNodeKind && feed.head().height === 0) await clock.sleep(plan.consensus.slotMs / 4, signal);
 }
 
 const ABANDONED = `it did not stop within ${formatDuration(WORKLOAD_STOP_MS)} of the end of the drive, although its signal had aborted`;

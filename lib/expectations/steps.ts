@@ -1,0 +1,46 @@
+import { largest } from "../core/statistics/extremes.ts";
+import { foldFaults } from "../evidence/folds/faults.ts";
+import { failedStep, foldSteps, type StepLife } from "../evidence/folds/steps.ts";
+import { counted, seconds } from "../evidence/text.ts";
+import { STEPS } from "../model/steps.ts";
+import { noOptions } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { resultWith } from "./findings.ts";
+
+/** Expects that every step passes, and that each fault that a step injected was seen to take effect. */
+export const steps: BuiltInExpectation<typeof noOptions> = {
+  kind: STEPS,
+  options: noOptions,
+  comes: "with-workload",
+  isReplaceable: true,
+  needsChain: false,
+  dependsOnPace: true,
+
+  figures: () => ["steps", "passed", "longestMs"],
+  describe: () => ["every step passes"],
+
+  judge({ events }) {
+    const all = foldSteps(events);
+    const passed = all.filter(({ ended }) => ended?.outcome === "passed");
+    const longestMs = Math.round(largest([0, ...all.map(({ ended }) => ended?.ms ?? 0)]));
+    const figures = { steps: all.length, passed: passed.length, longestMs };
+    const result = resultWith({ figures, limits: {}, findings: [] });
+    const failed = failedStep(events);
+    if (failed?.ended?.failure) {
+      const { expected, seen } = failed.ended.failure;
+      return result("failed", `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`);
+    }
+    const open = all.findLast((step) => !passed.includes(step));
+    if (open) return result("inconclusive", `the run ended during ${stepText(open)}: ${open.title}`);
+    const [first] = all;
+    if (!first) return result("inconclusive", "no step ran, so nothing was tested");
+    const idle = foldFaults(events).find(({ state }) => state === "ineffective");
+    if (idle) return result("inconclusive", `the ${idle.kind} of ${idle.target} had no visible effect: ${idle.seen}`);
+    const endedAt = largest(all.map(({ startedAt, ended }) => startedAt + (ended?.ms ?? 0)));
+    return result("passed", `${counted(all.length, "step")} passed in ${seconds(endedAt - first.startedAt)}`);
+  },
+};
+
+function stepText({ step, source }: StepLife): string {
+  return `step ${step}${source ? ` (${source.file.split(/[\\/]/).at(-1)}:${source.line})` : ""}`;
+}

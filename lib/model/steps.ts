@@ -1,0 +1,14 @@
+import type { PlannedPiece } from "./plan.ts";
+
+/** The kind and name of the workload that runs a scenario's steps, and of the expectation that judges them. */
+export const STEPS = "steps";
+
+/** Returns true if steps drive this plan. Its duration is then only a limit, because the run ends when they do. */
+export function hasSteps({ workloads }: { readonly workloads: readonly Pick<PlannedPiece, "kind">[] }): boolean {
+  return workloads.some(({ kind }) => kind === STEPS);
+}
+
+/** Returns true if a plan has a workload other than its steps. Only such a run must heal and settle. */
+export function hasLoad({ workloads }: { readonly workloads: readonly Pick<PlannedPiece, "kind">[] }): boolean {
+  return workloads.some(({ kind }) => kind !== STEPS);
+}

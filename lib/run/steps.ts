@@ -1,0 +1,55 @@
+import { must } from "../core/errors.ts";
+import { STEPS } from "../model/steps.ts";
+import type { Workload } from "../model/workload.ts";
+import { StepFailure } from "../steps/failure.ts";
+import { StepRunner, type StepsFunction } from "../steps/steps.ts";
+import { contextFor } from "./context.ts";
+import { userPlace } from "./own-error-text.ts";
+import type { Network, Run } from "./run.ts";
+
+/** With a poll of the nodes every 100 ms, a wait ends within 250 ms of a change. */
+const LOOK_MS = 50;
+/** Simulated waits look this often in a slot. More looks would only cost real time. */
+const SIMULATED_LOOKS = 10;
+/** The user's call can be further down the stack than the ten frames that an error has by default. */
+const FRAMES = 30;
+
+/** Lends a run's network to steps. */
+export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): StepRunner {
+  const { deployer, folder, outside, plan, recorder } = run;
+  return new StepRunner({
+    ctx: contextFor(run, network, driveEnds, STEPS, signal, true),
+    bound: network.access,
+    folder: folder.path,
+    recorded: recorder.events,
+    leftDown: network.leftDown,
+    dead: network.dead,
+    needs: network.needs,
+    lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
+    outside: outside ?? ((work) => work()),
+    sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
+  });
+}
+
+function presentStack(): string {
+  const limit = Error.stackTraceLimit;
+  Error.stackTraceLimit = FRAMES;
+  const { stack = "" } = new Error("the present call");
+  Error.stackTraceLimit = limit;
+  return stack;
+}
+
+/** Creates the workload that runs a scenario's steps. The expectation `steps` judges a step that fails. */
+export function stepsWorkload(run: Run, network: Network): Workload {
+  const steps = must(run.customs.steps, "the scenario's steps") as StepsFunction;
+  return {
+    name: STEPS,
+    async start({ driveEnds, signal }) {
+      try {
+        await stepRunner(run, network, driveEnds, signal).run(steps);
+      } catch (thrown) {
+        if (!(thrown instanceof StepFailure)) throw thrown;
+      }
+    },
+  };
+}

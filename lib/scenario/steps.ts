@@ -1,0 +1,39 @@
+import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
+import { STEPS } from "../model/steps.ts";
+import { available } from "../plan/nearest.ts";
+import { asText, shown } from "../plan/shown.ts";
+import type { Draft } from "./draft.ts";
+import type { Site } from "./part.ts";
+
+/** Sets a scenario's steps. They are a custom workload, because only the scenario's file has them. */
+export function setSteps(draft: Draft, steps: unknown, at: Site): void {
+  const part = draft.part(`workloads.${STEPS}`, at);
+  if (typeof steps !== "function") {
+    return part.refuse(
+      `steps needs a function, not ${shown(steps)}`,
+      "Write .steps(async ({ nodes, expect }) => { ... }).",
+    );
+  }
+  if (draft.steps) {
+    return part.refuse("the scenario already has steps", "Put all steps into one function.", "NR-PLAN-DUPLICATE");
+  }
+  part.wrote();
+  draft.steps = steps as NonNullable<Draft["steps"]>;
+  draft.document.workloads.push({ kind: STEPS, name: STEPS, options: {}, custom: true });
+}
+
+/** Records the faults that steps may inject. */
+export function allowFaults(draft: Draft, methods: readonly FaultMethod[], at: Site): void {
+  const part = draft.part("allowed", at);
+  const kinds = new Map((Object.keys(FAULT_KINDS) as FaultName[]).map((kind) => [faultMethod(kind), kind]));
+  for (const method of methods) {
+    const kind = kinds.get(method);
+    if (!kind)
+      return part.refuse(
+        `allowFaults: there is no fault ${shown(method)}`,
+        available(asText(method), [...kinds.keys()]),
+      );
+    draft.document.allowed = [...new Set([...(draft.document.allowed ?? []), ...FAULT_KINDS[kind].needs])];
+  }
+  part.wrote();
+}

@@ -1,0 +1,50 @@
+import { binomialAtMost } from "../core/statistics/binomial.ts";
+import { groupsNow } from "../evidence/folds/peering.ts";
+import { hasOwnPace } from "../model/node-kind.ts";
+import type { PlannedNode } from "../model/plan.ts";
+import { occupancyOf } from "../plan/forecast.ts";
+import type { StepHost } from "./tools.ts";
+
+/** The probability that the lottery alone makes a healthy network miss a default deadline. */
+export const FALSE_ALARM = 1e-6;
+/** Time for a busy machine to answer and pass blocks on, in ms. Five slots are added to this. */
+const BUSY_MS = 15_000;
+/** Real nodes lose slots while they prove, and blocks to forks, so only this share of their wins is counted on. */
+const REAL_PACE = 0.5;
+
+/** Returns the smallest number of slots that all but surely have this many blocks. */
+export function slotsForBlocks(blocks: number, occupancy: number): number {
+  if (blocks <= 0 || occupancy <= 0) return 0;
+  const isEnough = (slots: number) => binomialAtMost(slots, occupancy, blocks - 1) <= FALSE_ALARM;
+  let high = blocks;
+  while (!isEnough(high)) high *= 2;
+  let low = blocks - 1;
+  while (high - low > 1) {
+    const middle = Math.floor((low + high) / 2);
+    if (isEnough(middle)) high = middle;
+    else low = middle;
+  }
+  return high;
+}
+
+/**
+ * Returns the time in which these nodes all but surely get this many more blocks, in ms. Only the stake that they can
+ * reach now counts. For no blocks, it is the time that the nodes get to answer and to tell each other what they know.
+ */
+export function timeForBlocks(host: StepHost, nodes: readonly string[], blocks: number): number {
+  const { chainStart, clock, nodeKind, plan } = host.ctx;
+  const { slotMs } = plan.consensus;
+  const untilGenesis = blocks > 0 ? Math.max(0, chainStart - clock.now()) : 0;
+  const slots = slotsForBlocks(blocks, occupancyAround(host, nodes) * (hasOwnPace(nodeKind) ? REAL_PACE : 1));
+  const ms = BUSY_MS + (5 + slots) * slotMs + untilGenesis + (nodeKind.chain?.unheardMs ?? 0);
+  return 1_000 * Math.ceil(ms / 1_000);
+}
+
+/** Returns the chance of a block per slot for the node that reaches the least stake. */
+function occupancyAround({ ctx: { cluster, nodeKind, plan }, recorded }: StepHost, names: readonly string[]): number {
+  const running = cluster.running().map(({ planned }) => planned);
+  const groups = groupsNow(recorded, plan, running);
+  const around = (node: PlannedNode) => groups.find((group) => group.some(({ name }) => name === node.name)) ?? [node];
+  const watched = plan.topology.nodes.filter(({ name }) => names.length === 0 || names.includes(name));
+  return Math.min(...[...new Set(watched.map(around))].map((group) => occupancyOf(group, plan, nodeKind)));
+}

@@ -1,0 +1,39 @@
+import { checker } from "./check.ts";
+import { wrongUse } from "./failure.ts";
+import { isStepNode, type NodeWaits, nodeWaits, type StepNode } from "./nodes/node.ts";
+import type { StepTools } from "./tools.ts";
+import { type ValueAssertions, type ValueWaits, valueAssertions, valueWaits } from "./values.ts";
+
+/** `not` has the same checks for the opposite. Of several nodes, none may then meet the condition. */
+export type Negatable<Checks> = Checks & { readonly not: Checks };
+
+/** Begins a wait or a check. */
+export interface Expect {
+  /** Waits for a node, or for each of several. */
+  (nodes: StepNode | readonly StepNode[]): Negatable<NodeWaits>;
+  /** Calls a function again and again, until its result passes. @param label names the value in the evidence */
+  <T>(ask: () => T | Promise<T>, label?: string): Negatable<ValueWaits<T>>;
+  /** Checks a value once. @param label names the value in the evidence */
+  <T>(value: T, label?: string): Negatable<ValueAssertions<T>>;
+}
+
+export function createExpect(tools: StepTools): Expect {
+  const checksOf = (subject: unknown, label: string, isWanted: boolean): object => {
+    const check = checker(tools, isWanted);
+    if (typeof subject === "function") return valueWaits(subject as () => unknown, label, check);
+    const all: readonly unknown[] = Array.isArray(subject) && subject.length > 0 ? subject : [subject];
+    if (all.every(isStepNode)) return nodeWaits(tools, all, check);
+    if (all.some(isStepNode)) {
+      throw wrongUse("expect was given a list of nodes with something else in it", "Is the network too small?");
+    }
+    return valueAssertions(tools, subject, label, isWanted);
+  };
+  const expect = (subject: unknown, label = "the value") => {
+    if (subject instanceof Promise) {
+      subject.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+      throw wrongUse("expect was given a promise", "Await it first, or pass a function that returns it.");
+    }
+    return { ...checksOf(subject, label, true), not: checksOf(subject, label, false) };
+  };
+  return expect as Expect;
+}

@@ -1,0 +1,50 @@
+import { CodedError, errorText } from "../core/errors.ts";
+import type { EventData } from "../model/events.ts";
+import type { Read } from "../plan/read.ts";
+import type { StepTitle } from "./tools.ts";
+
+/** Why a step failed. `expected` completes "expected ...", and `seen` completes "last seen: ...". */
+export type Failure = NonNullable<EventData<"step.ended">["failure"]>;
+
+/** The network didn't do what a step expected. */
+export class StepFailure extends CodedError {
+  readonly failure: Failure;
+
+  constructor(failure: Failure, at?: string) {
+    super("NR-STEP-FAILED", `expected ${failure.expected}; last seen: ${failure.seen}`, { at });
+    this.failure = failure;
+  }
+}
+
+/** Creates the error for a step that is written wrongly, or that these nodes can't do. The run ends as `error`. */
+export function wrongUse(message: string, hint: string): CodedError {
+  return new CodedError("NR-STEP-USE", message, { hint });
+}
+
+/** Returns the value of an argument. @throws CodedError NR-STEP-USE if it was refused */
+export function argument<T>(read: Read<T>): T {
+  if ("value" in read) return read.value;
+  throw wrongUse(read.refusal.message, read.refusal.hint);
+}
+
+/** Errors that show how a node behaved. Any other coded error is about the scenario, the backend or the machine. */
+const NODE_TROUBLE = [
+  "NR-CORE-DEADLINE",
+  "NR-NODE-ANSWER",
+  "NR-NODE-STATE",
+  "NR-NODE-STATUS",
+  "NR-NODE-TIMEOUT",
+  "NR-NODE-UNREACHABLE",
+  "NR-STEP-FAILED",
+];
+
+/** Returns true if an error makes the run fail. Otherwise the run ends as `error`, because nothing was tested. */
+export function countsAsFailure(thrown: unknown): boolean {
+  return !(thrown instanceof CodedError) || NODE_TROUBLE.includes(thrown.code);
+}
+
+/** Describes whatever a step threw. */
+export function failureOf(thrown: unknown, { title, nodes }: StepTitle): Failure {
+  if (thrown instanceof StepFailure) return thrown.failure;
+  return { nodes: [...nodes], expected: `to ${title}`, seen: errorText(thrown) };
+}

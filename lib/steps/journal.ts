@@ -1,0 +1,133 @@
+import { CodedError } from "../core/errors.ts";
+import type { EventData } from "../model/events.ts";
+import { countsAsFailure, type Failure, failureOf, StepFailure } from "./failure.ts";
+import type { Source, StepHost, StepTitle } from "./tools.ts";
+
+interface OpenStep extends StepTitle {
+  readonly step: number;
+  readonly parent: OpenStep | undefined;
+  readonly source: Source | undefined;
+  readonly startedAt: number;
+}
+
+/** Stands for the user's code between two steps. */
+const BETWEEN: StepTitle = { title: "run the scenario's own code", nodes: [] };
+
+/** Records steps as events. The first failure ends all steps, even if the user's code catches it. */
+export class Journal {
+  readonly #host: StepHost;
+  readonly #open = new Set<OpenStep>();
+  readonly #groups: OpenStep[] = [];
+  readonly #failed = new AbortController();
+  #count = 0;
+  /** Aborts when the drive ends, or with the error of the first step that fails. */
+  readonly signal: AbortSignal;
+
+  constructor(host: StepHost) {
+    this.#host = host;
+    this.signal = AbortSignal.any([host.ctx.signal, this.#failed.signal]);
+  }
+
+  /** @param isGroup true if the steps that begin meanwhile are part of this one */
+  step<T>(about: StepTitle, work: () => Promise<T>, isGroup = false): Promise<T> {
+    const result = this.signal.aborted ? Promise.reject(this.signal.reason) : this.#run(about, work, isGroup);
+    // The failure is recorded even if nobody awaits the step, so it must not also crash the process.
+    result.catch(() => undefined);
+    return result;
+  }
+
+  instant(about: StepTitle, work: () => void): void {
+    this.signal.throwIfAborted();
+    const open = this.#begin(about, this.#host.sourceOf());
+    try {
+      work();
+    } catch (thrown) {
+      throw this.#fail(open, thrown);
+    }
+    this.#end(open, { outcome: "passed" });
+  }
+
+  /** Records an error that the user's code threw between steps. Returns the error that ends the steps. */
+  thrown(thrown: unknown): unknown {
+    if (this.signal.aborted) return this.signal.reason;
+    const source = thrown instanceof Error ? this.#host.sourceOf(thrown) : undefined;
+    return this.#fail(this.#begin(BETWEEN, source), thrown);
+  }
+
+  /** @throws CodedError NR-STEP-USE if a step still runs, which means that nobody waits for it */
+  checkAllEnded(): void {
+    const [open] = this.#open;
+    if (!open) return;
+    const message = `the steps ended while this one was still running: ${open.title}`;
+    throw this.#fail(open, new CodedError("NR-STEP-USE", message, { hint: "Put await before it." }));
+  }
+
+  /** Ends the open steps after the drive has ended. @param failure set if the steps themselves took too long */
+  breakOff(failure?: (about: StepTitle) => Failure): void {
+    if (this.#failed.signal.aborted) return;
+    const last = [...this.#open].at(-1) ?? this.#begin(BETWEEN, undefined);
+    if (failure) this.#fail(last, new StepFailure(failure(last)));
+    else this.#cancelAll();
+  }
+
+  async #run<T>(about: StepTitle, work: () => Promise<T>, isGroup: boolean): Promise<T> {
+    const open = this.#begin(about, this.#host.sourceOf());
+    if (isGroup) this.#groups.push(open);
+    try {
+      const result = await work();
+      this.signal.throwIfAborted();
+      this.#end(open, { outcome: "passed" });
+      return result;
+    } catch (thrown) {
+      if (this.signal.aborted) throw this.signal.reason;
+      // The line that threw says more than that of the group around it.
+      throw isGroup ? this.thrown(thrown) : this.#fail(open, thrown);
+    } finally {
+      if (isGroup) this.#groups.splice(this.#groups.indexOf(open), 1);
+    }
+  }
+
+  #begin(about: StepTitle, source: Source | undefined): OpenStep {
+    const { clock, events } = this.#host.ctx;
+    const parent = this.#groups.at(-1);
+    const open = { ...about, step: ++this.#count, parent, source, startedAt: clock.now() };
+    this.#open.add(open);
+    events.emit("step.started", {
+      step: open.step,
+      title: about.title,
+      ...(parent && { parent: parent.step }),
+      ...(source && { source }),
+      nodes: [...about.nodes],
+      ...(about.withinMs !== undefined && { withinMs: about.withinMs }),
+    });
+    return open;
+  }
+
+  #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure">): void {
+    if (!this.#open.delete(open)) return;
+    const { clock, events } = this.#host.ctx;
+    events.emit("step.ended", { step: open.step, ms: clock.now() - open.startedAt, ...result });
+  }
+
+  /** Fails a step and the groups around it. Returns the error with the step's line. */
+  #fail(open: OpenStep, thrown: unknown): CodedError {
+    const failure = failureOf(thrown, open);
+    for (let step: OpenStep | undefined = open; step; step = step.parent) {
+      this.#end(step, { outcome: "failed", failure });
+    }
+    this.#cancelAll();
+    const at = open.source && `${open.source.file}:${open.source.line}`;
+    const error =
+      thrown instanceof CodedError && !countsAsFailure(thrown) ? placed(thrown, at) : new StepFailure(failure, at);
+    this.#failed.abort(error);
+    return error;
+  }
+
+  #cancelAll(): void {
+    for (const open of [...this.#open].reverse()) this.#end(open, { outcome: "cancelled" });
+  }
+}
+
+function placed({ code, message, hint, at: own }: CodedError, at: string | undefined): CodedError {
+  return new CodedError(code, message, { ...(hint !== undefined && { hint }), at: own ?? at });
+}

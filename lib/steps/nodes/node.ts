@@ -1,0 +1,77 @@
+import type { SeenBlock } from "../../model/feed.ts";
+import { shown } from "../../plan/shown.ts";
+import type { Check } from "../check.ts";
+import { StepFailure, wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+import { type ChainWaits, chainWaits } from "./chain-waits.ts";
+import { type Lifecycle, lifecycle } from "./lifecycle.ts";
+import { type StateWaits, stateWaits } from "./state-waits.ts";
+import { finalHeight, viewOf } from "./views.ts";
+
+/** A node's chain at one moment. */
+export interface NodeChainState {
+  readonly height: number;
+  readonly tip: string;
+  readonly finalHeight: number;
+  /** The id of the last final block. */
+  readonly lib: string;
+  /** All blocks, from the genesis to the tip, so that a block's position is its height. */
+  readonly blocks: readonly SeenBlock[];
+}
+
+/** A node of the network, whether it runs or not. */
+export interface StepNode extends Lifecycle {
+  /** A name such as `validator-0`. */
+  readonly name: string;
+  readonly isRunning: boolean;
+  /** Returns the node's chain as it last showed it. */
+  chain(): NodeChainState;
+}
+
+/** The waits for a node, or for each of several. */
+export interface NodeWaits extends ChainWaits, StateWaits {}
+
+const made = new WeakSet<object>();
+
+export function stepNode(tools: StepTools, name: string): StepNode {
+  const node: StepNode = {
+    ...lifecycle(tools, name),
+    name,
+    get isRunning() {
+      return tools.ctx.cluster.node(name).state === "running";
+    },
+    chain: () => chainOf(tools, name),
+  };
+  made.add(node);
+  return node;
+}
+
+export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check): NodeWaits {
+  const names = nodes.map(({ name }) => name);
+  return { ...chainWaits(tools, names, check), ...stateWaits(tools, names, check) };
+}
+
+export function isStepNode(value: unknown): value is StepNode {
+  return typeof value === "object" && value !== null && made.has(value);
+}
+
+/** Returns the names of a node or of a list of nodes. @param option the option that the user passed them as */
+export function nodeNames(option: string, value: unknown): readonly string[] {
+  return [value].flat().map((node) => {
+    if (isStepNode(node)) return node.name;
+    throw wrongUse(
+      `${option}: ${shown(node)} is not a node`,
+      "Pass one of the steps' nodes. Is the network too small?",
+    );
+  });
+}
+
+function chainOf(tools: StepTools, name: string): NodeChainState {
+  const { feed } = tools.ctx;
+  const view = viewOf(tools, name);
+  if ("holds" in view) throw new StepFailure({ nodes: [name], expected: `${name} to show its chain`, seen: view.seen });
+  const blocks: SeenBlock[] = [];
+  for (let block = feed.block(view.tip); block; block = feed.block(block.parent)) blocks.push(block);
+  const { height, tip, lib } = view;
+  return { height, tip, finalHeight: finalHeight(tools, view), lib, blocks: blocks.reverse() };
+}

@@ -1,0 +1,96 @@
+import { type Duration, formatDuration } from "../core/duration.ts";
+import { orAbort } from "../core/wait.ts";
+import type { RunContext } from "../model/run-context.ts";
+import { readDuration } from "../plan/read.ts";
+import { createExpect, type Expect } from "./expect.ts";
+import { argument } from "./failure.ts";
+import { type StepFaults, stepFaults } from "./faults.ts";
+import { Journal } from "./journal.ts";
+import { type StepNode, stepNode } from "./nodes/node.ts";
+import type { StepHost, StepTools } from "./tools.ts";
+
+type Four = readonly [StepNode, StepNode, StepNode, StepNode];
+
+/** What the steps of a scenario work with. */
+export interface Steps<Wallets extends object = object> {
+  /** All nodes, validators first. The type has sixteen, so that `nodes: [a, b, c]` needs no further checks. */
+  readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
+  /** The wallets that `.wallet` named. */
+  readonly wallets: Wallets;
+  readonly expect: Expect;
+  /** Injects the faults of `chaosWith`, one call at a time. */
+  readonly faults: StepFaults;
+  /** Gives several steps one title in the evidence. */
+  readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
+  /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
+  readonly sleep: (time: Duration) => Promise<void>;
+  /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
+  readonly ctx: RunContext;
+}
+
+/** The steps of a scenario. */
+export type StepsFunction<Wallets extends object = object, Result = unknown> = (
+  steps: Steps<Wallets>,
+) => Promise<Result>;
+
+/** Runs steps on one network. After a failed step, it runs no more. */
+export class StepRunner {
+  readonly #host: StepHost;
+  readonly #journal: Journal;
+  readonly #steps: Steps;
+
+  constructor(host: StepHost) {
+    const journal = new Journal(host);
+    // The context has a getter that opens a shell, so it must not be copied.
+    const ctx: RunContext = Object.create(host.ctx, { signal: { value: journal.signal } });
+    const tools: StepTools = {
+      ...host,
+      ctx,
+      step: (about, work) => journal.step(about, work),
+      instant: (about, work) => journal.instant(about, work),
+    };
+    const nodes = ctx.plan.topology.nodes.map(({ name }) => stepNode(tools, name));
+    this.#host = host;
+    this.#journal = journal;
+    this.#steps = {
+      nodes: nodes as unknown as Steps["nodes"],
+      wallets: {},
+      expect: createExpect(tools),
+      faults: stepFaults(tools),
+      step: (title, steps) => journal.step({ title: String(title), nodes: [] }, steps, true),
+      sleep(time) {
+        const ms = argument(readDuration("sleep", time));
+        return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>
+          ctx.clock.sleep(ms, ctx.signal),
+        );
+      },
+      ctx,
+    };
+  }
+
+  /** @throws CodedError NR-STEP-FAILED if a step fails; any other if the steps can't be run */
+  async run<Result>(steps: StepsFunction<object, Result>): Promise<Result> {
+    const journal = this.#journal;
+    journal.signal.throwIfAborted();
+    try {
+      const result = await orAbort((async () => await steps(this.#steps))(), journal.signal);
+      journal.signal.throwIfAborted();
+      journal.checkAllEnded();
+      return result;
+    } catch (thrown) {
+      if (this.#host.ctx.signal.aborted) this.#breakOff();
+      throw journal.thrown(thrown);
+    }
+  }
+
+  #breakOff(): void {
+    const { clock, driveEnds, plan } = this.#host.ctx;
+    // A timer can fire a moment early.
+    if (clock.now() < driveEnds - 10) return this.#journal.breakOff();
+    this.#journal.breakOff(({ title, nodes }) => ({
+      nodes: [...nodes],
+      expected: `all steps to end within ${formatDuration(plan.durationMs)}, the limit that withRunDuration sets`,
+      seen: `this one was still running: ${title}`,
+    }));
+  }
+}

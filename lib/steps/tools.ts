@@ -1,0 +1,49 @@
+import type { Capability } from "../model/capability.ts";
+import type { EventData, RunEvent } from "../model/events.ts";
+import type { BoundNodes } from "../model/node-program.ts";
+import type { RunContext } from "../model/run-context.ts";
+
+/** A call in the user's file. */
+export type Source = NonNullable<EventData<"step.started">["source"]>;
+
+/** What the evidence says about a step before it ends. */
+export interface StepTitle {
+  /** An order in lower case, such as `start validator-1`. */
+  readonly title: string;
+  readonly nodes: readonly string[];
+  readonly withinMs?: number;
+}
+
+/** What a run lends to its steps. */
+export interface StepHost {
+  readonly ctx: RunContext;
+  /** The nodes' kind, bound to their addresses. */
+  readonly bound: BoundNodes;
+  /** Absolute path of the run folder. */
+  readonly folder: string;
+  /** The events so far. */
+  readonly recorded: readonly RunEvent[];
+  /** The nodes that the steps have stopped or never started. The run doesn't start them when it heals. */
+  readonly leftDown: Set<string>;
+  /** The nodes that have exited by themselves. */
+  readonly dead: ReadonlySet<string>;
+  /** The capabilities that the network was prepared for. */
+  readonly needs: readonly Capability[];
+  /** Pause between two looks at a condition, in ms. */
+  readonly lookMs: number;
+  /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
+  outside<T>(work: () => Promise<T>): Promise<T>;
+  /** Returns the innermost call in the user's own files that led to this error, or to the present call. */
+  sourceOf(error?: Error): Source | undefined;
+}
+
+/** What every kind of step is built from. `ctx.signal` also aborts when a step fails. */
+export interface StepTools extends StepHost {
+  /**
+   * Records `work` as a step. Call it before the first `await`, so that the stack still shows the user's line. The step
+   * fails if `work` throws, and that ends all steps.
+   */
+  step<T>(about: StepTitle, work: () => Promise<T>): Promise<T>;
+  /** Like `step`, for work that takes no time. */
+  instant(about: StepTitle, work: () => void): void;
+}
