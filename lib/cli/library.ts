@@ -13,12 +13,14 @@ import type { Parts } from "../run/start.ts";
  * await cluster.waitForHeight(10, { within: "30s" });
  * @throws CodedError NR-LIB-*, NR-PLAN-REFUSED, NR-HOST-NODE before anything starts; later, whatever made the boot fail
  */
-export async function deploy(plan: WrittenPlan, options: LibraryOptions = {}): Promise<DeployedCluster> {
+export async function deploy<Wallets extends object = object>(
+  plan: WrittenPlan<Wallets>,
+  options: LibraryOptions = {},
+): Promise<DeployedCluster<Wallets>> {
   requireNode();
   const { deployPlan } = await import("../run/library/deploy.ts");
-  return await deployPlan(await parts(), plan, options, (text) =>
-    process.emitWarning(text, { code: "NR-LIB-VERDICT" }),
-  );
+  const warn = (text: string) => process.emitWarning(text, { code: "NR-LIB-VERDICT" });
+  return (await deployPlan(await parts(), plan, options, warn)) as DeployedCluster<Wallets>;
 }
 
 /**

@@ -4,6 +4,7 @@ import { CodedError } from "../core/errors.ts";
 import { Secrets } from "../core/secrets.ts";
 import { type KeptSources, sourcesOf } from "../host/scenario-files/kept-sources.ts";
 import { readTarget } from "../host/scenario-files/loader.ts";
+import { STEPS } from "../model/steps.ts";
 import type { PlanLock } from "../plan/lock.ts";
 import type { Customs } from "../plan/written.ts";
 import { printable } from "../report/printable.ts";
@@ -63,7 +64,7 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
   const { customs } = loaded.plan;
   const missing = (["expectations", "workloads"] as const)
     .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
-    .at(0);
+    .find(({ kind }) => kind !== STEPS || !customs.steps);
   if (missing) {
     throw new CodedError(
       "NR-EVIDENCE-SCENARIO",

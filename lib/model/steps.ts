@@ -3,6 +3,9 @@ import type { PlannedPiece } from "./plan.ts";
 /** The kind and name of the workload that runs a scenario's steps, and of the expectation that judges them. */
 export const STEPS = "steps";
 
+/** The probability that the lottery alone makes a healthy network miss a default deadline. */
+export const FALSE_ALARM = 1e-6;
+
 /** Returns true if steps drive this plan. Its duration is then only a limit, because the run ends when they do. */
 export function hasSteps({ workloads }: { readonly workloads: readonly Pick<PlannedPiece, "kind">[] }): boolean {
   return workloads.some(({ kind }) => kind === STEPS);

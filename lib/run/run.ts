@@ -76,6 +76,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly watchMachine?: (options: { events: EventSink; onBroken: (error: CodedError) => void }) => MachineWatch;
   /** Does real work while virtual time stands still. Only a simulation has it. */
   readonly outside?: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Runs the user's code so that a wait for the real world is noticed. Only a simulation has it. */
+  readonly tracked?: <T>(who: string, work: () => T) => T;
   /** Replaces the stages before the teardown. By default they all run, up to the judgement. */
   readonly act?: ((run: Run) => Promise<Conducted>) | undefined;
 }

@@ -14,10 +14,13 @@ const SIMULATED_LOOKS = 10;
 /** The user's call can be further down the stack than the ten frames that an error has by default. */
 const FRAMES = 30;
 
+/** Runs a function of steps, and returns its result. */
+export type RunSteps = <Result>(steps: StepsFunction<object, Result>) => Promise<Result>;
+
 /** Lends a run's network to steps. */
-export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): StepRunner {
-  const { deployer, folder, outside, plan, recorder } = run;
-  return new StepRunner({
+export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): RunSteps {
+  const { deployer, folder, outside, plan, recorder, tracked } = run;
+  const runner = new StepRunner({
     ctx: contextFor(run, network, driveEnds, STEPS, signal, true),
     bound: network.access,
     folder: folder.path,
@@ -29,6 +32,7 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     outside: outside ?? ((work) => work()),
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
   });
+  return (steps) => (tracked ? tracked("a step", () => runner.run(steps)) : runner.run(steps));
 }
 
 function presentStack(): string {
@@ -46,7 +50,7 @@ export function stepsWorkload(run: Run, network: Network): Workload {
     name: STEPS,
     async start({ driveEnds, signal }) {
       try {
-        await stepRunner(run, network, driveEnds, signal).run(steps);
+        await stepRunner(run, network, driveEnds, signal)(steps);
       } catch (thrown) {
         if (!(thrown instanceof StepFailure)) throw thrown;
       }

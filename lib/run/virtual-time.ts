@@ -36,6 +36,7 @@ export async function inVirtualTime(
         },
         interrupt: AbortSignal.any([options.interrupt, outside.signal]),
         keep: "never",
+        tracked: (who, work) => caller.run(who, work),
         outside: (work) => caller.run(null, () => time.outside(work)),
         // Task events depend on what is cached, so recording them would make the simulation nondeterministic.
         ...(setup && { setup: (_, signal) => time.outside(() => setup(null, signal)) }),
@@ -101,7 +102,7 @@ function standstillError(who: string, standstill: Standstill): CodedError {
 }
 
 /** Wraps custom workloads and expectations so that `caller` names them in everything that they do. */
-function tracked({ workloads, expectations, steps }: CustomPieces, caller: Caller): CustomPieces {
+function tracked({ workloads, expectations, ...others }: CustomPieces, caller: Caller): CustomPieces {
   const track = <T extends object>(who: string, piece: T): T =>
     new Proxy(piece, {
       get: (target, key) => {
@@ -111,7 +112,7 @@ function tracked({ workloads, expectations, steps }: CustomPieces, caller: Calle
       },
     });
   return {
-    steps: steps && ((given) => caller.run("a step", () => steps(given))),
+    ...others,
     workloads: new Map([...workloads].map(([name, piece]) => [name, track(`the workload ${name}`, piece)])),
     expectations: new Map([...expectations].map(([name, piece]) => [name, track(`the expectation ${name}`, piece)])),
   };

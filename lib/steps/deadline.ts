@@ -2,11 +2,10 @@ import { binomialAtMost } from "../core/statistics/binomial.ts";
 import { groupsNow } from "../evidence/folds/peering.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
 import type { PlannedNode } from "../model/plan.ts";
+import { FALSE_ALARM } from "../model/steps.ts";
 import { occupancyOf } from "../plan/forecast.ts";
 import type { StepHost } from "./tools.ts";
 
-/** The probability that the lottery alone makes a healthy network miss a default deadline. */
-export const FALSE_ALARM = 1e-6;
 /** Time for a busy machine to answer and pass blocks on, in ms. Five slots are added to this. */
 const BUSY_MS = 15_000;
 /** Real nodes lose slots while they prove, and blocks to forks, so only this share of their wins is counted on. */

@@ -2,6 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import { FALSE_ALARM, hasLoad, hasSteps, STEPS } from "../../model/steps.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
 import { shortestRunMs } from "../forecast.ts";
@@ -72,9 +73,8 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
   const by = overrides(resolved);
   const { layout, nodes, limits } = plan.topology;
   const shape = { star: `star around ${nodes[0]?.name}`, chain: "chain", full: "full mesh" }[layout];
-  const laidOut = plan.customNodeKind
-    ? "connected as their node kind configures them"
-    : `${shape}${by("topology.layout")}`;
+  const linked = plan.topology.startedBySteps ? "started and connected by the steps" : shape + by("topology.layout");
+  const laidOut = plan.customNodeKind ? "connected as their node kind configures them" : linked;
   const entries: Entry[] = [["nodes", [`${namesOf(nodes, "validator")}${namesOf(nodes, "executor")}${laidOut}`]]];
   if (new Set(nodes.map((node) => node.stake)).size > 1) entries.push(["stake", [stakes(nodes)]]);
   const patched = nodes.flatMap(({ name, configPatch }) =>
@@ -156,14 +156,21 @@ function forecastEntries(resolved: ResolvedPlan): Entry[] {
     forecast.settleSlots === 0
       ? "no settle stage, because nothing has to become final"
       : `settle ${formatDuration(forecast.settleSlots * slotMs)} (${forecast.settleSlots} slots)`;
-  if (plan.customNodeKind) return [["run", [`drive ${formatDuration(plan.durationMs)}${by("durationMs")}`]]];
+  const length = `${formatDuration(plan.durationMs)}${by("durationMs")}`;
+  const drive = hasSteps(plan) ? `until the steps end, for at most ${length}` : `drive ${length}`;
+  if (plan.customNodeKind) return [["run", [drive]]];
+  const blocks: Entry = [
+    "blocks",
+    [`p ${figure(forecast.p)} a slot: one every ${formatDuration(forecast.blockIntervalMs)}, ${finality}`],
+  ];
+  if (hasSteps(plan)) return [blocks, ["run", [hasLoad(plan) ? `${drive}, then ${settle}` : drive]]];
   const shortest = shortestRunMs(plan, forecast);
   return [
-    ["blocks", [`p ${figure(forecast.p)} a slot: one every ${formatDuration(forecast.blockIntervalMs)}, ${finality}`]],
+    blocks,
     [
       "run",
       [
-        `drive ${formatDuration(plan.durationMs)}${by("durationMs")} (${forecast.driveSlots} slots), then ${settle}`,
+        `${drive} (${forecast.driveSlots} slots), then ${settle}`,
         `${forecast.windowSlots} slots judged: about ${Math.round(forecast.expectedBlocks)} blocks, at least ${forecast.minimumBlocks}`,
         `judging liveness needs a drive of ${formatDuration(shortest)} or more; natural conflict at the LIB ${chance(forecast.naturalConflict)}`,
       ],
@@ -184,6 +191,11 @@ function setupEntries({ setup = [] }: Plan): Entry[] {
   });
 }
 
+const STEPS_TEXT = [
+  "the steps are code, so plan can't know what they do, how long they take, or whether these nodes can do it all",
+  `a wait without its own deadline fails by chance with a probability of at most ${chance(FALSE_ALARM)}`,
+];
+
 function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Registry): Entry[] {
   const nodeKind = nodeKindOf(plan, registry);
   const known = knownWorkloads(plan, registry);
@@ -191,6 +203,7 @@ function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Re
     known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast, nodeKind)]),
   );
   return plan.workloads.map((piece) => {
+    if (piece.kind === STEPS) return [piece.name, STEPS_TEXT];
     const needs = customs.workloads.get(piece.name)?.needs ?? [];
     const custom = [customText(piece), ...(needs.length > 0 ? [`needs ${needs.join(", ")}`] : [])];
     return [piece.name, described.get(piece) ?? custom];

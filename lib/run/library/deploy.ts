@@ -2,6 +2,7 @@ import { digestOf } from "../../core/canonical-json.ts";
 import { ERROR_CODES, type ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Registry } from "../../model/registry.ts";
+import { STEPS } from "../../model/steps.ts";
 import type { ResolvedPlan } from "../../plan/resolve.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import { boot } from "../conduct.ts";
@@ -31,28 +32,28 @@ export async function deployPlan(
   warn: (text: string) => void,
 ): Promise<DeployedCluster> {
   const { release, ...start } = readOptions(parts, written, options);
-  if (parts.deployers.get(start.resolved.plan.deployer)?.simulate) {
-    const message = "a simulated network can't be driven from outside: its time passes only during a run";
-    throw new CodedError("NR-LIB-OPTION", message, { hint: "Use run() with a custom workload, or the local backend." });
-  }
   const opened = Promise.withResolvers<DeployedCluster>();
-  const closing = Promise.withResolvers<void>();
+  const closing = new AbortController();
   const resolved = undriven(start.resolved, parts.registry);
-  let closed = false;
   const close = () => {
-    closed = true;
-    closing.resolve();
+    closing.abort(closedError());
     return report;
   };
   const act = (run: Run) =>
-    handOver(run, closing.promise, (network) =>
-      opened.resolve(deployedCluster(run, network, close, () => closed, warn)),
+    handOver(run, closing.signal, (network) =>
+      opened.resolve(deployedCluster(run, network, { close, closed: closing.signal, warn })),
     );
   const { folder, report }: StartedRun = await checkAndStart({ ...start, resolved, act, page: true }, release);
   return await Promise.race([
     opened.promise,
     report.then((ended) => Promise.reject(withFolder(bootError(ended), folder))),
   ]);
+}
+
+function closedError(): CodedError {
+  return new CodedError("NR-LIB-CLOSED", "the network was closed while steps were running", {
+    hint: "Put await before cluster.steps(...).",
+  });
 }
 
 /** Starts a run, unless Prometheus refuses its queries. Calls `release` when the run has ended or was refused. */
@@ -75,15 +76,15 @@ async function checkAndStart(options: StartOptions, release: () => void): Promis
 /**
  * Boots a network, hands it to the program that drives it, then judges the run since its baseline by the plan's
  * expectations. It neither heals faults nor waits for finality, so that it judges only what the program did.
- * @param over resolves when the program is done
+ * @param over aborts when the program is done
  * @param onOpen called once all nodes share a first block
  */
-async function handOver(run: Run, over: Promise<void>, onOpen: (network: Network) => void): Promise<Conducted> {
+async function handOver(run: Run, over: AbortSignal, onOpen: (network: Network) => void): Promise<Conducted> {
   const network = await boot(run);
   const window = openWindow(run, network, DRIVE_MS);
   const drive = () => {
     onOpen(network);
-    return over;
+    return new Promise<void>((resolve) => over.addEventListener("abort", () => resolve(), { once: true }));
   };
   await run.stages.run("drive", drive, { deadlineMs: DRIVE_MS });
   await settle(run, network, window, 0);
@@ -99,7 +100,8 @@ function undriven(resolved: ResolvedPlan, registry: Registry): ResolvedPlan {
       ...[...customs.workloads.values()].flatMap((workload) => workload.expectations?.() ?? []),
     ].map(({ name }) => name),
   );
-  const left = { ...plan, workloads: [], expectations: plan.expectations.filter(({ name }) => !brought.has(name)) };
+  const expectations = plan.expectations.filter(({ kind, name }) => !brought.has(name) && kind !== STEPS);
+  const left = { ...plan, workloads: [], expectations };
   return { ...resolved, plan: left, digest: digestOf(left) };
 }
 

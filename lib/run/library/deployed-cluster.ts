@@ -10,8 +10,11 @@ import type { BlockFeed } from "../../model/feed.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { shown } from "../../plan/shown.ts";
+import type { StepsFunction } from "../../steps/steps.ts";
 import type { Network, Run } from "../run.ts";
 import type { RunReport } from "../run-report.ts";
+import { HeldTime } from "./held-time.ts";
+import { LibrarySteps } from "./library-steps.ts";
 import { Purse } from "./purse.ts";
 import { VerdictGuard, withFolder } from "./verdict-guard.ts";
 
@@ -24,7 +27,7 @@ export interface Within {
  * A deployed network, for programs that drive it themselves. `await using` takes it down at the end of the scope, and
  * throws NR-LIB-VERDICT there if the run failed and the program hasn't read that from `close()`.
  */
-export interface DeployedCluster extends AsyncDisposable {
+export interface DeployedCluster<Wallets extends object = object> extends AsyncDisposable {
   readonly runId: string;
   /** The plan as deployed, including its seed. */
   readonly plan: Plan;
@@ -74,6 +77,12 @@ export interface DeployedCluster extends AsyncDisposable {
    */
   waitFor(what: string, look: () => true | string | Promise<true | string>, options: Within): Promise<void>;
   /**
+   * Runs steps, as a scenario's `.steps` does, and resolves with their result. After a failed step, the run has failed
+   * and runs no more.
+   * @throws CodedError NR-STEP-FAILED with the step's line, NR-STEP-USE
+   */
+  steps<Result>(steps: StepsFunction<Wallets, Result>): Promise<Result>;
+  /**
    * Judges the run by the plan's expectations, takes everything down, and resolves with the report that `run.json`
    * holds. Never rejects. Further calls return the same report.
    */
@@ -88,26 +97,28 @@ const POLL_MS = 25;
  */
 const NOTE_SLOTS = 30;
 
-/**
- * Creates the handle of a network that is up.
- * @param close ends the run
- * @param warn gets a failure that the program hasn't read
- */
-export function deployedCluster(
-  run: Run,
-  network: Network,
-  close: () => Promise<RunReport>,
-  isClosed: () => boolean,
-  warn: (text: string) => void,
-): DeployedCluster {
+/** The means to end a run. */
+interface Ending {
+  readonly close: () => Promise<RunReport>;
+  /** Aborts when `close` is called. */
+  readonly closed: AbortSignal;
+  /** Gets a failure that the program hasn't read. */
+  readonly warn: (text: string) => void;
+}
+
+/** Creates the handle of a network that is up. */
+export function deployedCluster(run: Run, network: Network, { close, closed, warn }: Ending): DeployedCluster {
   const { cluster, feed, wallets } = network;
   const { clock, plan, signal } = run;
   const folder = run.folder.path;
   const purse = new Purse(wallets);
+  const over = AbortSignal.any([signal, closed]);
+  const time = new HeldTime(run, over);
+  const steps = new LibrarySteps(run, network, over);
 
   const checkOpen = () => {
     signal.throwIfAborted();
-    if (!isClosed()) return;
+    if (!closed.aborted) return;
     throw new CodedError("NR-LIB-CLOSED", `the network of run ${run.runId} was closed`, {
       hint: "Deploy a new one. The evidence of this one is in the run folder.",
     });
@@ -135,7 +146,8 @@ export function deployedCluster(
 
   let guarding: Promise<VerdictGuard> | undefined;
   const guard = () => (guarding ??= close().then((report) => new VerdictGuard(report)));
-  const named = <Args extends unknown[], Result>(call: (...args: Args) => Promise<Result>) => naming(folder, call);
+  const named = <Args extends unknown[], Result>(call: (...args: Args) => Promise<Result>) =>
+    naming(folder, (...args: Args) => time.during(() => call(...args)));
 
   return {
     runId: run.runId,
@@ -146,13 +158,13 @@ export function deployedCluster(
       return run.recorder.events;
     },
     get nodes() {
-      return cluster.nodes();
+      return cluster.nodes().map((node) => time.node(node));
     },
     get running() {
-      return cluster.running();
+      return cluster.running().map((node) => time.node(node));
     },
-    node: (name) => cluster.node(name),
-    control: whileOpen(cluster.control, checkOpen, folder),
+    node: (name) => time.node(cluster.node(name)),
+    control: whileOpen(cluster.control, checkOpen, named),
     feed,
     wallets,
     balance: (wallet) => purse.balance(wallet),
@@ -205,8 +217,16 @@ export function deployedCluster(
     }),
 
     waitFor: named(async (what, look, { within }) => await wait(what, look, durationMs(within))),
+    steps: named(async (given) => {
+      checkOpen();
+      return await steps.run(given);
+    }),
     close: async () => (await guard()).watched,
-    [Symbol.asyncDispose]: async () => (await guard()).check(folder, warn),
+    [Symbol.asyncDispose]: async () => {
+      const verdict = await guard();
+      // The program already got the failed step as an error, which a second one would hide.
+      if (!steps.hasFailed) verdict.check(folder, warn);
+    },
   };
 }
 
@@ -218,12 +238,18 @@ function naming<Args extends unknown[], Result>(folder: string, call: (...args: 
     });
 }
 
+type ControlCall = (...args: never[]) => Promise<void>;
+
 /** Wraps all calls so that they are refused once the network is closed. */
-function whileOpen(control: NodeControl, checkOpen: () => void, folder: string): NodeControl {
-  const calls = Object.entries<(...args: never[]) => Promise<void>>({ ...control });
+function whileOpen(
+  control: NodeControl,
+  checkOpen: () => void,
+  named: (call: ControlCall) => ControlCall,
+): NodeControl {
+  const calls = Object.entries<ControlCall>({ ...control });
   const guarded = calls.map(([name, call]) => [
     name,
-    naming(folder, async (...args: never[]) => {
+    named(async (...args: never[]) => {
       checkOpen();
       await call(...args);
     }),

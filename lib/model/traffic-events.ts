@@ -1,0 +1,127 @@
+import * as v from "valibot";
+
+const id = v.string();
+const ms = v.number();
+const int = v.pipe(v.number(), v.integer());
+
+/** Result of reading a blob back from its holders. */
+const blobRead = {
+  blob: id,
+  ok: v.boolean(),
+  why: v.string(),
+  data: v.nullable(v.string()),
+  holders: v.array(
+    v.object({ node: id, share: int, outcome: v.picklist(["good", "missing", "corrupt", "unreachable"]) }),
+  ),
+};
+
+/** The events of transactions, inscriptions and blobs. `EVENT_SCHEMAS` includes them. */
+export const TRAFFIC_EVENTS = {
+  /** A workload scheduled a transaction for the time `intended`. */
+  "tx.planned": v.object({ workload: v.string(), n: int, intended: ms }),
+  /**
+   * This transaction is invalid on purpose; `kind` says why. Recorded before it is submitted. A node must refuse it if
+   * its LIB is at height `refusedFrom` or above; without `refusedFrom`, that depends on the node's state.
+   */
+  "tx.invalid": v.object({
+    workload: v.string(),
+    n: int,
+    tx: id,
+    kind: v.string(),
+    refusedFrom: v.optional(int),
+  }),
+  "tx.submitted": v.object({ workload: v.string(), n: int, tx: id, node: id, intended: ms }),
+  /** `duplicate` is set when the node already had the transaction. */
+  "tx.accepted": v.object({
+    tx: id,
+    node: id,
+    duplicate: v.optional(v.literal(true)),
+    /**
+     * Set if the node built the transaction itself. `tx` is then the request's id, and `made` is the transaction's id.
+     */
+    made: v.optional(id),
+  }),
+  /** A node refused the transaction. `final` is true when no other node will be asked. */
+  "tx.refused": v.object({
+    tx: id,
+    node: id,
+    reason: v.string(),
+    final: v.boolean(),
+    /** False if the request failed before the node answered. Recorded for transactions that are invalid on purpose. */
+    answered: v.optional(v.boolean()),
+  }),
+  /**
+   * A scheduled transaction was not sent because no wallet was free or it was more than a slot late. `generator` is
+   * true when the generator itself was late, which says nothing about the network.
+   */
+  "tx.missed": v.object({
+    workload: v.string(),
+    n: int,
+    intended: ms,
+    why: v.string(),
+    generator: v.optional(v.boolean()),
+  }),
+  /**
+   * One step of the search for the highest rate, which tried `rate` starting at `from`. It counts transactions
+   * scheduled from `countFrom` up to, but excluding, `countUntil`. `drained` is true if the chain had included them all
+   * before the next step.
+   */
+  "limit.probe": v.object({
+    workload: v.string(),
+    probe: int,
+    rate: v.number(),
+    per: v.picklist(["block", "second"]),
+    from: ms,
+    countFrom: ms,
+    countUntil: ms,
+    drained: v.boolean(),
+  }),
+  "inscription.submitted": v.object({ workload: v.string(), channel: id, message: id, tx: id, node: id, intended: ms }),
+  "inscription.accepted": v.object({ channel: id, message: id }),
+  "inscription.failed": v.object({ channel: id, why: v.string() }),
+  "blob.planned": v.object({ workload: v.string(), n: int, channel: id, intended: ms, size: int }),
+  "blob.submitted": v.object({ workload: v.string(), n: int, channel: id, node: id, intended: ms }),
+  /**
+   * An executor dispersed a blob, so every subnetwork holds its share. `message` is null when ids can't be predicted.
+   * `data` is the BLAKE2b-256 digest of the data that was sent.
+   */
+  "blob.dispersed": v.object({
+    workload: v.string(),
+    n: int,
+    blob: id,
+    message: v.nullable(id),
+    node: id,
+    data: v.string(),
+  }),
+  "blob.failed": v.object({ workload: v.string(), n: int, why: v.string() }),
+  /** A scheduled blob was not sent. `generator` is as in `tx.missed`. */
+  "blob.missed": v.object({
+    workload: v.string(),
+    n: int,
+    intended: ms,
+    why: v.string(),
+    generator: v.optional(v.boolean()),
+  }),
+  /**
+   * An included blob was read back. `ok` is true when the holders' shares were enough to recover it. `data` is then the
+   * digest of the recovered data, to compare with that of `blob.dispersed`.
+   */
+  "blob.read": v.object(blobRead),
+  /** Like `blob.read`, but during the drive, when faults may make holders unreachable. */
+  "blob.sampled": v.object(blobRead),
+  /** The wallets' notes in the genesis. Amounts are decimal text. */
+  "wallets.funded": v.object({
+    wallets: v.array(v.object({ wallet: v.string(), pk: id, note: id, value: v.string() })),
+  }),
+  /** Notes that a block's transactions spend and create. */
+  "block.transfers": v.object({
+    block: id,
+    transfers: v.array(
+      v.object({ tx: id, inputs: v.array(id), outputs: v.array(v.object({ note: id, pk: id, value: v.string() })) }),
+    ),
+  }),
+  /** Wallet balances as a node reports them at its tip; null for keys that it doesn't watch. */
+  "node.balances": v.object({ node: id, tip: id, balances: v.record(v.string(), v.nullable(v.string())) }),
+  /** Number of transactions in a node's mempool. */
+  "node.mempool": v.object({ node: id, pending: int }),
+} as const;
