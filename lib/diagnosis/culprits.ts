@@ -1,108 +1,130 @@
-import type { Span } from "../evidence/folds/away.ts";
-import type { Margin, Topic } from "../model/verdict.ts";
-import { culpritText } from "./culprit-text.ts";
-import {
-  type BlobHistory,
-  blockOf,
-  type Culprit,
-  faultsDuring,
-  type Gap,
-  type History,
-  latencyOf,
-  type Scheduled,
-  type TxHistory,
-} from "./history.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
+import { healthyLatencyMs } from "../expectations/healthy-latency.ts";
+import type { Judgement, Margin, Topic } from "../model/verdict.ts";
+import { stepTroubles } from "./failed-step.ts";
+import type { Cause, History } from "./history.ts";
+import { tight, usedBy } from "./margin.ts";
+import { BLAMELESS, keyOf, VICTIMS, type Victim } from "./victims.ts";
 
-/** Maximum number of culprits per topic. */
-const MAX_CULPRITS = 3;
-
-/** Returns the items with the highest scores above 0, the highest first. */
-function worst<Item>(items: readonly Item[], score: (item: Item) => number): readonly Item[] {
-  const scored = items.map((item) => ({ item, score: score(item) })).filter((one) => one.score > 0);
-  return scored
-    .sort((a, b) => b.score - a.score)
-    .slice(0, MAX_CULPRITS)
-    .map(({ item }) => item);
+/** A fault, a node or another cause, with the damage that it did. */
+export interface Culprit {
+  readonly cause: Cause;
+  /** The node to blame, or the first target of the fault; null if the cause is neither. */
+  readonly node: string | null;
+  /** The name of the fault, such as `chaos 1`; null if no fault is to blame. */
+  readonly fault: string | null;
+  /** The number of transactions, blobs, slots, blocks or nodes that it harmed. */
+  readonly count: number;
+  /** When it first and last did harm, in ms on the run's clock. */
+  readonly firstAt: number;
+  readonly lastAt: number;
+  /** Its worst victim, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
+  readonly subject: string;
 }
 
-const valid = ({ transactions }: History) => transactions.filter(({ invalid }) => invalid === null);
-const slowness = (history: History) => (one: Scheduled) => latencyOf(one, history) ?? 0;
-/** Among gaps of equal length, those that chance explains come last. */
-const weightOf = ({ fromSlot, toSlot, cause }: Gap) => toSlot - fromSlot + (cause === "chance" ? 0.5 : 1);
+/** Everything of one topic that went wrong, counted by cause. */
+export interface Tally {
+  readonly topic: Topic;
+  /** The figure and its limit; null if the topic has none. */
+  readonly margin: Margin | null;
+  /** The latency, lag or gap above which one counts; null if the limit is on something else. */
+  readonly above: number | null;
+  /** What a healthy network reaches, in ms, if even that misses the limit; else null. */
+  readonly healthyMs: number | null;
+  /** The worst comes first. */
+  readonly culprits: readonly Culprit[];
+}
 
-/** Finds the culprits of each topic, worst first. */
-export const CULPRITS: Readonly<Record<Topic, (history: History) => readonly Culprit[]>> = {
-  "slow-transactions": (history) =>
-    worst(valid(history), slowness(history)).map((tx) => ofTx("slow-transactions", tx, history)),
-  "lost-transactions": (history) =>
-    valid(history)
-      .filter(({ acceptances, block }) => acceptances.length > 0 && block === null)
-      .slice(0, MAX_CULPRITS)
-      .map((tx) => ofTx("lost-transactions", tx, history)),
-  refusals,
-  "slow-blobs": (history) => worst(history.blobs, slowness(history)).map((blob) => ofBlob("slow-blobs", blob, history)),
-  "lost-blobs": (history) =>
-    history.blobs
-      .filter(({ sentAt, block, read }) => sentAt !== null && (block === null || read?.ok === false))
-      .slice(0, MAX_CULPRITS)
-      .map((blob) => ofBlob("lost-blobs", blob, history)),
-  gaps: (history) =>
-    worst(history.gaps, weightOf).map((gap) => {
+/** A judgement, with the kind of its expectation. */
+type Judged = Judgement & { readonly kind: string };
+
+/** A culprit of a whole run. */
+export interface RunCulprit extends Culprit {
+  /** The expectation that it made fail. */
+  readonly expectation: string;
+  readonly topic: Topic | "step";
+}
+
+/**
+ * Returns the culprits of the expectations that didn't pass, the worst first. The same node or fault appears once for
+ * each expectation and topic. Whatever concerned a failed step comes first, and blameless causes such as chance last.
+ */
+export function runCulprits(
+  expectations: readonly (Judged & { readonly expectation: string })[],
+  history: History,
+): readonly RunCulprit[] {
+  const ofStep = culpritsAmong(stepTroubles(history)).map((one) => ({
+    expectation: "steps",
+    topic: "step" as const,
+    ...one,
+  }));
+  const others = (["failed", "inconclusive"] as const)
+    .flatMap((wanted) => expectations.filter(({ outcome }) => outcome === wanted))
+    .flatMap((judged) =>
+      talliesOf(judged, () => history).flatMap(({ topic, culprits }) =>
+        culprits.map((one) => ({ expectation: judged.expectation, topic, ...one })),
+      ),
+    );
+  return [...ofStep, ...others.toSorted((a, b) => Number(BLAMELESS.has(a.cause)) - Number(BLAMELESS.has(b.cause)))];
+}
+
+/** Pairs the figures of a recorded judgement with their limits. */
+export function marginsIn(judged: Judged): readonly Margin[] {
+  return BUILT_IN_EXPECTATIONS.get(judged.kind)?.margins?.(judged) ?? [];
+}
+
+/**
+ * Counts by cause what made a judgement fail, or nearly fail.
+ * @param history called only if there is something to count
+ */
+export function talliesOf(judged: Judged, history: () => History): readonly Tally[] {
+  const hasFailed = judged.outcome === "failed";
+  // A figure that kept its limit has no share in a failure.
+  const margins = tight(marginsIn(judged)).filter((margin) => !hasFailed || usedBy(margin) >= 1);
+  const own = (hasFailed && BUILT_IN_EXPECTATIONS.get(judged.kind)?.topics) || [];
+  const topics = new Set([...own, ...margins.flatMap(({ topic }) => topic ?? [])]);
+  return [...topics]
+    .map((topic) => tally(topic, margins.find((margin) => margin.topic === topic) ?? null, history()))
+    .filter(({ culprits }) => culprits.length > 0);
+}
+
+/** The topics whose victims have a size, which an upper limit restricts. */
+const SIZED: ReadonlySet<Topic> = new Set(["slow-transactions", "slow-blobs", "gaps", "lag"]);
+/** If a limit was only nearly missed, whatever is above this share of the figure counts. */
+const NEARLY = 0.99;
+
+function tally(topic: Topic, margin: Margin | null, history: History): Tally {
+  const limited = margin?.side === "at most" && SIZED.has(topic) ? margin : null;
+  const above = limited && (limited.value > limited.limit ? limited.limit : NEARLY * limited.value);
+  const healthyMs = limited && topic !== "gaps" ? healthyLatencyMs(limited.figure, history) : null;
+  const isHopeless = limited !== null && healthyMs !== null && limited.limit < healthyMs && usedBy(limited) >= 1;
+  const victims = VICTIMS[topic](history, above);
+  if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims) };
+  // No fault or node made this limit fail: it would have failed without them.
+  const ofLimit = victims.map((one): Victim => ({ ...one, cause: "limit", node: null, fault: null }));
+  return { topic, margin, above, healthyMs, culprits: culpritsAmong(ofLimit) };
+}
+
+/** Every run has bad luck, so a fault or node comes first unless chance did this many times its damage. */
+const LUCK = 3;
+
+/** Groups victims by their cause, the worst cause first. */
+function culpritsAmong(victims: readonly Victim[]): readonly Culprit[] {
+  const weightOf = (own: readonly Victim[]) => own.length / (own.every(({ cause }) => BLAMELESS.has(cause)) ? LUCK : 1);
+  return [...Map.groupBy(victims, keyOf).values()]
+    .map((own) => ({ own, worst: own.reduce((a, b) => (b.size > a.size ? b : a)) }))
+    .sort((a, b) => weightOf(b.own) - weightOf(a.own) || b.worst.size - a.worst.size)
+    .map(({ own, worst }) => {
+      // One node can do harm in several ways.
+      const [commonest] = [...Map.groupBy(own, ({ cause }) => cause)].sort(([, a], [, b]) => b.length - a.length);
       return {
-        topic: "gaps",
-        subject: `slot ${gap.fromSlot}`,
-        node: null,
-        faults: activeIn(gap, history),
-        of: { gap },
+        cause: commonest?.[0] ?? worst.cause,
+        node: worst.node,
+        fault: worst.fault,
+        count: own.length,
+        firstAt: own.reduce((first, { at }) => Math.min(first, at), worst.at),
+        lastAt: own.reduce((last, { at }) => Math.max(last, at), worst.at),
+        subject: worst.subject,
       };
-    }),
-  lag: (history) =>
-    worst(history.nodes, ({ lag }) => (lag ? lag.to - lag.from : 0)).map((node) => {
-      const faults = node.lag ? activeIn(node.lag, history) : [];
-      return { topic: "lag", subject: node.name, node: node.name, faults, of: { node } };
-    }),
-};
-
-function activeIn(span: Span, { faults }: History, nodes?: readonly string[]): readonly string[] {
-  return faultsDuring(span, faults, nodes).map(({ name }) => name);
-}
-
-/** Returns the time in which a transaction or blob was on its way to a block. */
-function underWay(one: Scheduled, history: History): Span {
-  return { from: one.intended, to: blockOf(one, history)?.seenAt ?? history.end };
-}
-
-function ofTx(topic: Topic, tx: TxHistory, history: History): Culprit {
-  const node = tx.acceptances[0]?.node ?? null;
-  return { topic, subject: tx.name, node, faults: activeIn(underWay(tx, history), history), of: { tx } };
-}
-
-function ofBlob(topic: Topic, blob: BlobHistory, history: History): Culprit {
-  const node = blob.askedOf[0] ?? null;
-  return { topic, subject: blob.name, node, faults: activeIn(underWay(blob, history), history), of: { blob } };
-}
-
-/** Finds the nodes that refused the most transactions, each with its most frequent reason. */
-function refusals(history: History): readonly Culprit[] {
-  const all = valid(history).flatMap((tx) => tx.refusals.map((refusal) => ({ ...refusal, id: tx.id ?? "" })));
-  return worst([...Map.groupBy(all, ({ node }) => node)], ([, own]) => own.length).flatMap(([node, own]) => {
-    // Strip numbers and ids, so that similar reasons are grouped together.
-    const byReason = Map.groupBy(own, ({ reason }) => reason.replaceAll(/\w*\d\w*/g, ""));
-    const [commonest] = worst([...byReason.values()], ({ length }) => length);
-    const example = commonest?.[0];
-    if (!example) return [];
-    const faults = activeIn({ from: example.t, to: example.t }, history, [node]);
-    const refused = { count: new Set(own.map(({ id }) => id)).size, example: example.id, reason: example.reason };
-    return [{ topic: "refusals", subject: node, node, faults, of: { refused } } as const];
-  });
-}
-
-/** Finds what caused these margins. @param history called only if a margin has a topic */
-export function findCulprits(margins: readonly Margin[], history: () => History): readonly Culprit[] {
-  return [...new Set(margins.flatMap(({ topic }) => topic ?? []))].flatMap((topic) => CULPRITS[topic](history()));
-}
-
-/** Describes what caused these margins, one sentence for each culprit. */
-export function culpritsOf(margins: readonly Margin[], history: () => History): readonly string[] {
-  return findCulprits(margins, history).map((culprit) => culpritText(culprit, history()));
+    });
 }

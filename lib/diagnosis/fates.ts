@@ -1,5 +1,6 @@
 import { atTime, duration } from "../evidence/text.ts";
-import { blobDelays, txDelays } from "./delays.ts";
+import { faultBehindLag } from "./blame.ts";
+import { blobDelays, type Delay, txDelays } from "./delays.ts";
 import {
   type BlobHistory,
   faultsDuring,
@@ -13,8 +14,13 @@ import { during, faultName, few, scheduledName } from "./words.ts";
 /** Maximum number of delays to mention in one sentence. */
 const MAX_DELAYS = 2;
 
-function because(delays: readonly string[]): string {
-  return delays.length === 0 ? "" : `; ${delays.slice(0, MAX_DELAYS).join("; ")}`;
+function because(delays: readonly Delay[]): string {
+  return delays.length === 0
+    ? ""
+    : `; ${delays
+        .slice(0, MAX_DELAYS)
+        .map((one) => one.text())
+        .join("; ")}`;
 }
 
 /** Describes how far a transaction got, and what stopped or delayed it. */
@@ -45,15 +51,19 @@ export function blobFate(blob: BlobHistory, history: History): string {
   const waits = because(blobDelays(blob, history));
   if (latency === null) return `${name} was dispersed ${atTime(dispersedAt)}, but never reached the chain${waits}`;
   if (!read || read.ok) return `${name} took ${duration(latency)} to reach a block${waits}`;
-  const faults = faultsDuring({ from: dispersedAt, to: read.t }, history.faults, read.lacking);
+  const faults = faultsDuring({ from: dispersedAt, to: read.t }, history.faults, read.lacking).filter(
+    ({ harm }) => harm.effect === "wiped",
+  );
   const after = faults.length === 0 ? "" : ` after ${few(faults.map(faultName))}`;
   const why = read.lacking.length === 0 ? read.why : `${few(read.lacking)} returned no valid share${after}`;
   return `${name} is in the chain, but could not be read back: ${why}`;
 }
 
 /** Describes how far a node fell behind. */
-export function nodeFate({ name, lag }: NodeHistory, { faults, end }: History): string {
+export function nodeFate(node: NodeHistory, history: History): string {
+  const { name, lag } = node;
   if (!lag) return `${name} was never seen behind the other nodes`;
-  const how = lag.to === end ? `still hadn't reached height ${lag.height}` : `reached height ${lag.height}`;
-  return `${name} ${how} ${duration(lag.to - lag.from)} after the other nodes had it ${atTime(lag.from)}${during(faultsDuring(lag, faults))}`;
+  const fault = faultBehindLag(node, history);
+  const how = lag.to === history.end ? `still hadn't reached height ${lag.height}` : `reached height ${lag.height}`;
+  return `${name} ${how} ${duration(lag.to - lag.from)} after the other nodes had it ${atTime(lag.from)}${during(fault ? [fault] : [])}`;
 }

@@ -5,83 +5,152 @@ import { slotStart, slotsOf, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { chance } from "../plan/shown.ts";
-import { faultsDuring, type Gap, type History } from "./history.ts";
+import { blame, blameFault, blameForLoss, faultBehind, faultsOf, instant, stallOf, troubleOf } from "./blame.ts";
+import type { BlockHistory, Gap, History } from "./history.ts";
 import { blockName, during, few } from "./words.ts";
 
 /** The evidence of a run, without its judgements. */
 export type Recorded = Omit<Evidence, "judgementOf">;
-type Known = Pick<History, "nodes" | "blocks" | "faults">;
-type Slots = Omit<Gap, "cause" | "text">;
+type Known = Pick<History, "nodes" | "blocks" | "faults" | "slotMs" | "chainStart" | "occupancy">;
+type Slots = Omit<Gap, "cause" | "text" | "blames">;
+type Explained = Pick<Gap, "cause" | "text" | "blames">;
 
 /** A gap is attributed to chance if at least this fraction of similar runs would have one. */
 const PLAUSIBLE = 0.001;
 /** A gap is attributed to missing stake if the missing stake made the gap at least this many times as likely. */
 const DECISIVE = 2;
 
+/** A gap, and what the rules need to know about it. */
+interface Case {
+  readonly gap: Slots;
+  readonly known: Known;
+  /** The start of each of its slots. */
+  readonly starts: readonly number[];
+  readonly trouble: string | undefined;
+  /** The blocks of its slots, none of which is in the chain. */
+  readonly lost: readonly BlockHistory[];
+  /** The fraction of similar runs that have such a gap, given the stake that was up. */
+  readonly inSomeRun: number;
+  /** For each slot, the nodes that couldn't lead, each with the reason. */
+  readonly missing: readonly ReadonlyMap<string, string>[];
+  /** True if the missing stake made the gap much more likely. */
+  readonly lacksStake: boolean;
+}
+
 /** Finds the gaps between blocks in the judged window, and the cause of each. */
 export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, window: Window): readonly Gap[] {
   const { nodes } = plan.topology;
-  const total = stakeOf(nodes);
-  const occupancyWithout = (absent: ReadonlyMap<string, string>) => {
-    const stakes = nodes.filter(({ name }) => !absent.has(name)).map(({ stake }) => stake);
-    return occupancy(stakes, total);
-  };
-  const whole = occupancyWithout(new Map());
+  const whole = known.occupancy;
   if (whole === 0) return [];
+  const total = stakeOf(nodes);
+  const emptyWith = (counts: (node: string) => boolean) =>
+    1 -
+    occupancy(
+      nodes.filter(({ name }) => counts(name)).map(({ stake }) => stake),
+      total,
+    );
   const alive = foldStakeAlive(events, nodes, window);
-  const troubles = events.flatMap(troubleOf);
-  const outside = known.blocks.filter(({ isCanonical }) => !isCanonical);
+  const troubles = events.flatMap(machineTrouble);
+  const outside = Map.groupBy(
+    known.blocks.filter(({ isCanonical }) => !isCanonical),
+    ({ slot }) => slot,
+  );
+  const stalls = new Map(known.nodes.map((node) => [node.name, stallOf(node, known)]));
 
   /** Returns the nodes that couldn't lead when a slot began, each with the reason. */
   const missingIn = (slot: number): ReadonlyMap<string, string> => {
     const start = slotStart(window, slot);
     const around = { from: start - window.slotMs, to: start + window.slotMs };
     const away = known.nodes.flatMap(({ name, absences }): [string, string][] => {
-      const absence = absences.find((one) => overlap(one, { from: start, to: start }));
+      const absence = absences.find((one) => overlap(one, instant(start)));
       if (absence) return [[name, absence.from === 0 ? "had not joined yet" : ABSENT[absence.cause]]];
+      const stall = stalls.get(name);
+      if (stall && overlap(stall, instant(start))) return [[name, "had stopped following the chain"]];
       // Liveness also leaves out the slots around an absence, although the node could lead in them.
       return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
     });
     return new Map(away);
   };
 
-  const causeOf = (gap: Slots): readonly [Gap["cause"], string] => {
-    const trouble = troubles.find((span) => overlap(span, gap));
-    if (trouble) return ["machine", trouble.text];
-    const faults = faultsDuring(gap, known.faults);
-    const lost = outside.find(({ slot }) => slot >= gap.fromSlot && slot <= gap.toSlot);
-    if (lost) {
-      const fate = lost.isShared ? "lost to another branch" : `was only ever seen on ${lost.seenBy}`;
-      const cause = faults.length > 0 ? "fault" : lost.isShared ? "fork" : "withheld";
-      return [cause, `${blockName(lost)} ${fate}${during(faults)}`];
-    }
-    const slots = slotsOf(gap);
-    const stakesIn = (slot: number) => nodes.filter(({ name }) => alive.counts(slot, name)).map(({ stake }) => stake);
-    const pEmpty = slots.reduce((p, slot) => p * (1 - occupancy(stakesIn(slot), total)), 1);
-    // Compute the chance of such a gap anywhere in the run: one can begin after any block.
-    const inSomeRun = -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1));
-    if (inSomeRun < PLAUSIBLE) {
-      if (faults.length > 0) return ["fault", `that is too long to be chance, and it happened${during(faults)}`];
-      return ["unknown", `that is too long to be chance, and no fault was active${idleText(gap, known)}`];
-    }
-    const missing = slots.map(missingIn).filter(({ size }) => size > 0);
-    if (missing.reduce((times, absent) => (times * (1 - occupancyWithout(absent))) / (1 - whole), 1) < DECISIVE) {
-      return ["chance", `chance explains it, since the lottery leaves such a gap in ${chance(inSomeRun)} of such runs`];
-    }
-    const who = few(missing.flatMap((away) => [...away].map((words) => words.join(" "))));
-    const byChance = slots.length - missing.length;
-    const what =
-      byChance === 0
-        ? "stake was missing"
-        : `chance explains ${byChance} of them, and stake was missing in ${missing.length}`;
-    return ["missing stake", `${what}, since ${who}${during(faults)}`];
-  };
-
   return emptySlots(known, window).map((gap) => {
-    const [cause, why] = causeOf(gap);
-    const slots = gap.fromSlot === gap.toSlot ? `slot ${gap.fromSlot}` : `slots ${gap.fromSlot} to ${gap.toSlot}`;
-    return { ...gap, cause, text: `${slots} had no block: ${why}` };
+    const slots = slotsOf(gap);
+    const missing = slots.map(missingIn);
+    const pEmpty = slots.reduce((p, slot) => p * emptyWith((node) => alive.counts(slot, node)), 1);
+    const likelier = missing
+      .filter(({ size }) => size > 0)
+      .reduce((times, absent) => (times * emptyWith((node) => !absent.has(node))) / (1 - whole), 1);
+    const found: Case = {
+      gap,
+      known,
+      starts: slots.map((slot) => slotStart(window, slot)),
+      trouble: troubles.find((span) => overlap(span, gap))?.text,
+      lost: slots.flatMap((slot) => outside.get(slot) ?? []),
+      // Compute the chance of such a gap anywhere in the run: one can begin after any block.
+      inSomeRun: -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1)),
+      missing,
+      lacksStake: likelier >= DECISIVE,
+    };
+    const { text, ...explained } = byMachine(found) ?? byLostBlock(found) ?? byMissingStake(found) ?? byLength(found);
+    const name = gap.fromSlot === gap.toSlot ? `slot ${gap.fromSlot}` : `slots ${gap.fromSlot} to ${gap.toSlot}`;
+    return { ...gap, ...explained, text: `${name} had no block: ${text}` };
   });
+}
+
+function byMachine({ trouble, starts }: Case): Explained | undefined {
+  if (trouble === undefined) return undefined;
+  return { cause: "machine", text: trouble, blames: starts.map((t) => blame("machine", t)) };
+}
+
+function byLostBlock(found: Case): Explained | undefined {
+  const { gap, known, lost } = found;
+  const [first] = lost;
+  if (!first) return undefined;
+  const blames = (byMissingStake(found) ?? byLength(found)).blames.map((other, i) => {
+    const block = lost.find(({ slot }) => slot === gap.fromSlot + i);
+    return block ? blameForLoss(block, known) : other;
+  });
+  const faults = faultsOf(blames[first.slot - gap.fromSlot], known);
+  const fate = first.isShared ? "lost to another branch" : `was only ever seen on ${first.seenBy}`;
+  const cause = faults.length > 0 ? "fault" : first.isShared ? "fork" : "withheld";
+  return { cause, text: `${blockName(first)} ${fate}${during(faults)}`, blames };
+}
+
+function byMissingStake({ known, starts, missing, lacksStake }: Case): Explained | undefined {
+  if (!lacksStake) return undefined;
+  const blames = starts.map((t, i) => {
+    const absent = [...(missing[i]?.keys() ?? [])];
+    return troubleOf(instant(t), absent, known) ?? blame("chance", t);
+  });
+  const lacking = missing.filter(({ size }) => size > 0);
+  const who = few(lacking.flatMap((away) => [...away].map((words) => words.join(" "))));
+  const byChance = starts.length - lacking.length;
+  const what =
+    byChance === 0
+      ? "stake was missing"
+      : `chance explains ${byChance} of them, and stake was missing in ${lacking.length}`;
+  const faults = during(blames.flatMap((one) => faultsOf(one, known)));
+  return { cause: "missing stake", text: `${what}, since ${who}${faults}`, blames };
+}
+
+function byLength({ gap, known, starts, inSomeRun }: Case): Explained {
+  if (inSomeRun >= PLAUSIBLE) {
+    const text = `chance explains it, since the lottery leaves such a gap in ${chance(inSomeRun)} of such runs`;
+    return { cause: "chance", text, blames: starts.map((t) => blame("chance", t)) };
+  }
+  const everyone = known.nodes.map(({ name }) => name);
+  const idle = idleNodes(gap, known);
+  const blames = starts.map((t) => {
+    const fault = faultBehind(instant(t), everyone, known, known.slotMs);
+    return fault
+      ? blameFault(fault, instant(t))
+      : idle.length === 1
+        ? blame("behind", t, idle[0])
+        : blame("unknown", t);
+  });
+  const faults = during(blames.flatMap((one) => faultsOf(one, known)));
+  if (faults !== "") return { cause: "fault", text: `that is too long to be chance, and it happened${faults}`, blames };
+  const who = idle.length === 0 ? "" : `; ${few(idle)} made no block from then on`;
+  return { cause: "unknown", text: `that is too long to be chance, and no fault explains it${who}`, blames };
 }
 
 function emptySlots({ blocks }: Known, { fromSlot, toSlot, chainStart, slotMs }: Window): readonly Slots[] {
@@ -97,7 +166,7 @@ function emptySlots({ blocks }: Known, { fromSlot, toSlot, chainStart, slotMs }:
   });
 }
 
-function troubleOf(event: RunEvent): readonly (Span & { readonly text: string })[] {
+function machineTrouble(event: RunEvent): readonly (Span & { readonly text: string })[] {
   const { t } = event;
   if (event.type === "machine.stalled") return [{ from: t - event.ms, to: t, text: "the machine stalled" }];
   if (event.type === "machine.clock")
@@ -113,9 +182,9 @@ const ABSENT: Readonly<Record<Cause, string>> = {
   clock: "had a wrong clock",
 };
 
-/** Names the nodes that made blocks before a gap, and none after it. */
-function idleText({ fromSlot }: Slots, { blocks }: Known): string {
+/** Returns the nodes that made blocks before a gap, and none after it. */
+function idleNodes({ fromSlot }: Slots, { blocks }: Known): readonly string[] {
   const later = new Set(blocks.filter(({ slot }) => slot >= fromSlot).map(({ leader }) => leader));
   const idle = blocks.flatMap(({ leader }) => (leader === null || later.has(leader) ? [] : [leader]));
-  return idle.length === 0 ? "" : `; ${few(idle.sort())} made no block from then on`;
+  return [...new Set(idle)].sort();
 }

@@ -1,15 +1,18 @@
+import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
 import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
-import { foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
+import { stakeOf } from "../evidence/folds/stake-alive.ts";
 import type { Start } from "../evidence/folds/start.ts";
+import { failedStep } from "../evidence/folds/steps.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { findWindow, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
+import { foldFaultHistories } from "./fold-faults.ts";
 import { foldGaps, type Recorded } from "./fold-gaps.ts";
 import { foldNodes } from "./fold-nodes.ts";
-import type { BlockHistory, FaultHistory, History } from "./history.ts";
+import type { BlockHistory, FailedStep, History } from "./history.ts";
 
 /** Builds a run's history from its events. The run may still be in progress, or may have ended at any stage. */
 export function foldHistory(recorded: Recorded): History {
@@ -18,10 +21,18 @@ export function foldHistory(recorded: Recorded): History {
   const window = windowSoFar(recorded);
   const { chainStart, slotMs, closedAt, closedSeq } = window;
   const chain = foldChain(events, closedSeq);
+  const { plan } = recorded;
+  const { nodes } = plan.topology;
   const known = {
-    nodes: foldNodes(events, recorded.plan.topology.nodes, chain.blocks, window),
+    chainStart,
+    slotMs,
+    occupancy: recorded.occupancy(
+      nodes.map(({ stake }) => stake),
+      stakeOf(nodes),
+    ),
+    nodes: foldNodes(events, nodes, chain.blocks, window),
     blocks: blocksOf(events, chain, closedSeq),
-    faults: faultsOf(events, closedAt),
+    faults: foldFaultHistories(events, plan, closedAt),
   };
   const places = new Map(known.blocks.map(({ id }, place) => [id, place]));
   const scheduled = ({ workload, n, intended, startedAt, missed, askedOf, block }: Start, id: string | null) => {
@@ -29,9 +40,10 @@ export function foldHistory(recorded: Recorded): History {
     return { name: `${workload} ${n}`, id, intended, sentAt: startedAt, missed, askedOf, block: place };
   };
   return {
-    chainStart,
-    slotMs,
+    driveSlots: Math.floor(plan.durationMs / slotMs),
+    blockCapacity: MAX_BLOCK_TXS,
     end: closedAt,
+    failedStep: failedStepIn(events),
     ...known,
     gaps: foldGaps({ ...recorded, events }, known, window),
     transactions: foldTransactions(recorded.events, closedSeq).map((life) => ({
@@ -103,37 +115,17 @@ function blocksOf(
   }));
 }
 
-const FAULT_STEPS = {
-  "fault.planned": "was planned",
-  "fault.skipped": "was skipped",
-  "fault.started": "started",
-  "fault.effective": "took effect",
-  "fault.ineffective": "had no effect",
-  "fault.ended": "was undone",
-  "fault.healed": "healed",
-  "fault.unhealed": "didn't heal",
-} as const;
-
-function faultsOf(events: readonly RunEvent[], end: number): readonly FaultHistory[] {
-  const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
-  return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
-    const own = byFault.get(name) ?? [];
-    const started = own.find((event) => event.type === "fault.started");
-    const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
-    return {
-      name,
-      kind,
-      // Some faults don't choose their target until they start.
-      target: started?.target ?? target,
-      targets: started?.targets ?? [],
-      intended,
-      state,
-      seen,
-      inForce: startedAt === null ? null : { from: startedAt, to: over },
-      steps: own.map((event) => {
-        const detail = "seen" in event ? `: ${event.seen}` : "why" in event ? `: ${event.why}` : "";
-        return { t: event.t, text: FAULT_STEPS[event.type] + detail };
-      }),
-    };
-  });
+function failedStepIn(events: readonly RunEvent[]): FailedStep | null {
+  const step = failedStep(events);
+  if (!step?.ended) return null;
+  const { failure, ms } = step.ended;
+  return {
+    number: step.step,
+    title: step.title,
+    source: step.source ? `${step.source.file}:${step.source.line}` : null,
+    from: step.startedAt,
+    to: step.startedAt + ms,
+    nodes: failure?.nodes.length ? failure.nodes : step.nodes,
+    failure: failure ? { expected: failure.expected, seen: failure.seen } : null,
+  };
 }

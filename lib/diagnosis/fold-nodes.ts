@@ -1,4 +1,4 @@
-import { awayTimes } from "../evidence/folds/away.ts";
+import { type Absence, awayTimes, isUnplannedSilence } from "../evidence/folds/away.ts";
 import type { ChainEvidence } from "../evidence/folds/chain.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { commonTimes, reachedTimes } from "../evidence/folds/staleness.ts";
@@ -36,6 +36,7 @@ export function foldNodes(
         from: Math.max(0, from),
         to: Math.min(to, window.closedAt),
       })),
+      offences: offencesOf(own, away.get(name) ?? []),
       heights: views
         .filter(({ height, libHeight }, i) => height !== views[i - 1]?.height || libHeight !== views[i - 1]?.libHeight)
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
@@ -43,6 +44,19 @@ export function foldNodes(
       lag: longestLag(reached.get(name) ?? [], common, window),
     };
   });
+}
+
+/** Shorter silences happen on any busy machine. */
+const HUNG_MS = 10_000;
+
+function offencesOf(own: readonly RunEvent[], absences: readonly Absence[]): NodeHistory["offences"] {
+  const hangs = absences.filter((one) => one.to - one.from > HUNG_MS && isUnplannedSilence(one, absences));
+  const exits = own.filter((event) => event.type === "node.ended" && !event.expected);
+  const statements = own.filter((event) => event.type === "node.contradiction");
+  return [
+    ...[...hangs.map(({ from }) => from), ...exits.map(({ t }) => t)].map((t) => ({ t, cause: "exited" as const })),
+    ...statements.map(({ t }) => ({ t, cause: "contradicted" as const })),
+  ];
 }
 
 function stepOf(event: RunEvent): readonly string[] {

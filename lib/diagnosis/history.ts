@@ -2,13 +2,17 @@
 
 import { type Absence, overlap, type Span } from "../evidence/folds/away.ts";
 import type { FaultState } from "../evidence/folds/faults.ts";
-import type { Topic } from "../model/verdict.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {
   /** Time of slot 0. */
   readonly chainStart: number;
   readonly slotMs: number;
+  /** Probability that a slot has a block while all nodes are up. */
+  readonly occupancy: number;
+  readonly driveSlots: number;
+  /** The most transactions that fit into a block. */
+  readonly blockCapacity: number;
   /** The end of the judged window, or of the events if there is none. */
   readonly end: number;
   readonly nodes: readonly NodeHistory[];
@@ -18,6 +22,18 @@ export interface History {
   readonly blobs: readonly BlobHistory[];
   readonly faults: readonly FaultHistory[];
   readonly gaps: readonly Gap[];
+  readonly failedStep: FailedStep | null;
+}
+
+/** The step of the scenario that failed first, from its start to its failure. */
+export interface FailedStep extends Span {
+  readonly number: number;
+  readonly title: string;
+  /** Its file and line. */
+  readonly source: string | null;
+  /** The nodes that didn't do what it expected, or else all that it concerns. */
+  readonly nodes: readonly string[];
+  readonly failure: { readonly expected: string; readonly seen: string } | null;
 }
 
 /** An entry in the timeline of a node, block, transaction, blob or fault. */
@@ -32,6 +48,8 @@ export interface NodeHistory {
   readonly starts: number;
   readonly steps: readonly Step[];
   readonly absences: readonly Absence[];
+  /** Its unplanned exits and silences, and its false statements. */
+  readonly offences: readonly { readonly t: number; readonly cause: Cause }[];
   /** Each change of the node's chain height or finalised height. */
   readonly heights: readonly (readonly [t: number, height: number, final: number | null])[];
   /** Each switch to another branch, with the number of blocks that the node rolled back. */
@@ -105,7 +123,21 @@ export interface FaultHistory {
   readonly seen: string;
   /** The period from the fault's start until the network recovered; null if it never started. */
   readonly inForce: Span | null;
+  readonly harm: Harm;
   readonly steps: readonly Step[];
+}
+
+/** What a fault did to the network. */
+export interface Harm {
+  readonly effect: "down" | "wiped" | "absent" | "paused" | "clock" | "cut" | "loss" | "delay" | "bandwidth";
+  /** The nodes that it took down, and those whose every path to most of the stake it hit. */
+  readonly nodes: readonly string[];
+  /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */
+  readonly severity: number;
+  /** The most that it added to a message's way through the network; null if messages can get lost. */
+  readonly delayMs: number | null;
+  /** When it was undone. */
+  readonly until: number;
 }
 
 /** Consecutive slots without a canonical block. */
@@ -115,23 +147,44 @@ export interface Gap extends Span {
   readonly cause: "machine" | "withheld" | "fault" | "missing stake" | "fork" | "chance" | "unknown";
   /** A sentence that names the slots and the cause. */
   readonly text: string;
+  /** The cause of each slot. */
+  readonly blames: readonly Blame[];
 }
 
-/** One of the things that made a figure bad. */
-export interface Culprit {
-  readonly topic: Topic;
-  /** Its name, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
-  readonly subject: string;
-  /** The node that lagged, that refused, or that took the transaction or blob first. */
+/** What a node did wrong, although no fault affected it. */
+type NodeCause =
+  | "away"
+  | "behind"
+  | "dropped"
+  | "refused"
+  | "slow"
+  | "unheard"
+  | "no-share"
+  | "exited"
+  | "contradicted"
+  | "missed-step";
+
+/** Why something went wrong. `slots` is the usual wait for the next slot, and `limit` a limit that can't be kept. */
+export type Cause =
+  | "fault"
+  | NodeCause
+  | "machine"
+  | "generator"
+  | "full-blocks"
+  | "limit"
+  | "chance"
+  | "slots"
+  | "fork"
+  | "unknown";
+
+/** The cause of one delay or loss. */
+export interface Blame {
+  readonly cause: Cause;
+  /** The node to blame, or the first target of the fault. */
   readonly node: string | null;
-  /** The faults that were in force at the time. That alone doesn't make them its cause. */
-  readonly faults: readonly string[];
-  readonly of:
-    | { readonly tx: TxHistory }
-    | { readonly blob: BlobHistory }
-    | { readonly node: NodeHistory }
-    | { readonly gap: Gap }
-    | { readonly refused: { readonly count: number; readonly example: string; readonly reason: string } };
+  readonly fault: string | null;
+  /** When it did the harm. A fault was in force at that time. */
+  readonly at: number;
 }
 
 /** Returns the canonical block that contains a transaction or blob. */

@@ -10,6 +10,11 @@ export function shortId(id: string): string {
   return id.slice(0, SHORT_ID);
 }
 
+/** Abbreviates the ids of transactions, blobs and blocks in a text. */
+export function shortIds(text: string): string {
+  return text.replaceAll(/(?<=\b|\b0x)[\da-f]{64}\b/g, shortId);
+}
+
 /** Lists the first few names, and counts the others. */
 export function few(list: readonly string[]): string {
   const all = [...new Set(list)];

@@ -33,6 +33,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
   comes: "always",
   needsChain: true,
   dependsOnPace: true,
+  topics: ["lost-blocks"],
   awaitsFinality: true,
 
   figures: () => ["naturalConflict", "nodes", "highestFinal", "lowestFinal", "firstConflict"],

@@ -35,6 +35,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
+  topics: ["stalls"],
 
   defaults(plan, nodeKind) {
     const { missesBlocks, backlogMs } = aftermathOf(plan);
@@ -90,10 +91,10 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       stale: stale.length,
       longestLagMs: Math.round(longestLagMs),
     };
-    const findings = listed([
-      ...stale.map((one) => staleText(one, inSlots)),
-      ...[...late, ...open].map(convergenceText),
-    ]);
+    // A fault is not to blame for nodes that fell behind without one.
+    const isStale = ({ node }: Apart) => stale.some((one) => one.node === node);
+    const unconverged = [...late, ...open].filter(({ apart }) => apart.length === 0 || !apart.every(isStale));
+    const findings = listed([...stale.map((one) => staleText(one, inSlots)), ...unconverged.map(convergenceText)]);
     const result = resultWith({ figures, limits: { withinMs, lagMs }, findings });
     const behind = `${inSlots(longestLagMs)} behind the others, at most ${inSlots(lagMs)} allowed`;
     const limit = `at most ${formatDuration(withinMs)} allowed`;

@@ -37,6 +37,7 @@ export const fairShare: BuiltInExpectation<typeof schema> = {
   comes: "on-request",
   needsChain: true,
   dependsOnPace: true,
+  topics: ["stalls", "unheard-nodes"],
   countsSlots: true,
 
   figures: () => ["blocks", "fewest", "most"],
@@ -98,7 +99,7 @@ function judge(evidence: Evidence, window: Window, { falseAlarm }: Options): Jud
   const all = `${counted(blocks.length, "block")} by ${counted(led.length, "leader")}`;
   if (unfair.length > 0) {
     const summary = `${unfair.map(ledText).join("; ")}; ${all}`;
-    return { outcome: "failed", summary, figures, limits, findings: listed(led.map(ledText)) };
+    return { outcome: "failed", summary, figures, limits, findings: listed(unfair.map(ledText)) };
   }
   if (undecidable.length > 0) {
     const who = names(undecidable.map(({ name }) => name));

@@ -14,6 +14,7 @@ export const faultRecovery: BuiltInExpectation<typeof noOptions> = {
   comes: "with-workload",
   needsChain: false,
   dependsOnPace: true,
+  topics: ["stalls", "unhealed-faults"],
 
   figures: () => ["planned", "skipped", "started", "healed", "unhealed", "ineffective"],
   describe: () => ["every fault takes effect, and its target then follows the chain again"],

@@ -2,11 +2,14 @@ import { formatDuration } from "../core/duration.ts";
 import { latencyOf } from "../evidence/folds/start.ts";
 import { foldTransactions, type TxLife } from "../evidence/folds/transactions.ts";
 import type { Window } from "../evidence/folds/window.ts";
-import { duration, names } from "../evidence/text.ts";
+import { names } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import type { Plan } from "../model/plan.ts";
 import type { Figure, Outcome } from "../model/verdict.ts";
+import type { Forecast, Objection } from "../model/workload.ts";
+import { hopelessLimit } from "./healthy-latency.ts";
 import type { Bound } from "./margins.ts";
-import { judgePercentile, type Sample, worstText } from "./percentiles.ts";
+import { judgePercentile, type Sample } from "./percentiles.ts";
 import { txName } from "./transaction-fate.ts";
 
 /** Percentiles of the time until inclusion that a plan can limit: option, figure, name and percent. */
@@ -56,9 +59,12 @@ export function slowness(included: readonly TxLife[], latencies: Readonly<Record
   });
 }
 
-/** Names the transactions that took longest. */
-export function slowestText(included: readonly TxLife[]): string {
-  return `the slowest were ${worstText(inclusionSamples(included), "<=", duration)}`;
+/** Warns about the limits that a healthy network can't keep. */
+export function hopelessLimits(limits: Limits, plan: Plan, forecast: Forecast): readonly Objection[] {
+  const place = plan.expectations.findIndex(({ kind }) => kind === "transaction-inclusion");
+  return limited(limits).flatMap(({ limit, figure, ms }) =>
+    hopelessLimit(figure, ms, `expectations.${place}.options.${limit}`, plan, forecast),
+  );
 }
 
 /** Returns the latency of each transaction, and the nodes that accepted it. */

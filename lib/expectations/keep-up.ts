@@ -52,6 +52,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
   needsChain: false,
   // The machine's trouble explains a lag only while it lasts, which `judge` sorts out.
   dependsOnPace: false,
+  topics: ["stalls"],
   isMachineTime: () => true,
 
   defaults(plan, nodeKind) {

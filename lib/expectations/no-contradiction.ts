@@ -18,6 +18,7 @@ export const noContradiction: BuiltInExpectation<typeof noOptions> = {
   comes: "always",
   needsChain: true,
   dependsOnPace: false,
+  topics: ["contradictions"],
   figures: () => ["equivocations", "contradictions", "blocks", "looks"],
   describe: () => ["no leader signs two blocks for one slot, and no node contradicts its own blocks"],
 

@@ -31,6 +31,7 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   needsChain: false,
   // The machine's trouble can explain silence, but no exit, so `judge` weighs it itself.
   dependsOnPace: false,
+  topics: ["exits"],
   isMachineTime: () => true,
 
   figures: () => ["starts", "ends", "unexpected"],

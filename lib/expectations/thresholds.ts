@@ -10,6 +10,7 @@ import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { demandsLoad } from "./demands-load.ts";
 import { inWindow, listed, worstOutcome } from "./findings.ts";
+import { hopelessLimit } from "./healthy-latency.ts";
 import { comparisonMargins } from "./margins.ts";
 import {
   judgePercentile,
@@ -100,6 +101,13 @@ export function createThresholds(
         const message = `${limitText(limit)} ${why.message}`;
         return [{ code: "NR-PLAN-EXPECTATION", path: `options.limits.${i}`, message, hint: why.hint }];
       });
+    },
+
+    warn({ limits }, plan, forecast) {
+      const path = `expectations.${plan.expectations.findIndex(({ kind }) => kind === "thresholds")}.options.limits`;
+      return limits.flatMap((limit, i) =>
+        limit.op.startsWith("<") ? hopelessLimit(limit.subject, limitOf(limit), `${path}.${i}`, plan, forecast) : [],
+      );
     },
 
     async observe(ctx, { limits }) {
@@ -209,7 +217,9 @@ function checkValue(
   const values = samples.map((one) => one.value);
   const { outcome, few } = judgePercentile(values, percent, value, percentileLimit(limit, context));
   const text = `${limitText(limit)}: it was ${valueText(limit, value)}${few && ` ${few}`}`;
-  if (outcome === "passed" || samples.length === 0) return { outcome, text, value };
+  // The run counts the causes of such a latency, and names the worst sample itself.
+  const isCounted = outcome === "failed" && limit.op.startsWith("<") && topicOf(limit.subject) !== undefined;
+  if (outcome === "passed" || samples.length === 0 || isCounted) return { outcome, text, value };
   const furthest = worstText(samples, limit.op, (one) => valueText(limit, one));
   return { outcome, text, value, worst: `${limit.subject}: the worst were ${furthest}` };
 }

@@ -12,7 +12,7 @@ import type { BuiltInExpectation } from "./built-in.ts";
 import { outsideOutages } from "./fault-times.ts";
 import { conclude, inWindow, listed, percentOf, percentText, worstOutcome } from "./findings.ts";
 import { unhealthyGenerators } from "./generator-health.ts";
-import { LATENCY_BOUNDS, limitTexts, slowestText, slowness } from "./inclusion-time.ts";
+import { hopelessLimits, LATENCY_BOUNDS, limitTexts, slowness } from "./inclusion-time.ts";
 import { marginsOf } from "./margins.ts";
 import { minSamples } from "./percentiles.ts";
 import { droppersOf, explainLoss, explainRefusal } from "./transaction-fate.ts";
@@ -89,6 +89,8 @@ export const transactionInclusion: BuiltInExpectation<typeof schema> = {
     ];
   },
 
+  warn: hopelessLimits,
+
   judge: inWindow(judge),
 };
 
@@ -113,19 +115,22 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const drops = droppers.flatMap(({ findings }) => findings);
 
   const facts = [
-    `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
-    `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
-    ...planned.facts,
-    ...slow.map(({ text }) => text),
-    ...forged.facts,
-    ...droppers.map(({ summary }) => summary),
-  ].join("; ");
-  const failed =
-    includedPercent < minIncludedPercent ||
-    refusedPercent > maxRefusedPercent ||
-    worstOutcome(slow) === "failed" ||
-    droppers.length > 0 ||
-    forged.failed;
+    {
+      text: `${included.length} of ${accepted.length} accepted transactions included (${percentText(includedPercent)}, at least ${minIncludedPercent} % needed)`,
+      isBroken: includedPercent < minIncludedPercent,
+    },
+    {
+      text: `${refused.length} of ${started.length} refused by every node asked (at most ${maxRefusedPercent} % allowed)`,
+      isBroken: refusedPercent > maxRefusedPercent,
+    },
+    ...planned.facts.map((text) => ({ text, isBroken: false })),
+    ...slow.map(({ text, outcome }) => ({ text, isBroken: outcome === "failed" })),
+    ...forged.facts.map((text) => ({ text, isBroken: forged.failed })),
+    ...droppers.map(({ summary }) => ({ text: summary, isBroken: true })),
+  ];
+  const failed = forged.failed || facts.some(({ isBroken }) => isBroken);
+  // A failure names only the limits that broke. The figures have the rest.
+  const summary = facts.flatMap(({ text, isBroken }) => (isBroken === failed ? [text] : [])).join("; ");
   const whyInconclusive = () => {
     if (started.length === 0) return "no transaction was sent";
     if (accepted.length === 0) return "no transaction was accepted";
@@ -136,7 +141,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     .filter((event) => event.type === "node.ended")
     .filter((end) => end.seq < window.closedSeq);
   return {
-    ...conclude(failed, whyInconclusive(), facts),
+    ...conclude(failed, whyInconclusive(), summary),
     figures: {
       planned: all.length,
       started: started.length,
@@ -162,7 +167,6 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
     findings: listed([
       ...forged.findings,
       ...drops,
-      ...(slow.some(({ outcome }) => outcome !== "passed") ? [slowestText(included)] : []),
       ...lost.map((life) => explainLoss(life, ends, chain)),
       ...refused.map(explainRefusal),
       ...unhealthy,

@@ -3,7 +3,7 @@ import type { RunEvent } from "./events.ts";
 import type { NodeKind } from "./node-kind.ts";
 import type { Json, Plan, PlannedPiece } from "./plan.ts";
 import type { RunContext } from "./run-context.ts";
-import type { Judgement, Margin } from "./verdict.ts";
+import type { Judgement, Margin, Topic } from "./verdict.ts";
 import type { AttachMeans, Forecast, Objection } from "./workload.ts";
 
 /** The only input that a judgement may use: the plan and the recorded events, never the live network. */
@@ -80,6 +80,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   figures(options: Options): readonly string[];
   /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
+  /** Where to look for the culprits of a failure, besides the topics of its margins. */
+  readonly topics?: readonly Topic[];
   describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];
   /**
    * Finds problems with its options in this plan.

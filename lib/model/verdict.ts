@@ -33,7 +33,13 @@ export type Topic =
   | "slow-blobs"
   | "lost-blobs"
   | "gaps"
-  | "lag";
+  | "lag"
+  | "stalls"
+  | "lost-blocks"
+  | "unheard-nodes"
+  | "exits"
+  | "contradictions"
+  | "unhealed-faults";
 
 /** A measured figure together with its limit. */
 export interface Margin {

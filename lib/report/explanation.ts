@@ -1,10 +1,11 @@
-import { culpritText } from "../diagnosis/culprit-text.ts";
-import { CULPRITS, culpritsOf, findCulprits } from "../diagnosis/culprits.ts";
-import type { Culprit, History } from "../diagnosis/history.ts";
+import { tallyText } from "../diagnosis/culprit-text.ts";
+import { marginsIn, talliesOf } from "../diagnosis/culprits.ts";
+import { extremesOf } from "../diagnosis/extremes.ts";
+import { stepText } from "../diagnosis/failed-step.ts";
+import type { History } from "../diagnosis/history.ts";
 import type { Life } from "../diagnosis/lives.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
-import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
-import type { Margin } from "../model/verdict.ts";
+import { shortIds } from "../diagnosis/words.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { isUnfinished } from "../run/unfinished.ts";
@@ -17,65 +18,53 @@ export interface Reason {
   readonly culprits: readonly string[];
 }
 
-/** Pairs the figures of a recorded judgement with their limits. */
-export function marginsIn(judged: JudgedExpectation): readonly Margin[] {
-  return BUILT_IN_EXPECTATIONS.get(judged.kind)?.margins?.(judged) ?? [];
-}
+export { marginsIn };
 
 /**
- * Explains a verdict. Lists errors, problems on the host, expectations that didn't pass, limits that were nearly
- * exceeded, and the run's extreme values.
+ * Explains a verdict. Lists the failed step, errors, problems on the host and expectations that didn't pass. If nothing
+ * failed, it adds limits that were nearly exceeded, and the run's extreme values.
  */
 export function reasonsFor(
   report: Pick<RunReport, "errors" | "expectations"> & { readonly verdict?: string },
   trouble: readonly string[],
   history: History,
 ): readonly Reason[] {
-  const judged = (["failed", "inconclusive", "passed"] as const).flatMap((wanted) =>
-    report.expectations.filter(({ outcome }) => outcome === wanted),
-  );
+  const step = stepText(history);
+  const hasFailed = step !== null || report.expectations.some(({ outcome }) => outcome === "failed");
+  const judged = ["failed", "inconclusive", ...(hasFailed ? [] : ["passed"])]
+    .flatMap((wanted) => report.expectations.filter(({ outcome }) => outcome === wanted))
+    .filter(({ kind }) => step === null || kind !== "steps");
+  const mentioned = new Set<string>();
+  const isNew = (text: string) => !mentioned.has(text) && mentioned.add(text).size > 0;
   const reasons = [
+    ...(step ? [{ title: step.title, culprits: step.lines }] : []),
     ...report.errors.map(({ code, stage, message, hint }) => ({
       title: `error ${code} in ${stage}`,
       culprits: [message, ...(hint === null ? [] : [hint])],
     })),
     ...(trouble.length > 0 ? [{ title: "the host machine had problems", culprits: trouble }] : []),
-    ...judged.flatMap((one) => reasonOf(one, trouble, history)),
-  ];
-  const mentioned = new Set(reasons.flatMap(({ culprits }) => culprits));
-  const extremes = Object.values(CULPRITS)
-    .flatMap((find) => find(history).slice(0, 1))
-    // In a run that ended early, whatever was in flight would count as lost.
-    .filter(({ topic }) => !isUnfinished(report) || (topic !== "lost-transactions" && topic !== "lost-blobs"))
-    .map((culprit) => culpritText(culprit, history))
-    .filter((text) => !mentioned.has(text));
-  if (extremes.length === 0) return reasons;
-  return [...reasons, { title: "extremes of this run", culprits: [...new Set(extremes)] }];
+    ...judged.flatMap((one) => reasonOf(one, history)),
+  ].map(({ title, culprits }) => ({ title, culprits: culprits.filter(isNew) }));
+  const extremes = hasFailed ? [] : extremesOf(history, !isUnfinished(report)).filter(isNew);
+  return extremes.length === 0 ? reasons : [...reasons, { title: "extremes of this run", culprits: extremes }];
 }
 
-/** Returns the culprits of the expectations that didn't pass, as values for other programs. */
-export function culpritsIn(
-  expectations: readonly JudgedExpectation[],
-  history: History,
-): readonly (Omit<Culprit, "of"> & { readonly expectation: string })[] {
-  return expectations
-    .filter(({ outcome }) => outcome !== "passed")
-    .flatMap((judged) =>
-      findCulprits(tight(marginsIn(judged)), () => history).map(({ topic, subject, node, faults }) => {
-        return { expectation: judged.expectation, topic, subject, node, faults };
-      }),
-    );
-}
+/** Beside counted causes, this many findings of a judgement are enough as examples. */
+const EXAMPLES = 2;
 
-function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {
+function reasonOf(judged: JudgedExpectation, history: History): readonly Reason[] {
   const { expectation, outcome, summary, findings } = judged;
   const margins = tight(marginsIn(judged));
   if (outcome === "passed" && margins.length === 0) return [];
   const how = { passed: "nearly failed", failed: "failed", inconclusive: "is inconclusive" }[outcome];
-  // Passed expectations, and runs recorded by older versions, have no culprits among their findings.
-  const culprits = [...culpritsOf(margins, () => history), ...findings.filter((text) => !trouble.includes(text))];
   const detail = outcome === "passed" ? margins.map(marginText).join("; ") : summary;
-  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...new Set(culprits)] }];
+  // Passed expectations, and runs recorded by older versions, have no counted causes among their findings.
+  const tallies = talliesOf(judged, () => history);
+  const counted = tallies.flatMap((tally) => tallyText(tally, history));
+  const own = findings.filter((text) => !counted.includes(text) && !detail.includes(text));
+  // The tally of a limit has its own example.
+  const most = tallies.some(({ margin }) => margin) ? 0 : counted.length > 0 ? EXAMPLES : own.length;
+  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...counted, ...own.slice(0, most).map(shortIds)] }];
 }
 
 export function reasonsText(reasons: readonly Reason[], columns: number): string {

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { must } from "../core/errors.ts";
-import type { Expectation, ExpectationKind } from "../model/expectation.ts";
+import type { Expectation } from "../model/expectation.ts";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Workload } from "../model/workload.ts";
@@ -18,7 +18,6 @@ export interface PlannedExpectation {
   /** True if a slow or stalled machine can make it fail. */
   readonly dependsOnPace: boolean;
   readonly expectation: Expectation;
-  readonly margins?: ExpectationKind["margins"] | undefined;
 }
 
 /** Creates the plan's workloads, in the plan's order. */
@@ -45,6 +44,6 @@ export function makeExpectations(plan: Plan, registry: Registry, customs: Custom
       collect: async (ctx) => kind.collect?.(ctx, options),
       judge: (evidence) => kind.judge(evidence, options),
     };
-    return { kind: piece.kind, custom: false, dependsOnPace: kind.dependsOnPace, margins: kind.margins, expectation };
+    return { kind: piece.kind, custom: false, dependsOnPace: kind.dependsOnPace, expectation };
   });
 }

@@ -1,11 +1,12 @@
 import { CodedError } from "../../core/errors.ts";
+import { runCulprits } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { culpritsIn, lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
+import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
@@ -41,7 +42,10 @@ export const whyCommand: CommandDetail = {
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
       const isRepeated = decidedBy.length > 0 && !hasOtherReasons(verdict, events);
       const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
-      const culprits = culpritsIn(report.expectations, history);
+      const culprits = runCulprits(report.expectations, history).map((one) => ({
+        ...one,
+        faults: one.fault === null ? [] : [one.fault],
+      }));
       return print({ verdict, why, decidedBy, reasons, culprits }, head + reasonsText(reasons, output.columns()));
     }
     if (isUnfinished(report)) world.errors.write(`${printable(`warning: ${why}`)}\n`);

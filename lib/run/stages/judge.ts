@@ -1,16 +1,16 @@
 import * as v from "valibot";
 import { copyOf } from "../../core/copy.ts";
 import { must } from "../../core/errors.ts";
-import { culpritsOf } from "../../diagnosis/culprits.ts";
+import { tallyText } from "../../diagnosis/culprit-text.ts";
+import { talliesOf } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
-import { tight } from "../../diagnosis/margin.ts";
 import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
-import { type Judgement, type Margin, type Verdict, worstVerdict } from "../../model/verdict.ts";
+import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Run } from "../run.ts";
@@ -60,7 +60,7 @@ export function judgeAll(
     judgements.set(name, undefined);
     const evidence = { ...recorded, judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
-    const judged = withCulprits(bare, found.margins?.(bare) ?? [], () => (history ??= foldHistory(recorded)));
+    const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
     const judgement = found.dependsOnPace ? excused(judged, trouble) : judged;
     judgements.set(name, judgement);
     return judgement;
@@ -77,10 +77,10 @@ export function judgeAll(
   });
 }
 
-/** Puts the culprits of missed limits before the findings of a judgement that didn't pass. */
-function withCulprits(judgement: Judgement, margins: readonly Margin[], history: () => History): Judgement {
+/** Puts the counted causes before the findings of a judgement that didn't pass. */
+function withCulprits(judgement: Judgement, kind: string, history: () => History): Judgement {
   if (judgement.outcome === "passed") return judgement;
-  const culprits = culpritsOf(tight(margins), history);
+  const culprits = talliesOf({ ...judgement, kind }, history).flatMap((tally) => tallyText(tally, history()));
   return culprits.length === 0 ? judgement : { ...judgement, findings: listed([...culprits, ...judgement.findings]) };
 }
 

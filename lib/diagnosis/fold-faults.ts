@@ -1,0 +1,112 @@
+import { foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
+import { connectedGroups, stakeOf } from "../evidence/folds/stake-alive.ts";
+import type { FaultName } from "../faults/kinds.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
+import type { Plan, PlannedNode } from "../model/plan.ts";
+import { mostHops } from "../plan/checks/late-blocks.ts";
+import type { FaultHistory, Harm } from "./history.ts";
+
+const FAULT_STEPS = {
+  "fault.planned": "was planned",
+  "fault.skipped": "was skipped",
+  "fault.started": "started",
+  "fault.effective": "took effect",
+  "fault.ineffective": "had no effect",
+  "fault.ended": "was undone",
+  "fault.healed": "healed",
+  "fault.unhealed": "didn't heal",
+} as const;
+
+/** Builds the history of each fault. @param end the time until which a fault lasts if it never healed */
+export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end: number): readonly FaultHistory[] {
+  const byFault = Map.groupBy(events.filter(isFaultEvent), ({ fault }) => fault);
+  const changes = events.filter((event) => event.type === "links.set");
+  return foldFaults(events).map(({ fault: name, kind, target, intended, state, seen, startedAt, healedAt }) => {
+    const own = byFault.get(name) ?? [];
+    const started = own.find((event) => event.type === "fault.started");
+    const ended = own.find((event) => event.type === "fault.ended");
+    const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
+    const targets = started?.targets ?? [];
+    const links = changes
+      .filter(({ seq }) => started && seq > started.seq && (!ended || seq < ended.seq))
+      .flatMap(({ conditions }) => conditions);
+    return {
+      name,
+      kind,
+      // Some faults don't choose their target until they start.
+      target: started?.target ?? target,
+      targets,
+      intended,
+      state,
+      seen,
+      inForce: startedAt === null ? null : { from: startedAt, to: over },
+      harm: { ...harmOf(kind, targets, links, plan), until: ended?.t ?? over },
+      steps: own.map((event) => {
+        const detail = "seen" in event ? `: ${event.seen}` : "why" in event ? `: ${event.why}` : "";
+        return { t: event.t, text: FAULT_STEPS[event.type] + detail };
+      }),
+    };
+  });
+}
+
+type Link = EventOf<"links.set">["conditions"][number];
+
+const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
+  restart: "down",
+  "rolling-restart": "down",
+  stop: "down",
+  kill: "down",
+  wipe: "wiped",
+  join: "absent",
+  pause: "paused",
+  "clock-offset": "clock",
+  partition: "cut",
+  flap: "cut",
+  loss: "loss",
+  delay: "delay",
+  bandwidth: "bandwidth",
+};
+
+/** How much of each effect a link has. The events list the links of all faults together, so this tells them apart. */
+const AMOUNTS: Readonly<Partial<Record<Harm["effect"], (link: Link) => number>>> = {
+  cut: ({ loss }) => Math.floor(loss),
+  loss: ({ loss }) => loss,
+  delay: ({ delayMs, jitterMs }) => delayMs + jitterMs,
+  bandwidth: ({ bandwidthKbit }) => bandwidthKbit ?? 0,
+};
+
+/** Links with at least this bandwidth, in kbit/s, carry a full block within a fraction of a second. */
+const AMPLE_KBIT = 10_000;
+
+/** @param links the conditions of all links while the fault was active */
+function harmOf(kind: string, targets: readonly string[], links: readonly Link[], plan: Plan): Omit<Harm, "until"> {
+  const { nodes } = plan.topology;
+  const effect = Object.hasOwn(EFFECTS, kind) ? EFFECTS[kind as FaultName] : "down";
+  const amountOf = AMOUNTS[effect];
+  if (!amountOf) {
+    const up = nodes.filter(({ name }) => !targets.includes(name));
+    return { effect, nodes: [...targets, ...apart(up, new Set())], severity: 1, delayMs: null };
+  }
+  const own = links.filter((link) => amountOf(link) > 0 && (targets.includes(link.from) || targets.includes(link.to)));
+  const cutOff = apart(nodes, new Set(own.map(({ from, to }) => `${from}>${to}`)));
+  // Other faults on the same links only add to the amount.
+  const amount = own.reduce((least, link) => Math.min(least, amountOf(link)), Number.POSITIVE_INFINITY);
+  const harm = { effect, nodes: cutOff, delayMs: null };
+  if (cutOff.length === 0) return { ...harm, severity: 0 };
+  if (effect === "delay") {
+    const delayMs = amount * mostHops(plan.topology);
+    return { ...harm, severity: Math.min(1, delayMs / plan.consensus.slotMs) / 2, delayMs };
+  }
+  if (effect === "bandwidth") return { ...harm, severity: amount < AMPLE_KBIT ? 1 / 2 : 0 };
+  // A message is lost only if every link of its node loses it.
+  const routes = nodes.filter(({ name }) => cutOff.includes(name)).map(({ neighbours }) => neighbours.length);
+  return { ...harm, severity: amount ** Math.min(...routes) };
+}
+
+/** Returns the nodes outside the group that has more than half of the stake. Without such a group, that is all. */
+function apart(up: readonly PlannedNode[], cut: ReadonlySet<string>): readonly string[] {
+  const half = stakeOf(up) / 2;
+  return connectedGroups(up, cut)
+    .filter((group) => stakeOf(group) <= half)
+    .flatMap((group) => group.map(({ name }) => name));
+}
