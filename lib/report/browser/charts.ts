@@ -120,7 +120,7 @@ function gaps({ history }: RunData): Drawn {
   };
 }
 
-function heights({ history: { nodes, blocks, end }, lanes }: RunData): Drawn {
+function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Drawn {
   const shown = lanes.slice(0, MOST_LINES).flatMap(({ node }) => nodes.find(({ name }) => name === node) ?? []);
   const final = blocks.flatMap(({ finalAt, height }) => (finalAt === null ? [] : [[finalAt, height] as const]));
   const switches = shown.flatMap((node) => {
@@ -135,7 +135,7 @@ function heights({ history: { nodes, blocks, end }, lanes }: RunData): Drawn {
   return {
     data: [times, ...joined.slice(0, -1).map(held), ...joined.slice(-1)],
     series: [
-      ...shown.map(({ name }, i) => ({ label: name, stroke: colour(i), ...STEPS, width: 1.5 })),
+      ...shown.map(({ name }, i) => ({ label: name, stroke: colour(i), ...STEPS, width: name === focus.nodes[0] ? 3 : 1.5 })),
       { label: "final", stroke: "#8b949e", dash: [4, 4], ...STEPS, width: 1.5 },
       dots("reorganisation", RED),
     ],

@@ -95,10 +95,14 @@ export function seconds(ms: number): string {
   return `${(ms / 1_000).toFixed(3)}s`;
 }
 
+/** From this time on, durations have minutes. */
+export const LONG_MS = 600_000;
+
 /** Formats a duration or a moment for a glance: `250ms`, `7.67s`, `12m30s`. */
-export function brief(ms: number): string {
+export function brief(ms: number, isLong = ms >= LONG_MS): string {
+  if (ms === 0) return "0s";
   if (ms > 0 && ms < 999.5) return `${Number(ms.toPrecision(3))}ms`;
-  if (ms < 600_000) return `${Number((ms / 1_000).toPrecision(3))}s`;
+  if (!isLong) return `${Number((ms / 1_000).toPrecision(3))}s`;
   const whole = Math.round(ms / 1_000);
   const parts = { h: Math.floor(whole / 3_600), m: Math.floor(whole / 60) % 60, s: whole % 60 };
   return Object.entries(parts)

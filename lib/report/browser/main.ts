@@ -63,7 +63,7 @@ const rows = (columns[0]?.sections ?? []).map((_, row) =>
 
 /** Returns the end of the time axis. That of a run in progress is its expected end, so that the charts fill up. */
 function endOf({ runs }: PageData): number {
-  return Math.max(1, ...runs.map(({ history, progress }) => history.end + (progress?.leftMs ?? 0)));
+  return Math.max(1, ...runs.map(({ history, progress }) => history.end + (progress?.time?.leftMs ?? 0)));
 }
 
 function show(next: PageData): void {

@@ -1,8 +1,8 @@
 /* The parts of the first screen. */
 
-import type { Progress, ShownFigure } from "../page/data.ts";
-import { box, brief, gauge, h, linked, note, type Summary, state } from "./dom.ts";
-import { failureOf } from "./steps.ts";
+import type { Progress, ShownFailure, ShownFigure } from "../page/data.ts";
+import { box, gauge, h, type Links, linked, list, note, type Summary, state } from "./dom.ts";
+import { codeOf, factsOf } from "./steps.ts";
 
 export const verdict: Summary = (run) => [
   h("h1", {}, state(run.verdict), " ", run.name),
@@ -22,14 +22,10 @@ export const verdict: Summary = (run) => [
   ),
 ];
 
-function progressOf({ stage, elapsedMs, leftMs }: Progress): HTMLElement {
-  const whole = (ms: number) => brief(1_000 * Math.round(ms / 1_000));
-  const left = leftMs >= 1_000 ? `about ${whole(leftMs)} left` : "almost done";
-  return box(
-    "sentence",
-    `Stage ${stage}: ${whole(elapsedMs)} so far, ${left}`,
-    h("progress", { max: elapsedMs + leftMs, value: elapsedMs, ariaLabel: "Progress" }),
-  );
+function progressOf({ text, time }: Progress): HTMLElement {
+  // Without a value, the bar only shows that something is going on.
+  const done = time && { max: time.wholeMs, value: time.wholeMs - time.leftMs };
+  return box("sentence", text, h("progress", { ...done, ariaLabel: "Progress" }));
 }
 
 function tile({ name, text, limit }: ShownFigure): HTMLElement {
@@ -43,22 +39,39 @@ function tile({ name, text, limit }: ShownFigure): HTMLElement {
 
 export const keyFigures: Summary = (run) => run.keyFigures.map(tile);
 
+/** Maximum number of causes that get a bar. */
+const MOST_BARS = 5;
+
+function causesOf({ title, counts, facts, quoted, source, lines }: ShownFailure, links: Links): readonly HTMLElement[] {
+  const total = counts.reduce((sum, [, count]) => sum + count, 0);
+  const rest = counts.slice(MOST_BARS).reduce((sum, [, count]) => sum + count, 0);
+  const bars = [...counts.slice(0, MOST_BARS), ...(rest > 0 ? [["for other reasons", rest] as const] : [])].map(
+    ([cause, count]) =>
+      box(
+        "cause",
+        h("strong", {}, String(count)),
+        box("", ...linked(cause, links), h("i", { style: `width: ${(100 * count) / total}%` })),
+      ),
+  );
+  const parts = [
+    ...bars,
+    ...(facts.length > 0 ? [factsOf(facts, links)] : []),
+    ...(quoted.length > 0 ? [h("pre", {}, quoted.join("\n"))] : []),
+    ...(source ? [codeOf(source, source.code)] : []),
+    ...(lines.length > 0 ? [list(lines, links)] : []),
+  ];
+  return parts.length === 0 ? [] : [h("div", { className: "causes", tabIndex: 0 }, h("h2", {}, title), ...parts)];
+}
+
 /** The causes of the verdict in short, and a mark for each expectation. */
 export const findings: Summary = (run, links) => {
-  const [reason] = run.reasons;
-  const failed = run.steps.find(({ step }) => step === run.focus.step);
   const passed = run.expectations.filter(({ outcome }) => outcome === "passed");
-  const causes = failed
-    ? [h("h2", {}, "The step that failed"), h("p", {}, h("strong", {}, failed.title)), ...failureOf(failed, links)]
-    : reason && run.verdict !== "passed" && reason.culprits.length > 0
-      ? [h("h2", {}, "Causes"), h("ul", {}, ...reason.culprits.map((text) => h("li", {}, ...linked(text, links))))]
-      : [];
   const marks = run.expectations.map(({ name, outcome, summary }) =>
     h("div", { className: `mark ${outcome}`, title: `${outcome}: ${summary}` }, name, box("dim", summary)),
   );
   const judged =
     marks.length === 0
       ? [h("h2", {}, "Expectations"), note(run.progress ? "They are judged at the end." : "Nothing has been judged.")]
-      : [h("h2", {}, `${passed.length} of ${marks.length} expectations passed`), box("marks", ...marks)];
-  return [...(causes.length > 0 ? [box("causes", ...causes)] : []), box("judged", ...judged)];
+      : [h("h2", {}, `${passed.length} of ${marks.length} checks passed`), box("marks", ...marks)];
+  return [...(run.failure ? causesOf(run.failure, links) : []), box("judged", ...judged)];
 };

@@ -1,7 +1,7 @@
 import uPlot from "uplot";
 import type { Span } from "../../evidence/folds/away.ts";
 import type { Chart } from "./charts.ts";
-import { box, brief, h } from "./dom.ts";
+import { box, brief, h, LONG_MS } from "./dom.ts";
 import type { TimeAxis } from "./time-axis.ts";
 
 /** The room for the y axis and for the names of lanes, in pixels. The style sheet gets it as `--gutter`. */
@@ -57,7 +57,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
       padding: [4, MARGIN, 0, 0],
       scales: { x: { time: false, range: [from, to] }, y: { range: [0, top] } },
       axes: [
-        { ...AXIS, size: 26, gap: 6, space: 70, incrs: ROUND_MS, values: (_plot, ticks) => ticks.map(brief) },
+        { ...AXIS, size: 26, gap: 6, space: 70, incrs: ROUND_MS, values: (_plot, ticks) => ticks.map((tick) => brief(tick, to >= LONG_MS && to - from >= 20_000)) },
         {
           ...AXIS,
           size: gutter(),

@@ -1,28 +1,27 @@
-import type { ShownStep } from "../page/data.ts";
+import type { Pairs, ShownStep } from "../page/data.ts";
 import { box, brief, h, type Links, linked, type Summary, state, table, timeLink } from "./dom.ts";
 import { spanOfStep } from "./lanes.ts";
 
-function placeOf({ source }: ShownStep): string {
-  return source ? `${source.file.split("/").at(-1)}:${source.line}` : "";
+type Source = Pick<NonNullable<ShownStep["source"]>, "file" | "line">;
+
+function placeOf({ file, line }: Source): string {
+  return `${file.split("/").at(-1)}:${line}`;
 }
 
-/** Shows what a step expected and what it saw, and its line of the scenario. */
-export function failureOf(step: ShownStep, links: Links): readonly HTMLElement[] {
-  const failure = step.ended?.failure;
-  if (!failure) return [];
-  const within = step.withinMs === undefined ? "" : `, within ${brief(step.withinMs)}`;
-  const entries = [
-    ["Expected", failure.expected + within],
-    ["Seen", failure.seen],
-  ] as const;
-  return [
-    h(
-      "dl",
-      { className: "failure" },
-      ...entries.flatMap(([name, text]) => [h("dt", {}, name), h("dd", {}, ...linked(text, links))]),
-    ),
-    ...(step.source ? [h("pre", {}, h("span", { className: "dim" }, `${placeOf(step)}\n`), step.code ?? "")] : []),
-  ];
+/** Shows a line of the scenario below its place. */
+export function codeOf(source: Source, code: string): HTMLElement {
+  return h("pre", {}, box("dim", placeOf(source)), code);
+}
+
+export function factsOf(facts: Pairs, links: Links): HTMLElement {
+  const entries = facts.flatMap(([name, text]) => [h("dt", {}, name), h("dd", {}, ...linked(text, links))]);
+  return h("dl", {}, ...entries);
+}
+
+function failureOf({ ended, source, code }: ShownStep, links: Links): readonly HTMLElement[] {
+  if (!ended?.failure) return [];
+  const facts = Object.entries({ expected: ended.failure.expected, "last seen": ended.failure.seen });
+  return [factsOf(facts, links), ...(source && code ? [codeOf(source, code)] : [])];
 }
 
 export const steps: Summary = (run, links) => {
@@ -35,7 +34,7 @@ export const steps: Summary = (run, links) => {
       timeLink(from, links),
       box("whole", brief(to - from)),
       step.withinMs === undefined ? null : box("whole", brief(step.withinMs)),
-      step.source && h("code", { title: `${step.source.file}\n${step.code ?? ""}` }, placeOf(step)),
+      step.source && h("code", { title: `${step.source.file}\n${step.code ?? ""}` }, placeOf(step.source)),
     ];
   });
   return rows.length === 0 ? [] : [table(["Outcome", "Step", "Start", "Duration", "Deadline", "Source"], rows)];

@@ -26,8 +26,9 @@ export interface RunData {
   /** What was tested. */
   readonly description: readonly { readonly name: string; readonly text: string; readonly detail: string }[];
   readonly keyFigures: readonly ShownFigure[];
-  /** Null once the run has ended. */
-  readonly progress: Progress | null;
+  /** Set while a live page follows the run. */
+  readonly progress?: Progress;
+  readonly failure: ShownFailure | null;
   readonly focus: Focus;
   readonly limits: readonly Limit[];
   readonly facts: Pairs;
@@ -68,6 +69,18 @@ export interface ShownExpectation {
   readonly limits: Pairs;
 }
 
+/** The details of the failure that decided the verdict. */
+export interface ShownFailure {
+  readonly title: string;
+  /** How much harm each cause did, the worst first. */
+  readonly counts: readonly (readonly [cause: string, count: number])[];
+  readonly facts: Pairs;
+  /** Lines to show as they are: a diff, or the end of a log. */
+  readonly quoted: readonly string[];
+  readonly source: { readonly file: string; readonly line: number; readonly code: string } | null;
+  readonly lines: readonly string[];
+}
+
 export interface ShownStep extends StepLife {
   /** The number of steps that it is part of. */
   readonly depth: number;
@@ -76,10 +89,9 @@ export interface ShownStep extends StepLife {
 }
 
 export interface Progress {
-  readonly stage: string;
-  readonly elapsedMs: number;
-  /** An estimate from the plan. */
-  readonly leftMs: number;
+  readonly text: string;
+  /** An estimate from the plan. Null while the nodes start, and while steps run. */
+  readonly time: { readonly leftMs: number; readonly wholeMs: number } | null;
 }
 
 /** A figure of two runs. */

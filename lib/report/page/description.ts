@@ -1,6 +1,7 @@
 import type { History } from "../../diagnosis/history.ts";
 import { counted, names, seconds } from "../../evidence/text.ts";
 import type { Plan } from "../../model/plan.ts";
+import { hasSteps, STEPS } from "../../model/steps.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { loadStages } from "../../traffic/transactions/load.ts";
 import { transactionsIn } from "../../traffic/transactions/options.ts";
@@ -42,8 +43,8 @@ function loadOf(plan: Plan, { transactions, blobs }: History): Words {
   const detail = sent.length > 0 ? `${sent.join(", ")} sent` : "";
   const options = transactionsIn(plan);
   if (!options) {
-    const others = plan.workloads.filter(({ kind }) => kind !== "chaos").map(({ name }) => name);
-    return { text: names(others) || "none", detail };
+    const others = plan.workloads.filter(({ kind }) => kind !== "chaos" && kind !== STEPS).map(({ name }) => name);
+    return { text: names(others) || (hasSteps(plan) ? "only steps" : "none"), detail };
   }
   const rates = loadStages(options).flatMap(({ rate, to }) => [rate, to]);
   const [least, most] = [Math.min(...rates), Math.max(...rates)];

@@ -1,50 +1,45 @@
-import { findCulprits } from "../../diagnosis/culprits.ts";
-import type { Culprit, History } from "../../diagnosis/history.ts";
-import { failedStep } from "../../evidence/folds/steps.ts";
+import { runCulprits } from "../../diagnosis/culprits.ts";
+import type { History } from "../../diagnosis/history.ts";
+import { BLAMELESS } from "../../diagnosis/victims.ts";
 import type { RunEvent } from "../../model/events.ts";
+import type { Topic } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
-import { brokenLimits } from "../figures.ts";
 import type { ChartName, Focus, Limit } from "./data.ts";
 
-/** Finds the moment of a run's failure, its step and the nodes behind it. @param judged the worst outcome first */
-export function failureOf(
-  judged: readonly JudgedExpectation[],
-  history: History,
-  events: readonly RunEvent[],
-): Omit<Focus, "charts"> {
-  const step = failedStep(events);
-  const culprits = findCulprits(judged.flatMap(brokenLimits), () => history);
+/** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */
+const CHARTS: Readonly<Partial<Record<Topic | "step", ChartName>>> = {
+  "slow-transactions": "latency",
+  "lost-transactions": "transactions",
+  refusals: "refusals",
+  "slow-blobs": "blobs",
+  "lost-blobs": "blobs",
+};
+
+/**
+ * Finds the moment of a run's failure, its step, the nodes behind it, and the charts that show it.
+ * @param judged the worst outcome first
+ */
+export function focusOf(judged: readonly JudgedExpectation[], history: History, events: readonly RunEvent[]): Focus {
+  const { failedStep: step } = history;
+  // An expectation that is only inconclusive blames nobody.
+  const failed = judged.filter(({ outcome }) => outcome === "failed");
+  const culprits = runCulprits(failed, history);
   const deaths = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
   const thrown = events.find(
     (event) => event.type === "error" || (event.type === "workload.ended" && event.outcome === "failed"),
   );
-  const moments = [step?.ended && step.startedAt + step.ended.ms, deaths[0]?.t, thrown?.t, ...culprits.map(momentOf)];
-  const nodes = [...(step?.ended?.failure?.nodes ?? []), ...deaths.map(({ node }) => node)];
+  const blamed = culprits.filter(({ cause }) => !BLAMELESS.has(cause)).flatMap(({ node }) => node ?? []);
+  const [first] = culprits;
   return {
-    t: moments.find((t) => typeof t === "number") ?? null,
-    step: step?.step ?? null,
-    nodes: [...new Set(nodes)],
+    t: step?.to ?? first?.firstAt ?? deaths[0]?.t ?? thrown?.t ?? null,
+    step: step?.number ?? null,
+    nodes: [...new Set([...blamed, ...deaths.map(({ node }) => node)])],
+    charts: failed.length > 0 || step ? [(first && CHARTS[first.topic]) ?? "heights"] : [],
   };
 }
 
-function momentOf(_culprit: Culprit): number | undefined {
-  return undefined;
-}
-
 /** Returns the charts that can explain a verdict, the best first. */
-export function explainingCharts(
-  judged: readonly JudgedExpectation[],
-  limits: readonly Limit[],
-  { step, isStarved }: { readonly step: number | null; readonly isStarved: boolean },
-): readonly ChartName[] {
-  const [worst] = judged;
-  const isChainBad = worst !== undefined && worst.outcome === "failed";
-  return [
-    ...(isStarved ? (["waits"] as const) : []),
-    ...(step === null ? [] : (["heights"] as const)),
-    ...limits.filter(({ isBroken }) => isBroken).map(({ chart }) => chart),
-    ...(isChainBad ? (["heights"] as const) : []),
-    "latency",
-    "heights",
-  ];
+export function explainingCharts({ step, charts }: Focus, limits: readonly Limit[]): readonly ChartName[] {
+  const broken = limits.filter(({ isBroken }) => isBroken).map(({ chart }) => chart);
+  return [...(step === null ? [...broken, ...charts] : charts), "latency", "heights"];
 }

@@ -1,7 +1,11 @@
+import { STARVED_PERCENT } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.ts";
 import type { Limit, Series } from "./data.ts";
+
+/** Above this line, the machine is too busy for a verdict. */
+export const STARVATION: Limit = { chart: "waits", value: STARVED_PERCENT, label: `too little CPU above ${STARVED_PERCENT} %`, isBroken: true };
 
 /** Returns the limits of a judgement as lines in charts. */
 export function linesOf(judged: JudgedExpectation, series: Series, events: readonly RunEvent[]): readonly Limit[] {

@@ -8,15 +8,17 @@ import type { Registry } from "../../model/registry.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { reasonsFor } from "../explanation.ts";
-import { brokenLimits, limitSentence } from "../figures.ts";
+import { resultsOf } from "../results.ts";
+import { isUnfinished } from "../../run/unfinished.ts";
+import { sentenceOf, shownFailure } from "./shown-failure.ts";
 import { printable, printableOutput } from "../printable.ts";
 import { MOST_LINES, type RunData } from "./data.ts";
 import { descriptionOf } from "./description.ts";
-import { explainingCharts, failureOf } from "./focus.ts";
+import { explainingCharts, focusOf } from "./focus.ts";
 import { lagsOf, lanesOf } from "./lanes.ts";
-import { linesOf } from "./limits.ts";
+import { linesOf, STARVATION } from "./limits.ts";
 import { seriesOf } from "./series.ts";
-import { shownExpectation, tilesOf, worstFirst } from "./shown-figures.ts";
+import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
 import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
 
@@ -34,28 +36,31 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const shown = { ...record, plan };
   const judged = worstFirst(record);
   const trouble = foldMachineTrouble(events);
-  const failure = failureOf(judged, history, events);
+  const focus = focusOf(judged, history, events);
   const lags = lagsOf(history);
-  const lanes = lanesOf(history, lags, failure.nodes);
+  const lanes = lanesOf(history, lags, focus.nodes);
   const lines = lanes.slice(0, MOST_LINES).map(({ node }) => [node, lags.get(node) ?? []] as const);
   const series = seriesOf(history, events, Object.fromEntries(lines));
-  const limits = judged.flatMap((one) => linesOf(one, series, events));
-  const isStarved = report?.verdict === "inconclusive" && trouble.length > 0;
+  const isDisturbed = report?.verdict === "inconclusive" && trouble.length > 0;
+  const limits = [...(isDisturbed ? [STARVATION] : []), ...judged.flatMap((one) => linesOf(one, series, events))];
+  // No reasons are given until the run ends, because transactions in flight would count as lost.
+  const reasons = report ? reasonsFor(report, trouble, history) : [];
+  const verdict = report && !isUnfinished(report) ? report.verdict : "interrupted";
+  const { rows, failures } = resultsOf({ expectations: [], ...report, verdict }, events);
   return {
     ...printable({
       name: plan.name,
-      why: sentenceOf(record),
+      why: sentenceOf(record, failures),
       description: descriptionOf(shown, history),
       keyFigures: tilesOf(record, history, series),
-      focus: { ...failure, charts: explainingCharts(judged, limits, { step: failure.step, isStarved }) },
+      failure: report && shownFailure(record, failures, reasons, history),
+ focus: { ...focus, charts: explainingCharts(focus, limits) },
       limits,
       facts: factsOf(shown),
-      // No reasons are given until the run ends, because transactions in flight would count as lost.
-      reasons: report ? reasonsFor(report, trouble, history) : [],
-      expectations: judged.map(shownExpectation),
+      reasons,
+      expectations: shownExpectations(rows),
       steps: stepsOf(record),
     }),
-    progress: null,
     lanes,
     verdict: report?.verdict ?? "running",
     stages: events.filter((event) => event.type === "stage.ended"),
@@ -68,18 +73,12 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   };
 }
 
-function sentenceOf(record: RunRecord): string {
-  const { report, events } = record;
-  if (!report) return `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`;
-  const broken = worstFirst(record).flatMap(brokenLimits);
-  return report.verdict === "failed" && broken.length > 0 ? broken.map(limitSentence).join("; ") : report.why;
-}
-
-function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"] {
+function factsOf({ folder, plan, events, command, report }: RunRecord): RunData["facts"] {
   const started = events.find((event) => event.type === "run.started");
   const load = events.find((event) => event.type === "machine.load");
   const facts = {
     Again: command ?? `nomos-run replay ${quoteWord(basename(folder))}`,
+    Reason: report?.why,
     Run: started?.runId,
     Started: started?.wallTime,
     Seed: plan.seed,
@@ -88,7 +87,7 @@ function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"]
     Profile: plan.profile,
     Build: started?.build,
     Machine:
-      load && `${load.cores} processors, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
+      load && `${load.cores} CPUs, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
   };
   return Object.entries(facts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }

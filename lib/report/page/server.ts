@@ -7,7 +7,10 @@ import { errorText } from "../../core/errors.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
+import { LiveRun } from "../live-run.ts";
+import { progressOf } from "./progress.ts";
 import { type Outlet, SILENT } from "../reporter.ts";
+import { printable } from "../printable.ts";
 import { every } from "../screen.ts";
 import type { PageData } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
@@ -30,14 +33,13 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
   const path = `/${randomUUID()}/`;
   const viewers = new Set<ServerResponse>();
   let record: RunRecord | undefined;
+  let live: LiveRun | undefined;
   let isLive = true;
   let nextUpdateAt = 0;
-  const dataOf = (run: RunRecord): PageData => ({
-    runs: [runData(run, registry)],
-    differences: [],
-    changes: [],
-    isLive,
-  });
+  const dataOf = (run: RunRecord): PageData => {
+    const progress = live && run.report === null ? { progress: printable(progressOf(live)) } : {};
+    return { runs: [{ ...runData(run, registry), ...progress }], differences: [], changes: [], isLive };
+  };
 
   const sendUpdate = () => {
     const ready = [...viewers].filter((viewer) => !isLive || !viewer.writableNeedDrain);
@@ -82,9 +84,14 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
     open(header) {
       const events: RunEvent[] = [];
       record = { ...header, events, report: null };
+      const run = new LiveRun(header, "all", clock);
+      live = run;
       return {
         ...SILENT,
-        event: (event) => void events.push(event),
+        event(event) {
+ events.push(event);
+ run.event(event);
+ },
         end(report) {
           record = { ...header, events, report };
         },

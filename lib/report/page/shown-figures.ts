@@ -2,18 +2,21 @@
 
 import type { History } from "../../diagnosis/history.ts";
 import { usedBy } from "../../diagnosis/margin.ts";
+import { foldSteps } from "../../evidence/folds/steps.ts";
 import type { Figure } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
+import type { Row } from "../results.ts";
 import type { Change, Pairs, Series, ShownExpectation, ShownFigure } from "./data.ts";
 
 /** The first screen has room for this many figures in a row. */
 const MOST_TILES = 7;
+const OUTCOMES = ["failed", "inconclusive", "passed"] as const;
 
 /** Returns the judgements of a run, the worst outcome first. */
 export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] {
-  return (["failed", "inconclusive", "passed"] as const).flatMap(
+  return OUTCOMES.flatMap(
     (wanted) => report?.expectations.filter(({ outcome }) => outcome === wanted) ?? [],
   );
 }
@@ -31,14 +34,24 @@ function marginsOf(judged: JudgedExpectation): readonly ShownFigure[] {
   }));
 }
 
-export function shownExpectation(judged: JudgedExpectation): ShownExpectation {
-  const { expectation: name, outcome, summary, findings } = judged;
-  const worded = (values: Readonly<Record<string, Figure>>): Pairs =>
-    Object.entries(values)
-      .map(([id, value]) => showFigure(id, value, judged))
-      .map((figure) => [figure.name, figure.text]);
-  const margins = marginsOf(judged);
-  return { name, outcome, summary, findings, margins, figures: worded(judged.figures), limits: worded(judged.limits) };
+/** Returns the expectations and the workloads that went wrong, the worst outcome first. */
+export function shownExpectations(rows: readonly Row[]): readonly ShownExpectation[] {
+  const sorted = OUTCOMES.flatMap((wanted) => rows.filter(({ outcome }) => outcome === wanted));
+  return sorted.map(({ name, outcome, text, judged }) => {
+    const worded = (values: Readonly<Record<string, Figure>> = {}): Pairs =>
+      Object.entries(values)
+        .map(([id, value]) => showFigure(id, value, judged))
+        .map((figure) => [figure.name, figure.text]);
+    return {
+      name,
+      outcome,
+      summary: text,
+      findings: judged?.findings ?? [],
+      margins: judged ? marginsOf(judged) : [],
+      figures: worded(judged?.figures),
+      limits: worded(judged?.limits),
+    };
+  });
 }
 
 function keyFiguresOf({ report, events }: RunRecord): readonly KeyFigure[] {
@@ -53,9 +66,12 @@ export function tilesOf(record: RunRecord, history: History, series: Series): re
   );
   const key = judged.length > 0 ? judged : countsOf(history, series);
   const broken = margins.filter((margin) => margin.limit?.isBroken && !key.includes(margin)).slice(0, 2);
+  const outcomes = foldSteps(record.events).map(({ ended }) => ended?.outcome);
+  const passed = outcomes.filter((outcome) => outcome === "passed");
+  const steps = outcomes.length === 0 ? [] : [{ name: "steps passed", text: `${passed.length} of ${outcomes.length}` }];
   const spare = key.filter(({ limit }) => !limit?.isBroken).toReversed();
-  const dropped = spare.slice(0, Math.max(0, broken.length + key.length - MOST_TILES));
-  const tiles = [...broken, ...key.filter((figure) => !dropped.includes(figure))];
+  const dropped = spare.slice(0, Math.max(0, steps.length + broken.length + key.length - MOST_TILES));
+  const tiles = [...steps, ...broken, ...key.filter((figure) => !dropped.includes(figure))];
   // A run without traffic has few key figures.
   const more = countsOf(history, series).filter(({ name }) => !tiles.some((tile) => tile.name === name));
   return [...tiles, ...more.slice(0, Math.max(0, 4 - tiles.length))];

@@ -22,7 +22,7 @@ export function stepsOf({ folder, events }: RunRecord): readonly ShownStep[] {
 }
 
 /** Reads the copy of a file that the run kept, which has no secrets. It is stored under the last parts of its path. */
-function keptLines(folder: string, file: string): readonly string[] | null {
+export function keptLines(folder: string, file: string): readonly string[] | null {
   const root = attempt(() => realpathSync(join(folder, "sources")));
   if (root === null) return null;
   const parts = file.split("/");

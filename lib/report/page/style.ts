@@ -93,7 +93,11 @@ aside h2 { margin-bottom: 6px; font-size: 14px }
 .mark.passed::before { color: var(--good); content: "✓" }
 .mark.failed::before { content: "✕" }
 .mark:not(.passed) { font-weight: 600 }
-.failure dd { white-space: pre-wrap }
+.cause { display: flex; gap: 10px; margin: 8px 0 }
+.cause strong { flex: none; min-width: 1.4em; font-size: 18px; line-height: 1.1; text-align: right }
+.cause div { flex: 1 }
+.cause i { display: block; height: 5px; margin-top: 4px; border-radius: 3px; background: #e5484d }
+.cause + ul { padding: 2px 0 0; list-style: none; font-size: 12px; color: var(--dim) }
 .expectation { padding: 8px 0; border-top: 1px solid var(--line) }
 .expectation summary { display: grid; gap: 2px 12px; grid-template-columns: 104px 180px minmax(0, 1fr) 12px }
 .expectation summary::after { color: var(--dim); content: "+" }

@@ -1,0 +1,14 @@
+import { type LiveRun, leftText } from "../live-run.ts";
+import type { Progress } from "./data.ts";
+
+/** Says how far a run has come, as the terminal does. */
+export function progressOf(run: LiveRun): Progress {
+  const time = run.timeLeft();
+  const faults = run.faults();
+  const parts = [
+    run.step() ?? `stage ${run.now.stage}`,
+    ...(time ? [leftText(time.leftMs)] : []),
+    ...(faults.length > 0 ? [`in force: ${faults.join("; ")}`] : []),
+  ];
+  return { text: parts.join(" · "), time };
+}
