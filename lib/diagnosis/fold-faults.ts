@@ -1,5 +1,6 @@
 import { foldFaults, isFaultEvent } from "../evidence/folds/faults.ts";
-import { connectedGroups, stakeOf } from "../evidence/folds/stake-alive.ts";
+import { connectedGroups } from "../evidence/folds/peering.ts";
+import { stakeOf } from "../evidence/folds/stake-alive.ts";
 import type { FaultName } from "../faults/kinds.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";

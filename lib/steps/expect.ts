@@ -9,6 +9,8 @@ export type Negatable<Checks> = Checks & { readonly not: Checks };
 
 /** Begins a wait or a check. */
 export interface Expect {
+  /** Checks a value of the type `any`, such as parsed JSON. Without this form, it would count as a node. */
+  <T>(value: T & (0 extends 1 & T ? unknown : never), label?: string): Negatable<ValueAssertions<unknown>>;
   /** Waits for a node, or for each of several. */
   (nodes: StepNode | readonly StepNode[]): Negatable<NodeWaits>;
   /** Calls a function again and again, until its result passes. @param label names the value in the evidence */

@@ -30,7 +30,7 @@ import { nodesText, runningNode } from "./nodes/views.ts";
 import type { StepTools } from "./tools.ts";
 
 /** Allows nodes wherever a fault's options have their names. */
-type WithNodes<T> = string extends T
+type WithNodes<T> = T extends string
   ? T | StepNode
   : T extends readonly unknown[]
     ? { [I in keyof T]: WithNodes<T[I]> }
