@@ -135,7 +135,12 @@ function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Dr
   return {
     data: [times, ...joined.slice(0, -1).map(held), ...joined.slice(-1)],
     series: [
-      ...shown.map(({ name }, i) => ({ label: name, stroke: colour(i), ...STEPS, width: name === focus.nodes[0] ? 3 : 1.5 })),
+      ...shown.map(({ name }, i) => ({
+        label: name,
+        stroke: colour(i),
+        ...STEPS,
+        width: name === focus.nodes[0] ? 3 : 1.5,
+      })),
       { label: "final", stroke: "#8b949e", dash: [4, 4], ...STEPS, width: 1.5 },
       dots("reorganisation", RED),
     ],

@@ -57,7 +57,14 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
       padding: [4, MARGIN, 0, 0],
       scales: { x: { time: false, range: [from, to] }, y: { range: [0, top] } },
       axes: [
-        { ...AXIS, size: 26, gap: 6, space: 70, incrs: ROUND_MS, values: (_plot, ticks) => ticks.map((tick) => brief(tick, to >= LONG_MS && to - from >= 20_000)) },
+        {
+          ...AXIS,
+          size: 26,
+          gap: 6,
+          space: 70,
+          incrs: ROUND_MS,
+          values: (_plot, ticks) => ticks.map((tick) => brief(tick, to >= LONG_MS && to - from >= 20_000)),
+        },
         {
           ...AXIS,
           size: gutter(),

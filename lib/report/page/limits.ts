@@ -5,7 +5,12 @@ import { brokenLimits, limitsOf, type ShownLimit, valueText } from "../figures.t
 import type { Limit, Series } from "./data.ts";
 
 /** Above this line, the machine is too busy for a verdict. */
-export const STARVATION: Limit = { chart: "waits", value: STARVED_PERCENT, label: `too little CPU above ${STARVED_PERCENT} %`, isBroken: true };
+export const STARVATION: Limit = {
+  chart: "waits",
+  value: STARVED_PERCENT,
+  label: `too little CPU above ${STARVED_PERCENT} %`,
+  isBroken: true,
+};
 
 /** Returns the limits of a judgement as lines in charts. */
 export function linesOf(judged: JudgedExpectation, series: Series, events: readonly RunEvent[]): readonly Limit[] {

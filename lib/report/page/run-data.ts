@@ -7,17 +7,17 @@ import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts"
 import type { Registry } from "../../model/registry.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import type { RunRecord } from "../../run/start.ts";
-import { reasonsFor } from "../explanation.ts";
-import { resultsOf } from "../results.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
-import { sentenceOf, shownFailure } from "./shown-failure.ts";
+import { reasonsFor } from "../explanation.ts";
 import { printable, printableOutput } from "../printable.ts";
+import { resultsOf } from "../results.ts";
 import { MOST_LINES, type RunData } from "./data.ts";
 import { descriptionOf } from "./description.ts";
 import { explainingCharts, focusOf } from "./focus.ts";
 import { lagsOf, lanesOf } from "./lanes.ts";
 import { linesOf, STARVATION } from "./limits.ts";
 import { seriesOf } from "./series.ts";
+import { sentenceOf, shownFailure } from "./shown-failure.ts";
 import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
 import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
@@ -54,7 +54,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       description: descriptionOf(shown, history),
       keyFigures: tilesOf(record, history, series),
       failure: report && shownFailure(record, failures, reasons, history),
- focus: { ...focus, charts: explainingCharts(focus, limits) },
+      focus: { ...focus, charts: explainingCharts(focus, limits) },
       limits,
       facts: factsOf(shown),
       reasons,
@@ -86,8 +86,7 @@ function factsOf({ folder, plan, events, command, report }: RunRecord): RunData[
     "Node kind": plan.nodeKind,
     Profile: plan.profile,
     Build: started?.build,
-    Machine:
-      load && `${load.cores} CPUs, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
+    Machine: load && `${load.cores} CPUs, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
   };
   return Object.entries(facts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }

@@ -8,12 +8,12 @@ import type { RunEvent } from "../../model/events.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { LiveRun } from "../live-run.ts";
-import { progressOf } from "./progress.ts";
-import { type Outlet, SILENT } from "../reporter.ts";
 import { printable } from "../printable.ts";
+import { type Outlet, SILENT } from "../reporter.ts";
 import { every } from "../screen.ts";
 import type { PageData } from "./data.ts";
 import { htmlDocument, pageHtml } from "./html.ts";
+import { progressOf } from "./progress.ts";
 import { runData } from "./run-data.ts";
 
 const UPDATE_EVERY_MS = 2_000;
@@ -89,9 +89,9 @@ export async function servePage(registry: Registry, clock: Clock): Promise<PageS
       return {
         ...SILENT,
         event(event) {
- events.push(event);
- run.event(event);
- },
+          events.push(event);
+          run.event(event);
+        },
         end(report) {
           record = { ...header, events, report };
         },

@@ -42,7 +42,10 @@ export function shownFailure(
     ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
   );
   // The facts have a step's first two lines, and the bars have the first line of a tally.
-  const told = [...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []), tally && tallyText(tally, history)[0]];
+  const told = [
+    ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
+    tally && tallyText(tally, history)[0],
+  ];
   const isJudged = step !== null || source === undefined;
   const lines = isJudged ? reasons.flatMap(({ culprits }) => culprits) : [];
   return {

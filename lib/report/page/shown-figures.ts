@@ -16,9 +16,7 @@ const OUTCOMES = ["failed", "inconclusive", "passed"] as const;
 
 /** Returns the judgements of a run, the worst outcome first. */
 export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] {
-  return OUTCOMES.flatMap(
-    (wanted) => report?.expectations.filter(({ outcome }) => outcome === wanted) ?? [],
-  );
+  return OUTCOMES.flatMap((wanted) => report?.expectations.filter(({ outcome }) => outcome === wanted) ?? []);
 }
 
 function marginsOf(judged: JudgedExpectation): readonly ShownFigure[] {

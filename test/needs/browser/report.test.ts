@@ -1,42 +1,17 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import test, { type TestContext } from "node:test";
+import test from "node:test";
 import { pathToFileURL } from "node:url";
-import { type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { must } from "../../../lib/core/errors.ts";
 import { waitFor } from "../../../lib/core/wait.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { EventOf, EventType } from "../../../lib/model/events.ts";
+import { showFigure, valueText } from "../../../lib/report/figures.ts";
 import { latestRun, nomosRun, readEvents, scenario, scratch, start } from "../../support/program.ts";
+import { launch, open, PATIENCE_MS, pageOf, part, rowsOf } from "./page.ts";
 
-const PATIENCE_MS = 180_000;
-
-/** Opens a page. `troubles` collects its errors and any external requests. */
-async function open(t: TestContext, url: string, options: BrowserContextOptions = {}) {
-  // The browser itself must not make network requests either.
-  const args = [
-    "--disable-background-networking",
-    "--disable-quic",
-    "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-  ];
-  const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args, timeout: PATIENCE_MS });
-  t.after(() => browser.close());
-  const page = await browser.newPage(options);
-  page.setDefaultTimeout(PATIENCE_MS);
-  const troubles: string[] = [];
-  page.on("console", (message) => message.type() === "error" && troubles.push(message.text()));
-  page.on("pageerror", ({ message }) => troubles.push(message));
-  page.on("request", (request) => request.url().startsWith(url) || troubles.push(request.url()));
-  await page.goto(url);
-  return { page, troubles };
-}
-
-const part = (page: Page, name: string) => page.locator(`section[aria-label="${name}"]`);
-const rowsOf = async (page: Page, name: string) =>
-  (await part(page, name).locator("tbody tr").allInnerTexts()).map((row) => row.split("\t"));
 const seconds = (ms = Number.NaN) => `${(ms / 1_000).toFixed(3)}s`;
-const pageOf = (folder: string) => pathToFileURL(join(folder, "report.html")).href;
 
 test("the HTML report of a chaos run works in a browser", async (t) => {
   const cwd = scratch(t);
@@ -54,28 +29,30 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
   const chain: EventOf<"block.seen">[] = [];
   for (let block = blocks.get(views.at(-1)?.tip ?? ""); block; block = blocks.get(block.parent)) chain.push(block);
   const due = new Map(all("tx.submitted").map(({ tx, intended }) => [tx, intended]));
-  const { page, troubles } = await open(t, pageOf(latestRun(cwd)), { viewport: { width: 1280, height: 800 } });
+  const { page, troubles } = await open(await launch(t), pageOf(latestRun(cwd)));
 
   await t.test("the report shows the same values as the recorded events", async () => {
     assert.equal(await page.locator("h1").innerText(), "passed chaos");
-    const figures = all("expectation.judged").flatMap((one) => [
-      ...Object.values(one.figures),
-      ...Object.values(one.limits),
-    ]);
+    const figures = all("expectation.judged").flatMap((one) =>
+      [...Object.entries(one.figures), ...Object.entries(one.limits)].map(([id, value]) => showFigure(id, value, one)),
+    );
     assert.deepEqual(
-      await part(page, "Expectations").locator("dd").allTextContents(),
-      figures.map((value) => String(value ?? "none")),
+      await part(page, "Expectations").locator("dt, dd").allTextContents(),
+      figures.flatMap(({ name, text }) => [name, text]),
     );
     const latencies = chain
       .flatMap(({ txs, t: seen }) => txs.filter((tx) => due.has(tx)).map((tx) => seen - (due.get(tx) ?? 0)))
       .sort((a, b) => a - b);
-    const at = (percent: number) => Math.round(latencies[Math.ceil((percent * latencies.length) / 100) - 1] ?? 0);
+    const at = (percent: number) =>
+      valueText(Math.round(latencies[Math.ceil((percent * latencies.length) / 100) - 1] ?? 0), "ms");
     const distinct = (values: readonly unknown[]) => new Set(values).size;
     const blobs = chain.flatMap(({ messages }) => messages.flatMap(({ blob }) => blob ?? []));
-    assert.deepEqual(await page.locator("figcaption").allInnerTexts(), [
+    assert.deepEqual(await part(page, "Timeline").locator("figcaption").allInnerTexts(), [
       "Height of each node",
+      "Time that each node was behind the network",
       `Transactions: ${due.size} offered, ${distinct(all("tx.accepted").map(({ tx }) => tx))} accepted, ${latencies.length} included`,
-      `Time until inclusion in ms: p50 ${at(50)}, p95 ${at(95)}, p99 ${at(99)}, max ${at(100)}`,
+      "Time until each transaction was in a block",
+      `Time until inclusion: p50 ${at(50)}, p95 ${at(95)}, p99 ${at(99)}, max ${at(100)}`,
       `Blobs: ${distinct(all("blob.submitted").map(({ n }) => n))} offered, ${distinct(all("blob.dispersed").map(({ n }) => n))} dispersed, ${distinct(blobs)} included`,
       "Distribution of inclusion latency",
     ]);
@@ -116,7 +93,7 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
         .filter((red, i, all) => i % 4 === 0 && all[i + 3] > 150 && Math.abs(red - all[i + 1]) > 40).length)`);
     assert.deepEqual(
       coloured.map((pixels) => pixels > 500),
-      [true, true, true, true, true],
+      Array(8).fill(true),
     );
   });
 
@@ -136,7 +113,7 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
     await page.keyboard.type(tx.slice(0, 8));
     assert.equal(await part(page, "Look up").locator("h3").innerText(), `transaction ${tx}`);
     assert.deepEqual((await rowsOf(page, "Look up"))[0], [seconds(intended), "was due"]);
-    await tabTo("td button");
+    await tabTo("td a");
     await page.keyboard.press("Enter");
     const timeOf = async (selector: string) => 1_000 * Number.parseFloat(await page.locator(selector).innerText());
     assert.ok(
@@ -158,7 +135,7 @@ test("the HTML report of a chaos run works in a browser", async (t) => {
   await t.test("the report fits narrow and wide screens in both light and dark mode", async () => {
     for (const [colorScheme, paper] of [
       ["dark", "rgb(15, 19, 24)"],
-      ["light", "rgb(255, 255, 255)"],
+      ["light", "rgb(246, 247, 249)"],
     ] as const) {
       for (const width of [390, 1280]) {
         await page.emulateMedia({ colorScheme });
@@ -193,7 +170,7 @@ export default scenario("texts").topologyWith((t) => t.validators(2)).withExpect
     writeFileSync(join(latestRun(cwd), "logs/validator-0.log"), `2026-01-01T00:00:00Z ${MARKUP}\n`);
   }
   const { stdout } = await nomosRun(t, ["report", ...folders], { cwd });
-  const { page, troubles } = await open(t, pathToFileURL(stdout.trim()).href);
+  const { page, troubles } = await open(await launch(t), pathToFileURL(stdout.trim()).href);
   assert.deepEqual(await page.locator("h1").allInnerTexts(), ["failed texts", "failed texts"]);
   assert.deepEqual(await rowsOf(page, "Differences between the plans"), [["seed", JSON.stringify(MARKUP), '"plain"']]);
   assert.equal(await part(page, "Why").locator("li").first().innerText(), `${MARKUP}\\x1b`);
@@ -225,13 +202,15 @@ export default scenario("live").setup(hold).topologyWith((t) => t.validators(2))
     });
   const url = await hear(/http:\/\/127\.0\.0\.1:\d+\/[\w-]{36}\//);
   assert.equal((await fetch(new URL("/", url))).status, 404);
-  const { page, troubles } = await open(t, url);
+  const { page, troubles } = await open(await launch(t), url);
   const shows = (name: string) => page.getByRole("heading", { name }).waitFor();
   await shows("running live");
+  assert.equal(await page.locator(".sentence:has(progress)").innerText(), "stage tasks");
   await page.reload();
   await page.getByLabel("Id or name").fill("validator-1");
   writeFileSync(join(cwd, "go"), "");
   await shows("passed live");
+  assert.equal(await page.locator("progress").count(), 0);
   assert.match(await part(page, "Look up").innerText(), /ended: SIGTERM/);
   await hear(/until Ctrl-C/);
   await page.reload();
