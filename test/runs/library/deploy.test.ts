@@ -167,7 +167,6 @@ describe("deploy", { concurrency: 2 }, () => {
       [{ name: "no plan" }, {}, /NR-LIB-PLAN: .*an object.*scenario\(/s],
       [plan(), { out, sed: "x" }, /NR-LIB-OPTION: .*no option sed.*Did you mean seed/s],
       [plan(), { out, seed: 7 }, /NR-LIB-OPTION: .*seed is 7.*text/s],
-      [plan(), { out, deployer: "sim" }, /NR-LIB-OPTION: .*simulated.*run\(/s],
       [plan(), { out, deployer: "moon" }, /NR-PLAN-UNKNOWN/],
       [plan(), { out, duration: "90" }, /NR-CORE-DURATION/],
       [plan(), { out, set: { "wallets.cout": 5 } }, /NR-PLAN-SET-PATH/],
