@@ -5,6 +5,7 @@ import { relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseExactly } from "../../core/canonical-json.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { decodeText, LINE_BREAK } from "../files/text-file.ts";
 import { RUNTIME } from "../runtime/runtime.ts";
 import { insideExecutable } from "../runtime/self.ts";
@@ -42,6 +43,20 @@ export interface FailedImport {
   readonly path: string;
 }
 
+/**
+ * The files that any scenario has loaded, and what each imports, by URL. Node loads a file only once, so the hooks of a
+ * later scenario don't see the files that it shares with an earlier one.
+ */
+const LOADED = new Map<string, Source>();
+const IMPORTS = new Map<string, Set<string>>();
+
+/** Returns the URL of a module and those of all that it imports, directly or not. */
+function withImports(url: string): ReadonlySet<string> {
+  const reached = new Set([url]);
+  for (const one of reached) for (const imported of IMPORTS.get(one) ?? []) reached.add(imported);
+  return reached;
+}
+
 /** Registers loader hooks for one scenario. Call this once for each scenario. */
 export function scenarioModules(options: {
   api: Readonly<Record<string, unknown>>;
@@ -57,7 +72,9 @@ export function scenarioModules(options: {
   const ours = new Set<string>();
   (globalThis as { [API]?: unknown })[API] = options.api;
 
-  const keep = (path: string, source: Source) => {
+  const keep = (url: string, source: Source) => {
+    const path = fileURLToPath(url);
+    LOADED.set(url, source);
     sources.set(path, source.text);
     digested.set(path, source.digested);
   };
@@ -69,11 +86,15 @@ export function scenarioModules(options: {
       if (!ours.has(specifier) && !ours.has(context.parentURL ?? "")) return next(specifier, context);
       const parent = context.parentURL?.startsWith("file:") ? fileURLToPath(context.parentURL) : undefined;
       const imported = parent === undefined ? undefined : { specifier, path: parent };
+      const adopt = (url: string) => {
+        ours.add(url);
+        if (parent !== undefined) getOrMake(IMPORTS, context.parentURL ?? "", () => new Set()).add(url);
+      };
       return errors.during(imported, () => {
         const isUrl = ours.has(specifier) || parent === undefined;
         const file = isUrl ? specifier : importedFile(specifier, parent, settings);
         if (file !== undefined && isTypeScript(file)) {
-          ours.add(file);
+          adopt(file);
           return { url: file, format: "module", shortCircuit: true };
         }
         // `require` doesn't accept URLs.
@@ -81,7 +102,7 @@ export function scenarioModules(options: {
         const resolved = next(isRequired ? fileURLToPath(file) : (file ?? specifier), context);
         assertExists(resolved.url);
         // Other code imports Node's built-in modules too, so only files count as part of the scenario.
-        if (resolved.url.startsWith("file:")) ours.add(resolved.url);
+        if (resolved.url.startsWith("file:")) adopt(resolved.url);
         // A .ts file is an ES module even if package.json says "commonjs", as `npm init` writes it.
         return isTypeScript(resolved.url) ? { ...resolved, format: "module" } : resolved;
       });
@@ -99,13 +120,13 @@ export function scenarioModules(options: {
       return errors.during(undefined, () => {
         if (isTypeScript(url)) {
           const source = readSource(readFileSync(path), path);
-          keep(path, source);
+          keep(url, source);
           return { format: "module", source: compiler.compile(path, source.text), shortCircuit: true };
         }
         const loaded = next(url, context);
         if (!loaded.source) return loaded;
         const source = readSource(Buffer.from(loaded.source as string), path);
-        keep(path, source);
+        keep(url, source);
         return source.isPlain ? loaded : { ...loaded, source: source.text };
       });
     },
@@ -120,7 +141,12 @@ export function scenarioModules(options: {
       const url = moduleUrl(path);
       ours.add(url);
       try {
-        return await importModule(url);
+        const exports = await importModule(url);
+        for (const reached of withImports(url)) {
+          const source = LOADED.get(reached);
+          if (source) keep(reached, source);
+        }
+        return exports;
       } catch (error) {
         throw errors.original(error);
       }
