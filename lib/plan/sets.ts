@@ -18,7 +18,7 @@ const FIXED: readonly (readonly [pattern: string, instead: string])[] = [
   ["deployer", "Use --deployer."],
   ["nodeKind", "Use --node-kind."],
   ["topology.nodes.*.name", "The role and position of a node determine its name."],
-  ["topology.nodes.*.role", "Change the numbers of validators and executors in the scenario file."],
+  ["topology.nodes.*.role", "Set the numbers of nodes instead: validators=N, executors=N."],
   ["topology.nodes.*.index", "The order of the nodes determines it."],
   ["topology.nodes.*.neighbours", "The layout determines a node's peers: set topology.layout."],
   ["topology.restMs", "The kind of the nodes determines it."],
