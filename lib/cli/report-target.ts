@@ -1,6 +1,9 @@
 import { closeSync, constants, openSync, type Stats, statSync, writeFileSync, writeSync } from "node:fs";
+import { dirname } from "node:path";
 import { CodedError, systemCode } from "../core/errors.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { writeError } from "../host/files/disk-errors.ts";
+import { foldersAbove, makeFolderSync } from "../host/files/paths.ts";
 import type { Output } from "./output.ts";
 import { valueError } from "./refusals.ts";
 import type { World } from "./world.ts";
@@ -30,6 +33,8 @@ const DESCRIPTOR = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
  */
 export function checkTarget(path: string, shown: string): void {
   if (ownOutput(path)) return;
+  const blocker = foldersAbove(path).find((folder) => attempt(() => statSync(folder))?.isFile());
+  if (blocker !== undefined) throw valueError(`${shown}: ${blocker} is a file`, "Choose a path in a folder.");
   const stats = statSync(path, { throwIfNoEntry: false });
   const descriptor = DESCRIPTOR.exec(path)?.[1];
   const refuse = (message: string, hint: string) => valueError(`${shown}: ${message}`, hint);
@@ -46,7 +51,7 @@ function isStream(stats: Stats): boolean {
 }
 
 /**
- * Opens a path that passed {@link checkTarget}, or standard output for null.
+ * Opens a path that passed {@link checkTarget}, or standard output for null. Creates the folders of a new file.
  * @throws CodedError NR-HOST-WRITE if the file can't be created
  */
 export function openTarget(path: string | null, world: World): ReportTarget {
@@ -59,7 +64,7 @@ export function openTarget(path: string | null, world: World): ReportTarget {
 
 function openNewFile(path: string): ReportTarget {
   let failure: CodedError | undefined;
-  const attempt = (write: () => void) => {
+  const tryTo = (write: () => void) => {
     try {
       if (!failure) write();
     } catch (error) {
@@ -68,13 +73,14 @@ function openNewFile(path: string): ReportTarget {
   };
   let file: number;
   try {
+    makeFolderSync(dirname(path));
     file = openSync(path, "wx");
   } catch (error) {
     throw writeError(path, error, "file");
   }
   return {
-    append: (text) => attempt(() => writeSync(file, text)),
-    replace: (text) => attempt(() => writeFileSync(path, text)),
+    append: (text) => tryTo(() => writeSync(file, text)),
+    replace: (text) => tryTo(() => writeFileSync(path, text)),
     close() {
       closeSync(file);
       if (failure) throw failure;

@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { mkdir, stat } from "node:fs/promises";
 import { basename, dirname, join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
@@ -32,6 +32,12 @@ export async function makeFolder(path: string): Promise<void> {
       if (!made) throw error;
     });
   }
+}
+
+/** Like {@link makeFolder}, for callers that can't wait. A file in the way shows only when the folder is used. */
+export function makeFolderSync(path: string): void {
+  const missing = [path, ...foldersAbove(path)].filter((folder) => !existsSync(folder));
+  for (const folder of missing.reverse()) attempt(() => mkdirSync(folder), ["EEXIST"]);
 }
 
 async function isFolder(path: string): Promise<boolean> {

@@ -67,7 +67,7 @@ test("refuses an unusable report file before the run, and reports a failed write
   refused("json=.", /^error NR-CLI-VALUE: --reporter json=.*: it is a folder\n/);
   refused("json=/dev/fd/77", /^error NR-CLI-VALUE: --reporter json=\/dev\/fd\/77: file descriptor 77 is not open\n/);
   refused(`json=${"x".repeat(300)}`, /^error NR-CLI-VALUE: the file name ".*xxx\.\.\." is too long\n/);
-  refused("json=none/x", /^error NR-HOST-WRITE: .*none\/x can't be written: ENOENT/);
+  refused("json=told.scenario.ts/x/y", /^error NR-CLI-VALUE: .*told\.scenario\.ts is a file\n/);
   if (!existsSync("/dev/full")) return;
   const { status, stdout, stderr } = tell(cwd, ["json=/dev/full"]);
   assert.match(stdout, /\nPASSED {2}told, /);

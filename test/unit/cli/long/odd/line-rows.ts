@@ -117,11 +117,10 @@ export const LINE_ROWS: readonly OddInput[] = [
   Write --reporter <name[=file]>.`,
   },
   {
-    what: "a report in a missing folder",
-    line: "ok.scenario.ts --reporter junit=locked/no/report.xml",
-    says: `error NR-HOST-WRITE: DIR/locked/no/report.xml can't be written: ENOENT: no such file or directory, open 'DIR/locked/no/report.xml'
-  Check that the folder exists and is writable, or choose another path.`,
-    code: 3,
+    what: "a report below a file",
+    line: "ok.scenario.ts --reporter junit=ok.scenario.ts/no/report.xml",
+    says: `error NR-CLI-VALUE: --reporter junit=ok.scenario.ts/no/report.xml: DIR/ok.scenario.ts is a file
+  Choose a path in a folder.`,
   },
   {
     what: "a node kind named __proto__",
