@@ -4,17 +4,30 @@ import type { OptionSpec } from "./command.ts";
 import { readSet } from "./plan-flags.ts";
 import { invalidFlag, optionError, valueError } from "./refusals.ts";
 
+export const TOLERANCE_OPTION: OptionSpec = {
+  flags: "--tolerance <percent>",
+  summary: "Exit with 1 if a key figure is worse by more than this: 10%, or for one figure p99=30%",
+  repeatable: true,
+};
+
 /** Flags that run one plan several times. */
 export const BATCH_OPTIONS: readonly OptionSpec[] = [
   { flags: "--repeat <n>", summary: "Run n times, each with its own seed: <seed>-1, <seed>-2 ..." },
   { flags: "--until-failure", summary: "Repeat until a run doesn't pass, at most --repeat times if given" },
   {
     flags: "--matrix <path=values>",
-    summary: "Run once per value of a plan field: wallets.count=10,50; several flags give all combinations",
+    summary: "Run once per value of a plan field: nodes=3,10; several flags give all combinations",
     repeatable: true,
   },
   { flags: "--jobs <n>", summary: "Run up to n scenarios concurrently, at most one per processor" },
   { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass or finish; takes no files" },
+  { flags: "--shard <i/n>", summary: "Make only part i of n of the runs; the command summary joins the parts" },
+  {
+    flags: "--baseline <run>",
+    summary: "Compare the key figures with a run or a folder of runs; the tolerance is 10% by default",
+    repeatable: true,
+  },
+  TOLERANCE_OPTION,
 ];
 
 /** Describes how often each plan runs, and with which variations. */

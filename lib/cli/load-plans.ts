@@ -1,8 +1,17 @@
 import { statSync } from "node:fs";
+import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { CodedError, errorText } from "../core/errors.ts";
+import { attempt } from "../host/files/attempt.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
-import { type LoadedScenario, loadScenario, readTarget } from "../host/scenario-files/loader.ts";
+import { scenarioFilesIn } from "../host/scenario-files/folder.ts";
+import {
+  type LoadedScenario,
+  type LoadOptions,
+  loadScenario,
+  loadScenarios,
+  readTarget,
+} from "../host/scenario-files/loader.ts";
 import type { Registry } from "../model/registry.ts";
 import type { Settings } from "../plan/choose.ts";
 import { RefusedPlan } from "../plan/problem.ts";
@@ -19,6 +28,15 @@ export interface LoadedPlan extends LoadedScenario {
 
 /** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
 export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
+  return withScenario(await guarded(written, world, loadScenario));
+}
+
+function withScenario(loaded: LoadedScenario): LoadedPlan {
+  const { path, name } = loaded;
+  return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
+}
+
+async function guarded<T>(written: string, world: World, loadWith: (options: LoadOptions) => Promise<T>): Promise<T> {
   // Otherwise a file that calls process.exit(0) while it loads would count as passed.
   const removeExitHandler = world.onExit(() => endedBy(written));
   const uncaught = Promise.withResolvers<never>();
@@ -33,10 +51,9 @@ export async function loadPlan(written: string, world: World): Promise<LoadedPla
     };
     // Node reports uncaught errors one turn later.
     const load = async () => {
-      const loaded = await loadScenario(options);
+      const loaded = await loadWith(options);
       await setImmediate();
-      const { path, name } = loaded;
-      return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
+      return loaded;
     };
     return await Promise.race([load(), uncaught.promise]);
   } finally {
@@ -83,8 +100,41 @@ export async function loadPlanFor(
   registry: Registry,
   world: World,
 ): Promise<LoadedPlan> {
+  return await refusedWith(settings, registry, loadPlan(written, world));
+}
+
+/** A file to run. */
+export interface Target {
+  readonly written: string;
+  /** True if the user named its folder. All its plans run then, and not only the default one. */
+  readonly isInFolder: boolean;
+}
+
+/** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
+export function targetsOf(written: string, { folder }: World): readonly Target[] {
+  const { path, name } = readTarget(written, folder);
+  const isFolder = name === undefined && attempt(() => statSync(path))?.isDirectory();
+  const files = isFolder ? scenarioFilesIn(path) : [];
+  if (files.length === 0) return [{ written, isInFolder: false }];
+  // A name that begins with a dash would be a flag in the command that repeats the run.
+  return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
+}
+
+/** Loads the plans of a target, each with the `FILE` or `FILE#name` that selects it. @throws as `loadPlan` */
+export async function loadTarget(
+  { written, isInFolder }: Target,
+  settings: Settings,
+  registry: Registry,
+  world: World,
+): Promise<readonly (readonly [target: string, loaded: LoadedPlan])[]> {
+  if (!isInFolder) return [[written, await loadPlanFor(written, settings, registry, world)]];
+  const all = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
+  return all.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
+}
+
+async function refusedWith<T>(settings: Settings, registry: Registry, loading: Promise<T>): Promise<T> {
   try {
-    return await loadPlan(written, world);
+    return await loading;
   } catch (thrown) {
     throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
   }

@@ -38,6 +38,9 @@ export function openReporting(asked: readonly ReporterRequest[], world: World): 
   return {
     isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
     open: (header) => together(channels.map((channel) => channel.open(header))),
+    compared(comparisons) {
+      for (const channel of channels) channel.compared?.(comparisons);
+    },
     progress(unfinished) {
       for (const channel of channels) channel.progress(unfinished);
     },
@@ -65,12 +68,15 @@ function relativeTo(folder: string, path: string): string {
 
 function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {
   const { append, replace, close } = openTarget(file, world);
-  if (name === "junit") return { ...createJunitReporter(replace, wallNow), close };
+  if (name === "junit") {
+    const junit = createJunitReporter(replace, wallNow);
+    return { ...junit, open: (header) => junit.open(withRelativeSites(header, world)), close };
+  }
   if (name === "github") {
     const github = createGithubReporter(append, openJobSummary(world));
     return {
+      ...github,
       open: (header) => github.open(withRelativeSites(header, world)),
-      progress: (unfinished) => github.progress(unfinished),
       close() {
         github.close();
         close();
@@ -95,13 +101,16 @@ function openChannel({ name, file }: ReporterRequest, world: World): CallReporte
   };
 }
 
-/** Makes source paths relative to the checkout, as GitHub's annotations need them. */
-function withRelativeSites({ siteOf }: RunHeader, { env, folder }: World): Pick<RunHeader, "siteOf"> {
+/** Makes source paths relative to the checkout, as build servers need them. */
+function withRelativeSites(header: RunHeader, { env, folder }: World): RunHeader {
   const root = env["GITHUB_WORKSPACE"] || folder;
+  const pathOf = (file: string) => (file.startsWith("/") ? relative(root, file) : file);
   return {
+    ...header,
+    pathOf,
     siteOf(expectation) {
-      const site = siteOf?.(expectation);
-      return site?.startsWith("/") ? relative(root, site) : site;
+      const site = header.siteOf?.(expectation);
+      return site && pathOf(site);
     },
   };
 }

@@ -1,5 +1,4 @@
 import { once } from "node:events";
-import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { CodedError, errorText, must } from "../core/errors.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
@@ -16,21 +15,23 @@ import { type Ended, type Fields, headlinesOf, labelled, summaryText } from "../
 import type { RunReport } from "../run/run-report.ts";
 import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../run/start.ts";
 import { commandLine } from "./again.ts";
+import type { Baseline } from "./baseline.ts";
 import type { Batch } from "./batch.ts";
 import { type CallRecord, openCallRecord } from "./call-record.ts";
 import { isCi } from "./ci.ts";
 import { type EndSignal, verdictExit } from "./exit-codes.ts";
-import { IS_CHILD, warnOfIdleVariables } from "./idle-variables.ts";
+import { warnOfIdleVariables } from "./idle-variables.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import type { OwedRun } from "./last-call.ts";
 import { notes } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
 import { ownSecrets } from "./own-secrets.ts";
-import { optionError } from "./refusals.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
+import { askPrometheus, checkSimulated, jobsFor } from "./run-checks.ts";
 import type { RunSettings } from "./run-flags.ts";
 import { Schedule, titleOf } from "./schedule.ts";
+import type { ChosenShard } from "./shard.ts";
 import type { World } from "./world.ts";
 
 /** A plan that is ready to run. */
@@ -43,7 +44,10 @@ export interface PreparedRun
 }
 
 /** How often to run the plans, and how many to run concurrently. */
-type Rounds = Omit<Batch, "cells">;
+interface Rounds extends Omit<Batch, "cells"> {
+  readonly shard?: ChosenShard | undefined;
+  readonly baseline?: Baseline | undefined;
+}
 const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
 
 /** State that all runs of one command share. */
@@ -92,11 +96,11 @@ export async function runAll(
   if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
   const schedule = new Schedule(prepared, rounds.times);
   const { planned } = schedule;
-  const jobs = jobsFor(Math.min(rounds.jobs, planned), settings);
+  const jobs = jobsFor(Math.min(rounds.jobs, planned) || 1, settings);
   await askPrometheus(prepared, settings, world);
   const reporting = openReporting(settings.reporters, world);
   reporting.progress(schedule.unfinished());
-  const record = batch ? openCallRecord(settings, schedule, jobs > 1) : null;
+  const record = batch ? openCallRecord(settings, schedule, jobs > 1, batch.shard) : null;
   // With --jobs, each child process sends its traces itself.
   const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
   const server = settings.ui ? await serve(parts, world) : null;
@@ -109,6 +113,7 @@ export async function runAll(
   const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
   const { ended, verdict, failure } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
   const page = await record?.writeSummary(ended);
+  const compared = verdict === "interrupted" ? undefined : rounds.baseline?.compare(ended, reporting);
   try {
     reporting.close();
   } catch (thrown) {
@@ -117,37 +122,13 @@ export async function runAll(
   }
   if (page && !reporting.isDocument) world.output.write(`\nsummary: ${printable(page)}\n`);
   if (planned > 1 && ended.length > 0 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
+  compared?.print(reporting.isDocument ? world.errors : world.output);
   if (failure) throw failure.reason;
   server?.finish();
   if (server && !interrupts.first.aborted && !isCi(world.env))
     await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
   for (const outlet of outlets) await outlet.close();
-  return verdictExit(verdict, interrupts.signal);
-}
-
-/** @throws RefusedPlan if Prometheus refuses a query or the login */
-async function askPrometheus(
-  prepared: readonly PreparedRun[],
-  { inCluster }: RunSettings,
-  { env }: World,
-): Promise<void> {
-  const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
-  // A runner in the cluster asks by itself, and the parent of a job has already asked.
-  if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
-  const { checkQueries } = await import("../run/telemetry/check-queries.ts");
-  for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
-}
-
-/** @throws CodedError NR-CLI-OPTION */
-function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
-  if (wanted === 1) return 1;
-  if (ui || metrics) {
-    const flag = ui ? "--ui" : "--metrics-port";
-    throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
-  }
-  const most = availableParallelism();
-  if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of processors on this machine`);
-  return Math.min(wanted, most);
+  return verdictExit(worstVerdict([verdict, compared?.outcome ?? "passed"]), interrupts.signal);
 }
 
 async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
@@ -183,13 +164,14 @@ async function runRounds(
       if (!run) return;
       const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
       started.push(running);
-      const { verdict } = await running;
+      const ended = await running;
+      const { verdict } = ended;
       verdicts.push(verdict);
       schedule.end(run, verdict);
       isStopped ||= rounds.untilFailure && verdict !== "passed";
       if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
       reporting.progress(schedule.unfinished());
-      record?.save();
+      record?.save({ ...ended, title: titleOf(run) });
     }
   };
   const stop = () => {
@@ -203,21 +185,6 @@ async function runRounds(
     verdicts.push(interrupts.signal ? "interrupted" : "error");
   const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
   return { ended, verdict: worstVerdict(verdicts), failure };
-}
-
-/**
- * Refuses to keep simulated nodes after their run.
- * @throws CodedError NR-CLI-OPTION
- */
-function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings, { deployers }: Parts): void {
-  for (const { resolved } of prepared) {
-    const { name, deployer } = resolved.plan;
-    if (keep === "never" || !deployers.get(deployer)?.simulate) continue;
-    throw optionError(
-      `the simulated nodes of ${name} can't be kept`,
-      "They exist only within the run. Omit --keep, or use --deployer local.",
-    );
-  }
 }
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */

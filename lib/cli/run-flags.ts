@@ -74,7 +74,7 @@ function keepOf(args: Arguments, environment: Environment): Keep {
 }
 
 /** Returns the requested reporters. Adds the default one if none of them writes to standard output. */
-function readReporters(written: readonly string[], world: World): readonly ReporterRequest[] {
+export function readReporters(written: readonly string[], world: World): readonly ReporterRequest[] {
   const asked = written.map((text) => readReporter(text, world));
   const repeated = asked.find(({ file }, i) => file !== null && asked.findIndex((other) => other.file === file) < i);
   if (repeated) throw optionError(`two reporters write to ${repeated.file}`, "Give each reporter its own file.");

@@ -17,3 +17,10 @@ export function documentDifferences(before: unknown, after: unknown): Difference
     .filter((path) => a.get(path) !== b.get(path))
     .map((path) => ({ path, before: a.get(path), after: b.get(path) }));
 }
+
+/** Formats one side of a difference for a table. Long values are cut; `--json` shows them in full. */
+export function cellOf(value: unknown): string {
+  if (value === undefined) return "-";
+  const text = typeof value === "string" ? value : JSON.stringify(value);
+  return text.length <= 48 ? text : `${text.slice(0, 47)}…`;
+}

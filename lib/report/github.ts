@@ -1,6 +1,9 @@
 import { counted } from "../evidence/text.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
+import { type Comparison, outcomeOf } from "./comparison.ts";
+import { changeRows, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
+import { type FailedStep, STEPS, watchSteps } from "./failed-step.ts";
 import { printable, printableLines } from "./printable.ts";
 import { type CallReporter, countRuns, type Reporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 
@@ -35,26 +38,40 @@ interface Annotation {
 export function createGithubReporter(
   write: (text: string) => void,
   summary: JobSummary | null,
-): Omit<CallReporter, "open"> & { open(header: Pick<RunHeader, "siteOf">): Reporter } {
+): Omit<CallReporter, "open"> & { open(header: Pick<RunHeader, "siteOf" | "pathOf">): Reporter } {
   const annotated = { error: 0, warning: 0 };
   const leftOut = new Map<Verdict, number>();
   let unfinished: readonly Unfinished[] = [];
-  const summarise = (report: RunReport, to: JobSummary) => {
+  const summarise = (report: RunReport, step: FailedStep | undefined, to: JobSummary) => {
     const { verdict } = report;
     const [text, most] =
-      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report), MOST_BYTES];
+      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report, step), MOST_BYTES];
     if (to.size() + Buffer.byteLength(text) <= most) to.append(text);
     else leftOut.set(verdict, (leftOut.get(verdict) ?? 0) + 1);
   };
+  const annotate = (all: readonly Annotation[]) => {
+    for (const { kind, line } of all) if (++annotated[kind] <= MOST_ANNOTATIONS) write(line);
+  };
   return {
-    open: (header) => ({
-      ...SILENT,
-      end(report) {
-        for (const { kind, line } of annotations(report, header))
-          if (++annotated[kind] <= MOST_ANNOTATIONS) write(line);
-        if (summary) summarise(report, summary);
-      },
-    }),
+    open(header) {
+      const { event, failed } = watchSteps(header);
+      const end = (report: RunReport) => {
+        const step = failed();
+        annotate(annotations(report, header, step));
+        if (summary) summarise(report, step, summary);
+      };
+      return { ...SILENT, event, end };
+    },
+    compared(comparisons) {
+      if (outcomeOf(comparisons) === "inconclusive")
+        annotate([command("warning", "baseline", undefined, NOTHING_COMPARED)]);
+      for (const comparison of comparisons.filter(({ changes }) => changes.length > 0)) {
+        const regressions = regressionsOf(comparison).join("\n");
+        if (regressions !== "") annotate([command("error", `${comparison.title}: regressed`, undefined, regressions)]);
+        const text = comparisonSection(comparison);
+        if (summary && summary.size() + Buffer.byteLength(text) <= MOST_BYTES) summary.append(text);
+      }
+    },
     progress(runs) {
       unfinished = runs;
       summary?.setNotice(noticeOf(unfinished, leftOut), false);
@@ -88,13 +105,18 @@ function unfinishedText(unfinished: readonly Unfinished[]): string {
   return `The command ended before ${counted(countRuns(unfinished), "run")} had a verdict: ${list}`;
 }
 
-function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">): Annotation[] {
+function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">, step?: FailedStep): Annotation[] {
   const judged = report.expectations
     .filter(({ outcome }) => outcome !== "passed")
-    .map(({ expectation, outcome, summary, findings }) => {
+    .map(({ expectation, kind, outcome, summary, findings }) => {
+      const level = outcome === "failed" ? "error" : "warning";
+      if (step && kind === STEPS) {
+        const site = step.source ? `${step.source.file}:${step.source.line}` : siteOf?.(expectation);
+        return command(level, `${report.name}: ${step.title}`, site, step.lines.join("\n"));
+      }
       const text = [summary, ...findings.slice(0, FINDINGS_SHOWN).map((finding) => `- ${finding}`)].join("\n");
       const title = `${report.name}: ${expectation} ${outcome}`;
-      return command(outcome === "failed" ? "error" : "warning", title, siteOf?.(expectation), text);
+      return command(level, title, siteOf?.(expectation), text);
     });
   const errors = report.errors.map(({ code, stage, message, hint }) =>
     command("error", `${report.name}: ${code} in ${stage}`, undefined, hint === null ? message : `${message}\n${hint}`),
@@ -127,14 +149,21 @@ function runText({ runId, seed }: RunReport): string {
   return `Run ${runId}, seed \`${printable(seed).replaceAll("`", "'")}\``;
 }
 
-function sectionOf(report: RunReport): string {
+function comparisonSection(comparison: Comparison): string {
+  const rows = changeRows(comparison).map((row) => `| ${row.map(cell).join(" | ")} |`);
+  const head = ["| Figure | Baseline | Now | Change | Outcome |", "|---|---|---|---|---|"];
+  return ["", `### ${cell(comparison.title)} against the baseline`, "", ...head, ...rows, ""].join("\n");
+}
+
+function sectionOf(report: RunReport, step: FailedStep | undefined): string {
   const rows = report.expectations.map(
     ({ expectation, outcome, summary }) => `| ${cell(expectation)} | ${outcome} | ${cell(summary)} |`,
   );
   const table = rows.length === 0 ? [] : ["| Expectation | Outcome | Found |", "|---|---|---|", ...rows, ""];
   const errors = report.errors.map(({ code, stage, message }) => `- ${code} in ${stage}: ${cell(message)}`);
   const heading = `### ${cell(report.name)}: ${report.verdict}`;
-  return ["", heading, "", cell(report.why), "", ...table, ...errors, "", runText(report), ""].join("\n");
+  const failed = step ? [cell(step.lines.join("; ")), ""] : [];
+  return ["", heading, "", cell(report.why), "", ...failed, ...table, ...errors, "", runText(report), ""].join("\n");
 }
 
 /** Escapes text for a cell of a Markdown table. */

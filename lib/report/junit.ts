@@ -1,5 +1,8 @@
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { type Comparison, newlyFails, outcomeOf } from "./comparison.ts";
+import { changeSentence, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
+import { type FailedStep, STEPS, watchSteps } from "./failed-step.ts";
 import { type CallReporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 
 interface TestCase {
@@ -8,7 +11,11 @@ interface TestCase {
   readonly type: string;
   readonly message: string;
   readonly details: string;
+  readonly source?: FailedStep["source"];
 }
+
+/** A run's report, with the step that failed it. */
+type Reported = RunReport & { readonly step?: FailedStep | undefined };
 
 interface Suite {
   readonly name: string;
@@ -24,10 +31,19 @@ interface Suite {
  * @param now returns the real time in ms since 1970
  */
 export function createJunitReporter(write: (document: string) => void, now: () => number): Omit<CallReporter, "close"> {
-  const reports: RunReport[] = [];
+  const reports: Reported[] = [];
+  let owed: readonly Unfinished[] = [];
   return {
-    open: (header) => ({ ...SILENT, end: (report) => void reports.push(forHistory(report, header, now())) }),
-    progress: (unfinished) => write(junitDocument(reports, unfinished)),
+    open(header) {
+      const { event, failed } = watchSteps(header);
+      const end = (report: RunReport) => void reports.push({ ...forHistory(report, header, now()), step: failed() });
+      return { ...SILENT, event, end };
+    },
+    progress(unfinished) {
+      owed = unfinished;
+      write(junitDocument(reports, owed));
+    },
+    compared: (comparisons) => write(junitDocument(reports, owed, comparisons)),
   };
 }
 
@@ -44,8 +60,12 @@ function forHistory(report: RunReport, { title = report.name, begunAt }: RunHead
  * runs count as errors, so that they can't turn a build green. A run gets an extra case if it had errors, or if no
  * expectation explains its verdict.
  */
-export function junitDocument(reports: readonly RunReport[], unfinished: readonly Unfinished[] = []): string {
-  const suites = [...reports.map(suiteOf), ...unfinished.map(unfinishedSuite)];
+export function junitDocument(
+  reports: readonly Reported[],
+  unfinished: readonly Unfinished[] = [],
+  comparisons: readonly Comparison[] = [],
+): string {
+  const suites = [...reports.map(suiteOf), ...unfinished.map(unfinishedSuite), ...baselineSuites(comparisons)];
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
     `<testsuites${attributes({ name: "nomos-run", ...totalsOf(suites) })}>`,
@@ -55,7 +75,7 @@ export function junitDocument(reports: readonly RunReport[], unfinished: readonl
   ].join("\n");
 }
 
-function suiteOf(report: RunReport): Suite {
+function suiteOf(report: Reported): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
   const properties = { runId, verdict, seed, deployer, nodeKind, profile, build };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
@@ -65,6 +85,22 @@ function suiteOf(report: RunReport): Suite {
 function unfinishedSuite({ title, runs }: Unfinished): Suite {
   const message = `the command ended before ${runs === 1 ? "this run" : `these ${runs} runs`} had a verdict`;
   return { name: title, ms: 0, properties: {}, cases: [{ name: "run", type: "unfinished", message, details: "" }] };
+}
+
+/** Returns a suite for each plan that was compared, with a case for each figure that has a tolerance. */
+function baselineSuites(comparisons: readonly Comparison[]): Suite[] {
+  const one = (name: string, type: string, message = "") => ({ name, type, message, details: "" });
+  const suite = (name: string, cases: readonly TestCase[]) => ({ name, ms: 0, properties: {}, cases });
+  if (comparisons.length > 0 && outcomeOf(comparisons) === "inconclusive") {
+    return [suite("baseline", [one("comparison", "inconclusive", NOTHING_COMPARED)])];
+  }
+  return comparisons.flatMap((comparison) => {
+    const cases = comparison.changes
+      .filter(({ tolerance }) => tolerance !== null)
+      .map((change) => one(change.name, change.outcome === "regressed" ? "failed" : "passed", changeSentence(change)));
+    if (newlyFails(comparison)) cases.push(one("verdicts", "failed", regressionsOf(comparison)[0]));
+    return cases.length === 0 ? [] : [suite(`${comparison.title} against the baseline`, cases)];
+  });
 }
 
 function totalsOf(suites: readonly Suite[]) {
@@ -77,8 +113,13 @@ function totalsOf(suites: readonly Suite[]) {
   };
 }
 
-function casesOf({ verdict, why, errors, expectations }: RunReport): readonly TestCase[] {
-  const cases = expectations.map(expectationCase);
+function casesOf({ verdict, why, errors, expectations, step }: Reported): readonly TestCase[] {
+  const cases = expectations.map((judged): TestCase => {
+    const plain = expectationCase(judged);
+    if (!step || judged.kind !== STEPS || judged.outcome === "passed") return plain;
+    const [message, ...seen] = step.lines;
+    return { ...plain, message, details: [...seen, plain.message, plain.details].join("\n"), source: step.source };
+  });
   const [error] = errors;
   if (error) {
     const texts = errors.map(({ code, stage, message, hint }) => `${code} in ${stage}: ${message}\n${hint ?? ""}`);
@@ -109,8 +150,8 @@ function suiteXml(suite: Suite): string {
   ].join("\n");
 }
 
-function caseXml(classname: string, { name, type, message, details }: TestCase, ms: number): string {
-  const open = `    <testcase${attributes({ classname, name, time: secondsOf(ms) })}>`;
+function caseXml(classname: string, { name, type, message, details, source }: TestCase, ms: number): string {
+  const open = `    <testcase${attributes({ classname, name, ...source, time: secondsOf(ms) })}>`;
   if (type === "passed") return `${open}<system-out>${escapeXml(message)}</system-out></testcase>`;
   const element = type === "failed" ? "failure" : "error";
   // GitLab shows only the text, and not the attribute `message`.

@@ -2,6 +2,7 @@ import type { RunEvent } from "../model/events.ts";
 import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import type { RunReport } from "../run/run-report.ts";
+import type { Comparison } from "./comparison.ts";
 
 /** File name of the HTML report in a run folder. */
 export const PAGE_FILE = "report.html";
@@ -22,6 +23,8 @@ export interface RunHeader {
   readonly command?: string | undefined;
   /** Returns where an expectation was declared: `file:line`, a flag or a variable; undefined if unknown. */
   siteOf?(expectation: string): string | undefined;
+  /** Returns the path of a user's file as build servers need it: relative to the checkout. */
+  readonly pathOf?: (file: string) => string;
 }
 
 /** A consumer of a run's event stream. */
@@ -47,6 +50,8 @@ export interface CallReporter {
   open(header: RunHeader): Reporter;
   /** Called before the first run and after the end of each. */
   progress(unfinished: readonly Unfinished[]): void;
+  /** Called after the last run, if the command has a baseline. */
+  compared?(comparisons: readonly Comparison[]): void;
   /** Called once, last. @throws CodedError if the output couldn't be written */
   close(): void;
 }

@@ -1,4 +1,4 @@
-import { basename } from "node:path";
+import { basename, relative, sep } from "node:path";
 import { VERDICTS_WORST_FIRST } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { escapeHtml, htmlDocument } from "./page/html.ts";
@@ -41,8 +41,8 @@ function fieldsText(fields: Fields): string {
   return fields.map((field) => field.join("=")).join(" ");
 }
 
-/** Formats a line for each run, and the number of runs per verdict. */
-export function summaryText(ended: readonly Ended[], planned: number): string {
+/** Formats a line for each run, and the number of runs per verdict. @param absent shards that are missing */
+export function summaryText(ended: readonly Ended[], planned: number, absent: readonly string[] = []): string {
   const rows = ended.map(({ verdict, name, fields, seed, folder, headlines }) => [
     verdict,
     name,
@@ -51,10 +51,10 @@ export function summaryText(ended: readonly Ended[], planned: number): string {
     basename(folder),
     headlines.map((headline) => headline.join(" ")).join(", "),
   ]);
-  return `${tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)))}${tally(ended, planned)}\n`;
+  return `${tableText(rows.some((row) => row[2] !== "") ? rows : rows.map((row) => row.toSpliced(2, 1)))}${tally(ended, planned, absent)}\n`;
 }
 
-function tally(ended: readonly Ended[], planned: number): string {
+function tally(ended: readonly Ended[], planned: number, absent: readonly string[]): string {
   const counts = VERDICTS_WORST_FIRST.map(
     (each) => [ended.filter(({ verdict }) => verdict === each).length, each] as const,
   );
@@ -62,16 +62,22 @@ function tally(ended: readonly Ended[], planned: number): string {
   return [...counts, [notRun, "not run"] as const]
     .filter(([count]) => count > 0)
     .map((each) => each.join(" "))
+    .concat(absent.map((shard) => `${shard} is missing`))
     .join(", ");
 }
 
-/** Renders a page with a row for each run. Its links are relative to the parent folder of `runs`. */
-export function summaryHtml(ended: readonly Ended[], planned: number): string {
+/** Renders a page with a row for each run. @param page the folder of the page, and the shards that are missing */
+export function summaryHtml(
+  ended: readonly Ended[],
+  planned: number,
+  page: { readonly folder: string; readonly absent?: readonly string[] },
+): string {
+  const pathTo = (folder: string) => relative(page.folder, folder).split(sep).map(encodeURIComponent).join("/") || ".";
   const columns = (["fields", "headlines"] as const).flatMap((part) =>
     [...new Set(ended.flatMap((run) => run[part].map(([name]) => name)))].map((name) => ({ part, name })),
   );
   const link = ({ folder, verdict }: Ended) =>
-    `<a class="${verdict}" href="runs/${encodeURIComponent(basename(folder))}/${PAGE_FILE}">${verdict}</a>`;
+    `<a class="${verdict}" href="${pathTo(folder)}/${PAGE_FILE}">${verdict}</a>`;
   const head = ["verdict", "scenario", ...columns.map(({ name }) => name)].map(
     (name) => `<th scope="col">${escapeHtml(name)}</th>`,
   );
@@ -85,7 +91,7 @@ export function summaryHtml(ended: readonly Ended[], planned: number): string {
       (run) =>
         `<h2>${link(run)} ${escapeHtml(`${run.name} ${fieldsText(run.fields)}`)}</h2><p>${escapeHtml(run.why)}</p><pre>${escapeHtml(run.command)}</pre>`,
     );
-  const title = tally(ended, planned);
+  const title = tally(ended, planned, page.absent ?? []);
   const grid = `<div class="scroll" tabindex="0"><table><thead><tr>${head.join("")}</tr></thead><tbody>${rows.join("\n")}</tbody></table></div>`;
   return htmlDocument(title, `<main><h1>${title}</h1>\n${grid}\n${reasons.join("\n")}</main>`);
 }

@@ -1,40 +1,65 @@
-import { type Difference, documentDifferences } from "../../report/differences.ts";
+import { compareRuns, outcomeOf } from "../../report/comparison.ts";
+import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
+import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
+import { showFigure } from "../../report/figures.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
+import type { RunReport } from "../../run/run-report.ts";
+import { findSide, readTolerances, type Side, samplesOf } from "../baseline.ts";
+import { TOLERANCE_OPTION } from "../batch.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
-import { type RecordedRun, readRunDocuments } from "../recorded-run.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
+import { EXIT } from "../exit-codes.ts";
+import { readRunDocuments } from "../recorded-run.ts";
+import { OUT_OPTION } from "../run-places.ts";
 
-/** Compares two recorded runs. */
+/** Compares two recorded runs, or two folders of runs. */
 export const diffCommand: CommandDetail = {
-  options: [OUT_OPTION, JSON_OPTION],
+  options: [TOLERANCE_OPTION, OUT_OPTION, JSON_OPTION],
   examples: [
     ["diff 20261123-151024186-sv0767 latest", "compare the plans and figures of two runs"],
+    ["diff main branch --tolerance 10%", "compare two folders of runs; exits with 1 after a regression"],
     ["diff ./main/run ./branch/run --json", "compare two copied run folders, as JSON"],
   ],
   async run(args, world) {
     const { output } = world;
-    const runs = args.positionals.map((run) => readRunDocuments(findRunFolder(run, args, world)));
-    const [first, second] = runs as [Documents, Documents];
-    const ids = runs.map(({ report }) => report.runId);
-    const plan = documentDifferences(first.lock.plan, second.lock.plan);
-    const figures = documentDifferences(figuresOf(first), figuresOf(second));
-    if (args.has("json")) return output.write(`${printableJson({ v: 1, runs: ids, plan, figures }, 2)}\n`);
-    const section = (what: string, same: string, differences: readonly Difference[]) => {
-      if (differences.length === 0) return `${same}\n`;
-      const rows = differences.map(({ path, before, after }) => [path, cell(before), cell(after)]);
-      return tableText([[what, ...ids], ...rows]);
-    };
-    output.write(section("PLAN", "the plans are the same", plan));
-    output.write(`\n${section("FOUND", "the figures are the same", figures)}`);
+    const tolerances = readTolerances(args);
+    const [first = "", second = ""] = args.positionals;
+    const [before, after] = [findSide(first, args, world), findSide(second, args, world)];
+    const details = before.isRun && after.isRun ? detailsOf(before, after) : undefined;
+    const comparisons = compareRuns(samplesOf(before), samplesOf(after), tolerances ?? {});
+    const outcome = tolerances && outcomeOf(comparisons);
+    if (args.has("json")) {
+      const { reports: _, ...documents } = details ?? {};
+      output.write(`${printableJson({ v: 1, ...documents, comparisons, outcome }, 2)}\n`);
+    } else {
+      const rows = comparisons.flatMap(changeRows);
+      output.write(details ? detailsText(details, rows) : comparisonTables(comparisons) || "no run was judged\n");
+      if (tolerances) output.write(`\n${comparisonVerdict(comparisons, output)}`);
+    }
+    return EXIT[outcome ?? "passed"];
   },
 };
 
-type Documents = Pick<RecordedRun, "lock" | "report">;
+/** Everything in which two single runs differ. */
+interface Details {
+  readonly runs: readonly string[];
+  readonly plan: readonly Difference[];
+  readonly figures: readonly Difference[];
+  readonly reports: readonly [RunReport, RunReport];
+}
+
+function detailsOf(before: Side, after: Side): Details {
+  const [a, b] = [readRunDocuments(before.folders[0] ?? ""), readRunDocuments(after.folders[0] ?? "")];
+  return {
+    runs: [a.report.runId, b.report.runId],
+    plan: documentDifferences(a.lock.plan, b.lock.plan),
+    figures: documentDifferences(figuresOf(a.report), figuresOf(b.report)),
+    reports: [a.report, b.report],
+  };
+}
 
 /** Extracts the results of a run in a shape that can be compared expectation by expectation. */
-function figuresOf({ report }: Documents): object {
-  const { verdict, build, expectations, stages, inventory } = report;
+function figuresOf({ verdict, build, expectations, stages, inventory }: RunReport): object {
   return {
     verdict,
     build,
@@ -49,9 +74,38 @@ function figuresOf({ report }: Documents): object {
   };
 }
 
-/** Formats a value for the table. Long values are cut; `--json` shows them in full. */
-function cell(value: unknown): string {
-  if (value === undefined) return "-";
-  const text = typeof value === "string" ? value : JSON.stringify(value);
-  return text.length <= 48 ? text : `${text.slice(0, 47)}…`;
+/** Renders the plans, all figures that differ, and last the key figures. */
+function detailsText({ runs, plan, figures, reports }: Details, keyRows: readonly string[][]): string {
+  const planRows = plan.map(({ path, before, after }) => [path, cellOf(before), cellOf(after)]);
+  const sections = [
+    plan.length === 0 ? "the plans are the same\n" : tableText([["PLAN", ...runs], ...planRows]),
+    figures.length === 0
+      ? "the figures are the same\n"
+      : tableText([["FOUND", ...runs, "CHANGE"], ...figures.map((figure) => foundRow(figure, reports))]),
+  ];
+  if (figures.length > 0 && keyRows.length > 0)
+    sections.push(tableText([["KEY FIGURES", ...runs, "CHANGE"], ...keyRows]));
+  return sections.join("\n");
+}
+
+/** Gives a figure, a limit or a stage its name and unit. Anything else keeps its path. */
+function foundRow({ path, before, after }: Difference, reports: Details["reports"]): string[] {
+  const isNumeric = typeof before === "number" && typeof after === "number" && before !== 0;
+  const change = percentText(isNumeric ? (100 * (after - before)) / Math.abs(before) : null);
+  const row = (name: string, text: (value: number) => string) => [
+    name,
+    ...[before, after].map((value) => (typeof value === "number" ? text(value) : cellOf(value))),
+    change,
+  ];
+  for (const judged of reports.flatMap(({ expectations }) => expectations)) {
+    for (const part of ["figures", "limits"] as const) {
+      const prefix = `expectations.${judged.expectation}.${part}.`;
+      if (!path.startsWith(prefix)) continue;
+      const shown = (value: number | null) => showFigure(path.slice(prefix.length), value, judged);
+      const name = `${judged.expectation}: ${shown(null).name}${part === "limits" ? " (limit)" : ""}`;
+      return row(name, (value) => shown(value).text);
+    }
+  }
+  const [, stage] = /^stagesMs\.(.+)$/.exec(path) ?? [];
+  return stage === undefined ? row(path, String) : row(`stage ${stage}`, (ms) => showFigure("stageMs", ms).text);
 }

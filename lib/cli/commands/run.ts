@@ -4,11 +4,12 @@ import { resolve } from "../../plan/resolve.ts";
 import type { Parts } from "../../run/start.ts";
 import { decidingWords, flagWords } from "../again.ts";
 import { type Arguments, readArguments, readFlag } from "../arguments.ts";
+import type { Baseline } from "../baseline.ts";
 import { BATCH_OPTIONS, type Batch, readBatch } from "../batch.ts";
 import type { CommandDetail } from "../command.ts";
 import { IS_CHILD } from "../idle-variables.ts";
 import { forgetLastSuccess, type OwedRun, readLastFailed } from "../last-call.ts";
-import { loadPlanFor } from "../load-plans.ts";
+import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../load-plans.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { argumentError, optionError } from "../refusals.ts";
@@ -16,6 +17,8 @@ import { builtIn } from "../registry.ts";
 import { type PreparedRun, runAll } from "../run-all.ts";
 import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
 import { outFolder } from "../run-places.ts";
+import { readShard, takeShard } from "../shard.ts";
+import { forgetShardRecord } from "../shard-record.ts";
 import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
@@ -33,11 +36,16 @@ export const runCommand: CommandDetail = {
     ["run chaos.scenario.ts --set wallets.count=80", "replace one field of the plan"],
     ["run chaos.scenario.ts --repeat 20 --until-failure", "at most 20 times, each with a different seed"],
     ["run chaos.scenario.ts --matrix wallets.count=50,80", "run once for each number of wallets"],
+    ["run chaos.scenario.ts --matrix nodes=5,10,20", "run once for each number of nodes"],
+    ["run scenarios --shard 2/4", "make the second quarter of a folder's runs"],
+    ["run load.scenario.ts --repeat 5 --baseline main", "exit with 1 if it is slower than the runs in main"],
   ],
   async run(args, world) {
     // With --jobs, the parent keeps the record of the command.
     const isChild = world.env[IS_CHILD] !== undefined;
     if (!isChild && !args.has("last-failed") && args.positionals.length > 0) forgetLastSuccess(outFolder(args, world));
+    const part = readShard(args);
+    if (part && !args.has("last-failed")) forgetShardRecord(outFolder(args, world), part);
     const how = runSettings(args, world);
     const batch = readBatch(args);
     const calls = args.has("last-failed") ? failedCalls(args, how.out) : [{ args, fields: [] }];
@@ -47,11 +55,24 @@ export const runCommand: CommandDetail = {
       throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
     }
     const parts = builtIn(first.args.value("node-bin"));
+    const baseline = await baselineOf(args, world);
+    // With one run on each side, another seed would add noise that nothing can measure.
+    const drawnSeed = batch.times === 1 ? baseline?.seed : undefined;
     // Plan everything before the first run starts, so that invalid plans are refused before anything happens.
-    const prepared = await allOrRefused(calls, (call) => prepare(call, batch, parts, world));
-    return runAll(prepared.flat(), how, parts, world, isChild ? undefined : batch);
+    const prepared = (await allOrRefused(calls, (call) => prepare(call, { ...batch, drawnSeed }, parts, world))).flat();
+    baseline?.check(prepared.map(({ resolved }) => resolved.plan.name));
+    const { runs, shard } = part ? takeShard(prepared, batch.times, part) : { runs: prepared, shard: undefined };
+    if (runs.length === 0)
+      world.errors.write(`shard ${args.value("shard")} has no runs: the other shards make them all\n`);
+    return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline });
   },
 };
+
+async function baselineOf(args: Arguments, world: World): Promise<Baseline | undefined> {
+  if (args.has("baseline")) return (await import("../baseline.ts")).readBaseline(args, world);
+  if (!args.has("tolerance")) return undefined;
+  throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
+}
 
 /** The arguments of one invocation, with the matrix values that distinguish it from other runs. */
 interface Call extends Omit<OwedRun, "again"> {
@@ -60,7 +81,7 @@ interface Call extends Omit<OwedRun, "again"> {
 
 function failedCalls(args: Arguments, out: string): readonly Call[] {
   const planFlags = PLAN_OPTIONS.map((option) => readFlag(option).long);
-  const flag = ["matrix", "repeat", "until-failure", ...planFlags].find(args.has);
+  const flag = ["matrix", "repeat", "until-failure", "shard", ...planFlags].find(args.has);
   const other = flag === undefined ? args.positionals[0] : `--${flag}`;
   if (other !== undefined) {
     throw optionError(
@@ -75,13 +96,12 @@ function failedCalls(args: Arguments, out: string): readonly Call[] {
 
 async function prepare(
   { args, fields, title, rounds }: Call,
-  { cells }: Batch,
+  { cells, drawnSeed }: Batch & { readonly drawnSeed: string | undefined },
   { registry }: Parts,
   world: World,
 ): Promise<readonly PreparedRun[]> {
-  const settings = planSettings(args, world);
-  const byFile = await allOrRefused(args.positionals, async (target) => {
-    const loaded = await loadPlanFor(target, settings, registry, world);
+  const settings = { ...planSettings(args, world), ...(drawnSeed !== undefined && { drawnSeed }) };
+  const planCells = async ([target, loaded]: readonly [string, LoadedPlan]) => {
     const common = { scenario: loaded.scenario, scenarioDigest: loaded.digest, sources: sourcesOf(loaded, world.env) };
     return await allOrRefused(cells, (cell) => {
       const varied = cell.filter(({ path }) => path !== "seed");
@@ -96,10 +116,13 @@ async function prepare(
       const cellFields = cell.map(({ path, value }) => [path, value] as const);
       return { ...common, ...withSeed(seed), withSeed, target, title, rounds, fields: [...fields, ...cellFields] };
     });
-  });
-  const byName = Map.groupBy(byFile, ([run]) => run?.resolved.plan.name);
+  };
+  const files = args.positionals.flatMap((written) => targetsOf(written, world));
+  const planFile = async (file: Target) => allOrRefused(await loadTarget(file, settings, registry, world), planCells);
+  const byPlan = (await allOrRefused(files, planFile)).flat();
+  const byName = Map.groupBy(byPlan, ([run]) => run?.resolved.plan.name);
   // CI servers drop test suites with duplicate names, so add the file name to tell such plans apart.
-  return byFile
+  return byPlan
     .flat()
     .map(({ target, ...run }) =>
       byName.get(run.resolved.plan.name)?.[1] ? { ...run, fields: [["file", target], ...run.fields] } : run,

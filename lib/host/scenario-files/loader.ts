@@ -56,6 +56,24 @@ export interface LoadedScenario {
  * @throws CodedError NR-HOST-SCENARIO-* with file and line, or the errors of the plan
  */
 export async function loadScenario(options: LoadOptions): Promise<LoadedScenario> {
+  const file = await openScenarioFile(options);
+  return await file.select(file.name);
+}
+
+/** Loads every plan that a scenario file exports, the default one first. @throws as `loadScenario` */
+export async function loadScenarios(options: LoadOptions): Promise<readonly LoadedScenario[]> {
+  const { exports, select } = await openScenarioFile(options);
+  const others = Object.keys(exports).filter((name) => name !== "default" && isWrittenPlan(exports[name]));
+  // Selecting the default export of a file without plans says what is wrong with it.
+  const names = others.length > 0 && !("default" in exports) ? others : ["default", ...others];
+  const loaded: LoadedScenario[] = [];
+  for (const [i, name] of names.entries()) {
+    if (!names.slice(0, i).some((earlier) => exports[earlier] === exports[name])) loaded.push(await select(name));
+  }
+  return loaded;
+}
+
+async function openScenarioFile(options: LoadOptions) {
   const { written, folder } = options;
   const target = readTarget(written, folder);
   const { file, name = "default" } = target;
@@ -66,6 +84,15 @@ export async function loadScenario(options: LoadOptions): Promise<LoadedScenario
   const path = scenarioPath(target);
   const modules = scenarioModules(options);
   const exports = await exportsOf(path, file, modules, options);
+  const select = (chosen: string) => selected({ path, file, modules, exports }, chosen, options);
+  return { name, exports, select };
+}
+
+async function selected(
+  { path, file, modules, exports }: { path: string; file: string; modules: ScenarioModules; exports: Exports },
+  name: string,
+  options: LoadOptions,
+): Promise<LoadedScenario> {
   const plan = chosenPlan(exports, file, name);
   const refusal = refusalOf(plan);
   if (refusal) throw refusal;

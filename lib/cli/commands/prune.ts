@@ -1,0 +1,116 @@
+import { existsSync, lstatSync, readdirSync, rmSync } from "node:fs";
+import { basename, join } from "node:path";
+import { parseDuration, parseQuantity } from "../../core/duration.ts";
+import { errorText } from "../../core/errors.ts";
+import { counted } from "../../evidence/text.ts";
+import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
+import { wallNow } from "../../host/machine/system-clock.ts";
+import { listRuns } from "../../host/processes/runs.ts";
+import { printable } from "../../report/printable.ts";
+import { type RunReport, readReport } from "../../run/run-report.ts";
+import type { Arguments } from "../arguments.ts";
+import type { CommandDetail } from "../command.ts";
+import { EXIT } from "../exit-codes.ts";
+import { notes } from "../notes.ts";
+import { invalidFlag, optionError } from "../refusals.ts";
+import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { isRunFolder, madeAt } from "../stored-runs.ts";
+
+const DAY_MS = 86_400_000;
+
+/** Deletes old run folders. Nothing else ever deletes one. */
+export const pruneCommand: CommandDetail = {
+  options: [
+    { flags: "--keep <n>", summary: "Keep the newest n runs" },
+    { flags: "--older-than <time>", summary: "Delete only runs that are older than this: 12h, 7d, 2w" },
+    { flags: "--passed", summary: "Delete only runs that passed" },
+    { flags: "--dry-run", summary: "List the runs, but delete nothing" },
+    OUT_OPTION,
+  ],
+  examples: [
+    ["prune --keep 20", "delete all runs but the newest 20"],
+    ["prune --older-than 7d --passed", "delete the runs that passed more than a week ago"],
+    ["prune --keep 0 --dry-run", "list what deleting all runs would remove"],
+  ],
+  async run(args, world) {
+    const { output } = world;
+    const { keep, olderThanMs } = readRule(args);
+    const out = outFolder(args, world);
+    const isDry = args.has("dry-run");
+    const runs = runsIn(join(out, "runs"));
+    const alive = new Set(listRuns().map(({ runId }) => runId));
+    const now = wallNow();
+    let [deleted, failed] = [0, 0];
+    for (const { folder, at } of runs.slice(keep)) {
+      if (olderThanMs !== undefined && now - at <= olderThanMs) continue;
+      const report = reportOf(folder);
+      if (args.has("passed") && report?.verdict !== "passed") continue;
+      const name = printable(basename(folder));
+      const reason = reasonToKeep(report, alive.has(basename(folder)), now - madeOrWritten(folder));
+      if (reason !== undefined) {
+        output.write(`kept ${name}: ${reason}\n`);
+      } else if (isDry || remove(folder)) {
+        output.write(`${isDry ? "would delete" : "deleted"} ${name}\n`);
+        deleted++;
+      } else failed++;
+    }
+    const latest = join(out, "latest");
+    if (!isDry && !existsSync(latest)) attempt(() => lstatSync(latest).isSymbolicLink() && rmSync(latest));
+    const done = `${counted(deleted, "run")} ${isDry ? "would be deleted" : "deleted"}`;
+    output.write(`${done}, ${runs.length - deleted} kept in ${printable(out)}\n`);
+    return failed === 0 ? EXIT.passed : EXIT.error;
+  },
+};
+
+function readRule(args: Arguments): { readonly keep: number; readonly olderThanMs: number | undefined } {
+  const [keep, age] = [args.value("keep"), args.value("older-than")];
+  if (keep === undefined && age === undefined) {
+    throw optionError("prune needs --keep or --older-than", "Say what is old: --keep 20, or --older-than 7d.");
+  }
+  if (keep !== undefined && !/^\d+$/.test(keep)) throw invalidFlag("--keep", keep, "It must be a whole number.");
+  const olderThanMs = parseQuantity(age, { d: DAY_MS, w: 7 * DAY_MS }) ?? parseDuration(age);
+  if (age !== undefined && olderThanMs === undefined) {
+    throw invalidFlag("--older-than", age, "Write a number with its unit: 30m, 12h, 7d, 2w.");
+  }
+  return { keep: Number(keep ?? 0), olderThanMs };
+}
+
+/** Lists the run folders, newest first. Links and other folders aren't ours to delete. */
+function runsIn(runs: string): readonly { readonly folder: string; readonly at: number }[] {
+  return (attempt(() => readdirSync(runs, { withFileTypes: true }), ["ENOENT", "ENOTDIR"]) ?? [])
+    .filter((entry) => entry.isDirectory() && isRunFolder(join(runs, entry.name)))
+    .map(({ name }) => ({ folder: join(runs, name), at: madeAt(join(runs, name)) }))
+    .sort((a, b) => b.at - a.at || (a.folder < b.folder ? 1 : -1));
+}
+
+/** Returns null if the run has no report that this version can read. */
+function reportOf(folder: string): RunReport | null {
+  let report: RunReport | null = null;
+  codedErrorOf(() => (report = readReport(folder)));
+  return report;
+}
+
+/** A simulation has no process that bears its id, so only its events show that it is in progress. */
+const SILENT_MS = 600_000;
+
+function madeOrWritten(folder: string): number {
+  return attempt(() => lstatSync(join(folder, "events.ndjson")).mtimeMs) ?? madeAt(folder);
+}
+
+function reasonToKeep(report: RunReport | null, isAlive: boolean, silentMs: number): string | undefined {
+  if (isAlive) return "it still has processes";
+  if (report === null) return silentMs < SILENT_MS ? "it has no verdict yet, and may still be running" : undefined;
+  // `down` and `attach` need the folder, and containers and pods aren't among this machine's processes.
+  const mayBeUp = report.kept && report.takenDownAt === undefined && report.deployer !== "local";
+  return mayBeUp ? "its network was left up, so take it down first" : undefined;
+}
+
+function remove(folder: string): boolean {
+  try {
+    rmSync(folder, { recursive: true });
+    return true;
+  } catch (thrown) {
+    notes.warn(`${printable(folder)} can't be deleted: ${errorText(thrown)}`);
+    return false;
+  }
+}

@@ -1,0 +1,142 @@
+import { existsSync, realpathSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { must } from "../../core/errors.ts";
+import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { logLines } from "../../host/run-folder/log-lines.ts";
+import type { RunEvent } from "../../model/events.ts";
+import { worstVerdict } from "../../model/verdict.ts";
+import { printable } from "../../report/printable.ts";
+import { countRuns, type Unfinished } from "../../report/reporter.ts";
+import { type Ended, headlinesOf, labelled, summaryHtml, summaryText } from "../../report/summary.ts";
+import { readReport } from "../../run/run-report.ts";
+import type { Arguments } from "../arguments.ts";
+import type { CommandDetail } from "../command.ts";
+import { verdictExit } from "../exit-codes.ts";
+import { SUMMARY_FILE } from "../last-call.ts";
+import { readRunDocuments } from "../recorded-run.ts";
+import { optionError, unknownRunError, valueError } from "../refusals.ts";
+import { openReporting, type Reporting } from "../reporting.ts";
+import { readReporters } from "../run-flags.ts";
+import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { readShardRecord } from "../shard-record.ts";
+import { isRunFolder, storedIn } from "../stored-runs.ts";
+import type { World } from "../world.ts";
+
+/** Joins the results of shards, or of any folders with runs. */
+export const summaryCommand: CommandDetail = {
+  options: [
+    {
+      flags: "--reporter <name[=file]>",
+      summary: "Also report all runs as junit or github. To a file: junit=report.xml",
+      repeatable: true,
+    },
+    { flags: "--no-report", summary: "Don't write summary.html" },
+    OUT_OPTION,
+  ],
+  examples: [
+    ["summary results", "join the shards in this folder; exits with 0 if all are there and passed"],
+    ["summary shard-1 shard-2 --reporter junit=all.xml", "also write one JUnit file for all runs"],
+  ],
+  async run(args, world) {
+    const { output } = world;
+    const written = args.positionals.length > 0 ? args.positionals : [outFolder(args, world)];
+    const folders = written.map((folder) => resolve(world.folder, folder));
+    const requests = buildServerReporters(args, world);
+    const { listed, unfinished: owed, absent } = listedIn(folders);
+    const present = listed.filter(({ folder }) => readReport(folder) !== null);
+    const lost = listed.filter((run) => !present.includes(run));
+    const unfinished = [...owed, ...lost.map(({ title, folder }) => ({ title: title ?? basename(folder), runs: 1 }))];
+
+    const reporting = openReporting(requests, world);
+    const ended = present.map((run) => reported(run, reporting));
+    const missing = [...unfinished, ...absent.map((title) => ({ title, runs: 1 }))];
+    reporting.progress(missing);
+    reporting.close();
+
+    const planned = ended.length + countRuns(unfinished);
+    const first = must(folders[0], "a folder");
+    // A run folder is evidence, so nothing is added to it.
+    const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : world.folder;
+    const page = args.has("no-report") ? null : join(pageFolder, SUMMARY_FILE);
+    if (page) await writeFileAtomically(page, summaryHtml(ended, planned, { folder: pageFolder, absent }));
+    if (!reporting.isDocument) {
+      if (page) output.write(`summary: ${printable(page)}\n`);
+      for (const { title } of unfinished) output.write(`no verdict: ${printable(title)}\n`);
+      output.write(summaryText(ended, planned, absent));
+    }
+    const verdicts = ended.map(({ verdict }) => verdict);
+    return verdictExit(worstVerdict(missing.length > 0 ? [...verdicts, "error"] : verdicts), null);
+  },
+};
+
+function buildServerReporters(args: Arguments, world: World) {
+  const other = args.values("reporter").find((text) => !/^(junit|github)(=|$)/.test(text));
+  if (other !== undefined) throw optionError(`summary has no reporter ${other}`, "Use junit or github.");
+  return readReporters(args.values("reporter"), world).filter(({ name }) => name === "junit" || name === "github");
+}
+
+/** A run to list. Only the record of a shard has more than its folder. */
+interface Listed extends Partial<Pick<Ended, "fields" | "command">> {
+  readonly folder: string;
+  readonly title?: string;
+}
+
+/**
+ * Returns the runs that the shards' records name, or all runs if there are no shards.
+ * @throws CodedError NR-CLI-RUN-UNKNOWN, NR-CLI-VALUE
+ */
+function listedIn(folders: readonly string[]): {
+  readonly listed: readonly Listed[];
+  readonly unfinished: readonly Unfinished[];
+  /** The names of the shards that left no record. */
+  readonly absent: readonly string[];
+} {
+  const stored = folders.map((folder) => {
+    const found = storedIn(existsSync(folder) ? realpathSync(folder) : folder);
+    if (found.runs.length + found.shards.length > 0) return found;
+    const hint = "Name the folder that --out named, or a folder that holds several of those.";
+    throw unknownRunError(existsSync(folder) ? `${folder} has no runs` : `there is no folder ${folder}`, hint);
+  });
+  const shards = [...new Set(stored.flatMap((found) => found.shards))]
+    .map((path) => ({ path, ...readShardRecord(path) }))
+    .sort((a, b) => a.index - b.index);
+  const [first] = shards;
+  for (const [i, { path, index, count, of }] of shards.entries()) {
+    if (first && (of !== first.of || count !== first.count)) {
+      const hint = "Give all shards the same scenarios and flags, and remove the records of earlier commands.";
+      throw valueError(`${first.path} and ${path} are shards of different commands`, hint);
+    }
+    const twin = shards[i - 1];
+    if (twin?.index === index) throw valueError(`${twin.path} and ${path} are the same shard`, "Remove one of them.");
+  }
+  const count = first?.count ?? 0;
+  // A folder with shards may also hold runs of earlier commands.
+  const others = new Set(stored.flatMap((found) => (found.shards.length === 0 ? found.runs : [])));
+  return {
+    listed: [
+      ...shards.flatMap(({ path, runs }) =>
+        runs.map((one) => ({ ...one, folder: join(dirname(path), "runs", one.run) })),
+      ),
+      ...[...others].map((folder) => ({ folder })),
+    ],
+    unfinished: shards.flatMap((shard) => shard.unfinished),
+    absent: Array.from({ length: count }, (_, i) => i + 1)
+      .filter((index) => !shards.some((shard) => shard.index === index))
+      .map((index) => `shard ${index}/${count}`),
+  };
+}
+
+/** Tells the reporters about a recorded run, and returns its line of the summary. */
+function reported({ folder, title, fields = [], command }: Listed, reporting: Reporting): Ended {
+  const { lock, report } = readRunDocuments(folder);
+  const { runId, name, verdict, why, seed } = report;
+  const reporter = reporting.open({ runId, plan: lock.plan, folder, title });
+  // Of all events, these reporters need only the steps of a run that didn't pass.
+  const events = join(folder, "events.ndjson");
+  for (const line of verdict !== "passed" && existsSync(events) ? logLines(events) : []) {
+    if (line.includes('"type":"step.') && line.trimEnd().endsWith("}")) reporter.event(JSON.parse(line) as RunEvent);
+  }
+  reporter.end({ ...report, name: labelled(name, fields) });
+  const again = command ?? lock.environment.command ?? "";
+  return { name, verdict, why, seed, folder, fields, command: again, headlines: headlinesOf(report) };
+}

@@ -1,0 +1,92 @@
+import { counted } from "../evidence/text.ts";
+import { type Change, type Comparison, FEWEST_RUNS, newlyFails, outcomeOf } from "./comparison.ts";
+import { cellOf } from "./differences.ts";
+import { valueText } from "./figures.ts";
+import { printable } from "./printable.ts";
+import { paintFor, type Screen, tableText, wrap } from "./screen.ts";
+
+const PLAN_FIELDS_SHOWN = 3;
+
+/** Formats a change: `+22 %`, `-0.4 %`. It keeps the decimal if rounding would hide that the tolerance broke. */
+export function percentText(percent: number | null, tolerance: number | null = null): string {
+  if (percent === null) return "";
+  const size = Math.abs(percent);
+  const shown = size < 10 || Math.abs(size - (tolerance ?? 0)) < 1 ? Number(size.toFixed(1)) : Math.round(size);
+  return `${shown === 0 ? "" : percent > 0 ? "+" : "-"}${shown} %`;
+}
+
+function noteOf({ outcome, tolerance }: Change): string {
+  if (outcome === "regressed") return `regressed: tolerance ${tolerance} %`;
+  if (outcome === "tolerated") return `within ${tolerance} %`;
+  if (outcome === "noise") return "may be noise";
+  return outcome === "same" ? "" : outcome;
+}
+
+/** Returns a row for each figure: its name, both values, the change, and what the change means. */
+export function changeRows({ changes }: Comparison): string[][] {
+  return changes.map((change) => {
+    const { name, before, after, unit, percent, tolerance } = change;
+    return [name, valueText(before, unit), valueText(after, unit), percentText(percent, tolerance), noteOf(change)];
+  });
+}
+
+/** Words a change: `p50 latency went from 1.36s to 1.67s (+23 %, tolerance 10 %)`. */
+export function changeSentence({ name, before, after, unit, percent, tolerance, outcome }: Change): string {
+  const details = [
+    percentText(percent, tolerance),
+    tolerance === null ? "" : `tolerance ${tolerance} %`,
+    outcome === "noise" ? "may be noise" : "",
+  ].filter((detail) => detail !== "");
+  const values = `${name} went from ${valueText(before, unit)} to ${valueText(after, unit)}`;
+  return details.length === 0 ? values : `${values} (${details.join(", ")})`;
+}
+
+/** Words each regression of a plan. */
+export function regressionsOf(comparison: Comparison): string[] {
+  const { changes, failed, runs } = comparison;
+  const failures = `${failed.after} of ${counted(runs.after.length, "run")} failed, and none in the baseline`;
+  const regressed = changes.filter(({ outcome }) => outcome === "regressed");
+  // The median says most about what users feel, and it is the steadiest of the latencies.
+  const ordered = regressed.toSorted((a, b) => Number(b.id === "p50") - Number(a.id === "p50"));
+  return [...(newlyFails(comparison) ? [failures] : []), ...ordered.map(changeSentence)];
+}
+
+/** Renders the table of each plan. */
+export function comparisonTables(comparisons: readonly Comparison[]): string {
+  const tables = comparisons.map((comparison) => {
+    const { title, runs, plan } = comparison;
+    if (runs.before.length === 0) return `${printable(title)} is not in the baseline\n`;
+    const side = (word: string, { length }: readonly string[]) => (length > 1 ? `${word} (mean of ${length})` : word);
+    const head = [title, side("baseline", runs.before), side("now", runs.after), "change"];
+    const fields = plan.map(({ path, before, after }) => `${path} from ${cellOf(before)} to ${cellOf(after)}`);
+    const more = fields.length > PLAN_FIELDS_SHOWN ? [counted(fields.length - PLAN_FIELDS_SHOWN, "more field")] : [];
+    const changed = printable([...fields.slice(0, PLAN_FIELDS_SHOWN), ...more].join(", "));
+    return tableText([head, ...changeRows(comparison)]) + (changed && `the plan changed: ${changed}\n`);
+  });
+  return tables.join("\n");
+}
+
+export const NOTHING_COMPARED = "no figure that has a tolerance is known on both sides";
+
+/** Renders the verdict of comparisons that have a tolerance. */
+export function comparisonVerdict(comparisons: readonly Comparison[], screen: Omit<Screen, "write">): string {
+  const paint = paintFor(screen);
+  const line = (style: "red" | "green" | "yellow", word: string, text: string) =>
+    `${wrap(`${word} ${printable(text)}`, screen.columns(), "").replace(word, paint(["bold", style], word))}\n`;
+  const outcome = outcomeOf(comparisons);
+  if (outcome === "inconclusive") return line("yellow", "NOT COMPARED", `because ${NOTHING_COMPARED}`);
+  const changes = comparisons.flatMap((comparison) => comparison.changes);
+  if (outcome === "passed") {
+    const isNoisy = changes.some(({ outcome, tolerance }) => outcome === "noise" && tolerance !== null);
+    const text = isNoisy ? "that stands out from the noise; more seeds would tell more" : "beyond the tolerance";
+    return line("green", "NO REGRESSION", text);
+  }
+  const isUntested = changes.some((one) => one.outcome === "regressed" && one.chance === null && one.after !== null);
+  const advice = `Fewer than ${FEWEST_RUNS} runs can't tell a regression from noise; use --repeat 5 on both sides.\n`;
+  const lines = comparisons.flatMap((comparison) => {
+    const [first, ...others] = regressionsOf(comparison);
+    const more = others.length > 0 ? `, and ${counted(others.length, "more figure")}` : "";
+    return first === undefined ? [] : [line("red", "REGRESSED", `${comparison.title}: ${first}${more}`)];
+  });
+  return (isUntested ? advice : "") + lines.join("");
+}

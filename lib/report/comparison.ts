@@ -1,0 +1,197 @@
+/** Compares the key figures of runs with those of a baseline, and tells a regression from noise. */
+
+import { meanOf, squaresOf, studentTail } from "../core/statistics/student.ts";
+import type { Plan } from "../model/plan.ts";
+import type { Verdict } from "../model/verdict.ts";
+import { type Difference, documentDifferences } from "./differences.ts";
+import type { KeyFigure } from "./figures.ts";
+
+/** What a comparison needs to know of a run. */
+export interface Sample {
+  readonly runId: string;
+  readonly plan: Plan;
+  readonly verdict: Verdict;
+  readonly figures: readonly KeyFigure[];
+}
+
+/** How many per cent each figure may get worse. A figure without a tolerance is shown, but not judged. */
+export type Tolerances = Readonly<Partial<Record<KeyFigure["id"], number>>>;
+
+/** The change of one figure. Its values are the means of each side's runs, and null if no run has the figure. */
+export interface Change extends Pick<KeyFigure, "id" | "name" | "unit" | "better"> {
+  readonly before: number | null;
+  readonly after: number | null;
+  /** Null if a value is missing, or if the figure rose from 0. */
+  readonly percent: number | null;
+  readonly tolerance: number | null;
+  /** The probability that chance alone makes a change this large. Null if there are too few runs to tell. */
+  readonly chance: number | null;
+  /** `noise` is a change that chance can explain. `worse` is one that has no tolerance to break. */
+  readonly outcome: "regressed" | "worse" | "noise" | "tolerated" | "same" | "better" | "new";
+}
+
+/** The runs of one plan, with different seeds, beside their baseline. */
+export interface Comparison {
+  readonly title: string;
+  /** The ids of the runs on each side. `before` is empty if the baseline lacks the scenario. */
+  readonly runs: { readonly before: readonly string[]; readonly after: readonly string[] };
+  /** How the plans differ, apart from their seeds. */
+  readonly plan: readonly Difference[];
+  /** The number of failed runs on each side. */
+  readonly failed: { readonly before: number; readonly after: number };
+  readonly changes: readonly Change[];
+}
+
+/** A change counts only if chance alone would make it less often than this. */
+export const NOISE_CHANCE = 0.001;
+/** Fewer runs, on both sides together, say so little about the noise that it would excuse any change. */
+export const FEWEST_RUNS = 6;
+
+/** Compares the runs of each plan with the baseline's runs of the same scenario. */
+export function compareRuns(before: readonly Sample[], after: readonly Sample[], tolerances: Tolerances): Comparison[] {
+  const [baselines, groups] = [byPlan(before), byPlan(after)];
+  return groups.map((group) => {
+    const baseline = baselines.length === 1 && groups.length === 1 ? baselines[0] : matchOf(group, baselines, groups);
+    const [old, runs] = [baseline?.runs ?? [], group.runs];
+    const failed = (side: readonly Sample[]) => side.filter(({ verdict }) => verdict === "failed").length;
+    const figures = new Map([...old, ...runs].flatMap((run) => run.figures.map((figure) => [figure.id, figure])));
+    return {
+      title: titleOf(group, groups),
+      runs: { before: old.map(({ runId }) => runId), after: runs.map(({ runId }) => runId) },
+      plan: baseline ? documentDifferences(baseline.plan, group.plan) : [],
+      failed: { before: failed(old), after: failed(runs) },
+      changes: baseline ? [...figures.values()].map((one) => changeOf(one, old, runs, tolerances[one.id] ?? null)) : [],
+    };
+  });
+}
+
+/** Returns true if runs failed, although none of their baseline did. */
+export function newlyFails({ runs, failed }: Comparison): boolean {
+  return runs.before.length > 0 && failed.before === 0 && failed.after > 0;
+}
+
+/** Returns `inconclusive` if no figure with a tolerance could be compared. */
+export function outcomeOf(comparisons: readonly Comparison[]): "passed" | "failed" | "inconclusive" {
+  const changes = comparisons.flatMap((comparison) => comparison.changes);
+  if (comparisons.some(newlyFails) || changes.some(({ outcome }) => outcome === "regressed")) return "failed";
+  return changes.some(({ tolerance, outcome }) => tolerance !== null && outcome !== "new") ? "passed" : "inconclusive";
+}
+
+/** Runs whose plans differ only in their seeds. */
+interface Group {
+  readonly plan: Plan;
+  readonly runs: readonly Sample[];
+}
+
+function byPlan(samples: readonly Sample[]): readonly Group[] {
+  // Equal simulations share an id, and would make the noise look smaller than it is.
+  const distinct = new Map(samples.map((sample) => [sample.runId, sample])).values();
+  const groups = new Map<string, { plan: Plan; runs: Sample[] }>();
+  for (const sample of distinct) {
+    const plan = { ...sample.plan, seed: "" };
+    const key = JSON.stringify(plan);
+    const group = groups.get(key) ?? { plan, runs: [] };
+    group.runs.push(sample);
+    groups.set(key, group);
+  }
+  return [...groups.values()];
+}
+
+/** Finds the baseline of a plan. In a matrix, two plans belong together only if each is the other's nearest. */
+function matchOf(group: Group, baselines: readonly Group[], groups: readonly Group[]): Group | undefined {
+  const named = (all: readonly Group[]) => all.filter(({ plan }) => plan.name === group.plan.name);
+  const nearest = (to: Group, among: readonly Group[]) =>
+    among
+      .map((one) => ({ one, distance: documentDifferences(one.plan, to.plan).length }))
+      .sort((a, b) => a.distance - b.distance)[0]?.one;
+  const candidates = named(baselines);
+  const match = nearest(group, candidates);
+  return match && (candidates.length === 1 || nearest(match, named(groups)) === group) ? match : undefined;
+}
+
+const FIELDS_IN_TITLE = 3;
+
+/** Adds to a scenario's name what tells its plan from the other plans of that name. */
+function titleOf({ plan }: Group, groups: readonly Group[]): string {
+  const others = groups.map((group) => group.plan).filter((other) => other !== plan && other.name === plan.name);
+  const size = ({ topology }: Plan) => topology.nodes.length;
+  const fields = others
+    .filter((other) => size(other) === size(plan))
+    .flatMap((other) => documentDifferences(other, plan))
+    .flatMap(({ path, after }) => (after === undefined ? [] : [`${path}=${JSON.stringify(after)}`]));
+  const nodes = others.some((other) => size(other) !== size(plan)) ? [`nodes=${size(plan)}`] : [];
+  const shown = [...new Set([...nodes, ...fields])].slice(0, FIELDS_IN_TITLE);
+  return shown.length === 0 ? plan.name : `${plan.name} [${shown.join(" ")}]`;
+}
+
+/** A figure's value in one run. */
+interface Value {
+  readonly seed: string;
+  readonly value: number;
+}
+
+function changeOf(
+  figure: KeyFigure,
+  old: readonly Sample[],
+  runs: readonly Sample[],
+  tolerance: number | null,
+): Change {
+  const { id, name, unit, better } = figure;
+  const valuesIn = (side: readonly Sample[]): Value[] =>
+    side.flatMap(({ plan, figures }) =>
+      figures.filter((one) => one.id === id).map(({ value }) => ({ ...plan, value })),
+    );
+  const [a, b] = [valuesIn(old), valuesIn(runs)];
+  const mean = (values: readonly Value[]) => (values.length === 0 ? null : meanOf(values.map(({ value }) => value)));
+  const [before, after] = [mean(a), mean(b)];
+  const known = { id, name, unit, better, before, after, tolerance };
+  const worse = tolerance === null ? "worse" : "regressed";
+  // Work that no longer gets done has no latency, and must not pass for that reason.
+  if (before === null || after === null) {
+    return { ...known, percent: null, chance: null, outcome: before === null ? "new" : worse };
+  }
+  if (before === after) return { ...known, percent: 0, chance: null, outcome: "same" };
+  const exact = (100 * (after - before)) / before;
+  // The judged number is the one that people see, so that 10 % is never beyond a tolerance of 10 %.
+  const percent = Number.isFinite(exact) ? Number(exact.toFixed(1)) : null;
+  const chance = a.length + b.length < FEWEST_RUNS ? null : chanceOf(a, b, LEAST_NOISE[id]);
+  const isWorse = after > before === (better === "lower");
+  const isWithin = tolerance !== null && percent !== null && Math.abs(percent) <= tolerance;
+  const isNoise = chance !== null && chance >= NOISE_CHANCE;
+  const outcome = isWithin ? "tolerated" : isNoise ? "noise" : isWorse ? worse : "better";
+  return { ...known, percent, chance, outcome };
+}
+
+/**
+ * The least standard deviation between seeds that the tests assume, as a share of the figure. The slowest transactions
+ * and recoveries take whole slots, so five seeds often agree closely although a sixth would differ by a quarter.
+ */
+const LEAST_NOISE = { blocks: 0.01, throughput: 0.01, p50: 0.02, p95: 0.12, p99: 0.12, recovery: 0.12 };
+
+/**
+ * Returns the smallest probability of three one-sided t-tests, which estimate the noise in different ways. They use
+ * logarithms, because the noise of these figures grows with their size.
+ */
+function chanceOf(before: readonly Value[], after: readonly Value[], leastNoise: number): number {
+  const hasZero = [...before, ...after].some(({ value }) => value <= 0);
+  const scaled = (values: readonly Value[]) =>
+    values.toSorted((x, y) => (x.seed < y.seed ? -1 : 1)).map(({ value }) => (hasZero ? value : Math.log(value)));
+  const [a, b] = [scaled(before), scaled(after)];
+  const shift = Math.abs(meanOf(b) - meanOf(a));
+  const least = leastNoise * (hasZero ? meanOf([...a, ...b]) : 1);
+  const test = (squares: number, freedom: number, weight: number, floor: number) => {
+    if (freedom < 1 || shift === 0) return 1;
+    const deviation = Math.max(floor, Math.sqrt(squares / freedom));
+    return studentTail(shift / (deviation * Math.sqrt(weight)), freedom);
+  };
+  const weight = 1 / a.length + 1 / b.length;
+  const seeds = (values: readonly Value[]) => JSON.stringify(values.map(({ seed }) => seed).sort());
+  const pairs = seeds(before) === seeds(after) ? a.map((value, i) => (b[i] ?? value) - value) : undefined;
+  return Math.min(
+    test(squaresOf(a) + squaresOf(b), a.length + b.length - 2, weight, least),
+    // A regression that also makes the runs erratic must not hide in its own noise.
+    test(squaresOf(a), a.length - 1, weight, least),
+    // Equal seeds give both sides the same lottery and the same faults.
+    pairs ? test(squaresOf(pairs), pairs.length - 1, 1 / pairs.length, 0) : 1,
+  );
+}

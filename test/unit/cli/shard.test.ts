@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { builtIn } from "../../../lib/cli/registry.ts";
+import type { PreparedRun } from "../../../lib/cli/run-all.ts";
+import { Schedule, titleOf } from "../../../lib/cli/schedule.ts";
+import { takeShard } from "../../../lib/cli/shard.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+
+const written = scenario("any")
+  .topologyWith((t) => t.validators(2))
+  .build();
+const resolved = resolve(written, { drawnSeed: "s" }, builtIn().registry);
+
+function titlesOf(runs: readonly PreparedRun[], times: number): string[] {
+  const schedule = new Schedule(runs, times);
+  const titles: string[] = [];
+  for (let run = schedule.take(); run; run = schedule.take()) titles.push(titleOf(run));
+  return titles;
+}
+
+test("shards make every run exactly once, and their sizes differ by at most one", () => {
+  for (const plans of [1, 2, 3, 7]) {
+    const all = Array.from({ length: plans }, (_, i) => ({
+      resolved,
+      scenarioDigest: null,
+      again: [],
+      title: `p${i}`,
+    }));
+    for (const times of [1, 2, 5, 12]) {
+      for (const count of [1, 2, 3, 5, 8]) {
+        const shards = Array.from({ length: count }, (_, i) => takeShard(all, times, { index: i + 1, count }));
+        const titles = shards.map(({ runs }) => titlesOf(runs, times));
+        const what = `${plans} plans, ${times} times, ${count} shards`;
+        assert.deepEqual(titles.flat().sort(), titlesOf(all, times).sort(), what);
+        const sizes = titles.map(({ length }) => length);
+        assert.ok(Math.max(...sizes) - Math.min(...sizes) <= 1, what);
+        assert.equal(new Set(shards.map(({ shard }) => shard.of)).size, 1, what);
+      }
+    }
+  }
+});

@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { randomStream } from "../../../lib/core/random.ts";
+import { studentTail } from "../../../lib/core/statistics/student.ts";
+import type { Plan } from "../../../lib/model/plan.ts";
+import { compareRuns, outcomeOf, type Sample } from "../../../lib/report/comparison.ts";
+import { comparisonTables, comparisonVerdict } from "../../../lib/report/comparison-text.ts";
+import type { KeyFigure } from "../../../lib/report/figures.ts";
+import { standInPlan } from "../deployers/processes/stand-in/kind.ts";
+import { paper } from "./fixture.ts";
+
+const PLAN = standInPlan(3);
+const P50 = { id: "p50", name: "p50 latency", unit: "ms", better: "lower", text: "" } as const;
+const THROUGHPUT = { id: "throughput", name: "throughput", unit: "tx/s", better: "higher", text: "" } as const;
+const TEN = { p50: 10, throughput: 10 };
+
+let made = 0;
+/** Returns a run for each value, with the seeds `<seed>-0`, `<seed>-1` ... */
+function runs(seed: string, values: readonly number[], plan: Plan = PLAN, figure: Omit<KeyFigure, "value"> = P50) {
+  return values.map(
+    (value, i): Sample => ({
+      runId: `run-${made++}`,
+      verdict: "passed",
+      plan: { ...plan, seed: `${seed}-${i}` },
+      figures: [{ ...figure, value }],
+    }),
+  );
+}
+
+function outcome(before: readonly Sample[], after: readonly Sample[]) {
+  return compareRuns(before, after, TEN)[0]?.changes[0]?.outcome;
+}
+
+test("the tail of Student's distribution matches the published critical values", () => {
+  for (const [t, freedom, tail] of [
+    [6.314, 1, 0.05],
+    [6.965, 2, 0.01],
+    [7.173, 4, 0.001],
+    [4.032, 5, 0.005],
+    [4.501, 8, 0.001],
+    [2.045, 29, 0.025],
+  ] as const) {
+    assert.ok(Math.abs(studentTail(t, freedom) / tail - 1) < 0.005, `t ${t} with ${freedom} degrees of freedom`);
+  }
+});
+
+test("with five seeds a side, a median that is 20 % slower regresses, and equal builds don't", () => {
+  const random = randomStream("comparison");
+  const five = (seed: string, mean: number, spread: number) =>
+    runs(
+      seed,
+      Array.from({ length: 5 }, () => mean * (1 + spread * (random.float() + random.float() - 1))),
+    );
+  const count = (after: number, spread: number) =>
+    Array.from({ length: 200 }, () => outcome(five("a", 1_000, spread), five("b", after, spread))).filter(
+      (one) => one === "regressed",
+    ).length;
+  assert.equal(count(1_200, 0.06), 200);
+  assert.equal(count(1_000, 0.06), 0);
+  // The means of such runs often differ by more than the tolerance.
+  assert.ok(count(1_000, 0.6) <= 2);
+});
+
+test("with too few runs to measure the noise, the tolerance alone decides", () => {
+  assert.equal(outcome(runs("a", [1_000]), runs("a", [1_100])), "tolerated");
+  assert.equal(outcome(runs("a", [1_000]), runs("a", [1_104])), "regressed");
+  assert.equal(outcome(runs("a", [1_000]), runs("a", [700])), "better");
+  assert.equal(outcome(runs("a", [900, 1_100]), runs("b", [1_800, 2_200])), "regressed");
+  assert.equal(outcome(runs("a", [0]), runs("a", [5])), "regressed");
+  assert.equal(outcome(runs("a", [10], PLAN, THROUGHPUT), runs("a", [8], PLAN, THROUGHPUT)), "regressed");
+  assert.equal(outcome(runs("a", [10], PLAN, THROUGHPUT), runs("a", [12], PLAN, THROUGHPUT)), "better");
+  const text = comparisonVerdict(compareRuns(runs("a", [1_000]), runs("a", [1_104]), TEN), paper());
+  assert.match(text, /--repeat 5 .*\nREGRESSED .* from 1s to 1\.1s \(\+10\.4 %, tolerance 10 %\)\n$/);
+});
+
+test("equal seeds show a regression that the spread between seeds would hide", () => {
+  const [before, after] = [
+    [1_000, 1_500, 2_000, 2_500, 3_000],
+    [1_210, 1_790, 2_410, 3_020, 3_570],
+  ];
+  assert.equal(outcome(runs("a", before), runs("a", after).toReversed()), "regressed");
+  assert.equal(outcome(runs("a", before), runs("b", after)), "noise");
+});
+
+test("a regression can't hide by making the runs erratic, or by losing a figure", () => {
+  const steady = runs("a", [1_000, 1_020, 990, 1_010, 980]);
+  assert.equal(outcome(steady, runs("b", [1_500, 40_000, 2_000, 80_000, 1_400])), "regressed");
+  assert.equal(
+    outcome(
+      steady,
+      runs("b", [1]).map((run) => ({ ...run, figures: [] })),
+    ),
+    "regressed",
+  );
+});
+
+test("five seeds that happen to agree don't make a step of one slot in p99 a regression", () => {
+  const p99 = (seed: string, values: number[]) => runs(seed, values, PLAN, { ...P50, id: "p99" });
+  const before = p99("a", [4_123, 4_139, 4_090, 4_150, 4_110]);
+  const against = (values: number[]) => outcomeOf(compareRuns(before, p99("b", values), { p99: 10 }));
+  assert.equal(against([4_971, 5_439, 4_719, 4_963, 4_139]), "passed");
+  assert.equal(against([6_683, 7_015, 6_775, 6_899, 6_607]), "failed");
+});
+
+test("copies of one simulation count as one run", () => {
+  const [one] = runs("a", [1_000]);
+  assert.ok(one);
+  assert.deepEqual(compareRuns([one, one, one], [one], TEN)[0]?.runs.before, [one.runId]);
+});
+
+test("runs that newly fail are a regression, and a comparison of nothing doesn't pass", () => {
+  const failed = runs("a", [1_000]).map((run) => ({ ...run, verdict: "failed" as const }));
+  assert.equal(outcomeOf(compareRuns(runs("a", [1_000]), failed, TEN)), "failed");
+  assert.equal(outcomeOf(compareRuns(failed, failed, TEN)), "passed");
+  assert.equal(outcomeOf(compareRuns(runs("a", [1_000]), runs("a", [1_000]), { recovery: 10 })), "inconclusive");
+  assert.equal(outcomeOf(compareRuns(runs("a", [1_000]), [], TEN)), "inconclusive");
+});
+
+test("each plan of a matrix is compared with its own baseline, and a new one with none", () => {
+  const longer = (nodes: number) => ({ ...standInPlan(nodes), name: "m", durationMs: 123_000 });
+  const before = [3, 5].flatMap((nodes) => runs("a", [nodes * 100], { ...standInPlan(nodes), name: "m" }));
+  const after = [5, 9, 3].flatMap((nodes) => runs("a", [nodes * 100], longer(nodes)));
+  const comparisons = compareRuns(before, after, TEN);
+  assert.deepEqual(
+    comparisons.map(({ title, changes }) => [title, changes[0]?.percent]),
+    [
+      ["m [nodes=5]", 0],
+      ["m [nodes=9]", undefined],
+      ["m [nodes=3]", 0],
+    ],
+  );
+  assert.match(
+    comparisonTables(comparisons),
+    /^the plan changed: durationMs .*\n\nm \[nodes=9\] is not in the baseline$/m,
+  );
+});
