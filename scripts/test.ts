@@ -4,6 +4,7 @@ import { availableParallelism } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { hasCluster, withCluster } from "../test/cluster/cluster.ts";
+import { ACTIONLINT } from "../test/needs/pipelines/actionlint.ts";
 import { engineAnswers } from "../test/support/docker-engine.ts";
 import { REPEATS_FILE, THOROUGH } from "../test/support/repeats.ts";
 import { type Group, type Phase, phasesOf, quickPhase, split } from "./lib/phases.ts";
@@ -16,7 +17,7 @@ const REPEATS = join(RESULTS, "repeats.txt");
 
 const HELP = `scripts/test: runs every check and test that needs only this machine's processes
 
-usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release]
+usage: scripts/test [--quick] [--require compose,k8s,browser,deno,chroot,machine,etcd,prometheus,vitest,release,pipelines]
                     [--thorough] [--only TEXT] [--checks-only]
 
   --quick          run only the static checks and the short tests, which start no nodes. Takes less than a minute on two
@@ -53,6 +54,10 @@ const COMPONENTS = {
   release: {
     there: () => existsSync("/usr/bin/qemu-aarch64-static") && existsSync("/usr/bin/aarch64-linux-gnu-strip"),
     get: "scripts/ci-provision; npm has to reach a registry",
+  },
+  pipelines: {
+    there: () => existsSync(ACTIONLINT),
+    get: "test/needs/pipelines/install, which needs micromamba; and apt-get install curl",
   },
   deno: { there: () => existsSync("node_modules/@deno"), get: "npm ci on Linux x64" },
 } as const;

@@ -1,40 +1,77 @@
+import { existsSync, readFileSync } from "node:fs";
 import { writeFile } from "node:fs/promises";
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
-import { makeFolder } from "../../host/files/paths.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
+import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
 import { DECLARATIONS_FOLDER, writeDeclarations } from "../../host/scenario-files/declarations.ts";
+import { scenarioFilesIn } from "../../host/scenario-files/folder.ts";
 import type { CommandDetail } from "../command.ts";
-import { valueError } from "../refusals.ts";
+import { PIPELINES, type Pipeline } from "../pipelines.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
 
 /** Prepares a folder for writing scenarios. */
 export const initCommand: CommandDetail = {
-  options: [],
+  options: [{ flags: "--ci <service>", summary: "Also write a pipeline that runs the scenarios: github or gitlab" }],
   examples: [
     ["init", "create a first scenario and type declarations in this folder"],
     ["init tests/network", "do the same in another folder, creating it if necessary"],
+    ["init --ci github", "also write a workflow for GitHub Actions"],
   ],
   async run(args, { output, folder }) {
     const written = args.positionals[0] ?? ".";
     const target = resolve(folder, written);
+    const service = args.value("ci");
+    const pipeline = PIPELINES.get(service ?? "");
+    if (service !== undefined && !pipeline) {
+      throw invalidFlag("--ci", service, `Use ${[...PIPELINES.keys()].join(" or ")}.`);
+    }
+    if (pipeline && /\p{Cc}|[\u2028\u2029]/u.test(target)) {
+      throw valueError("a pipeline can't name a folder with control characters", "Choose another folder.");
+    }
     await makeFolder(target).catch((error: unknown) => {
       if (systemCode(error) !== "EEXIST" && systemCode(error) !== "ENOTDIR") throw writeError(target, error, "file");
       throw valueError(`${written} is a file`, "Name a new or existing folder.");
     });
     const shown = (name: string) => relative(folder, join(target, name));
-    for (const [name, content] of [
-      [STARTER_NAME, STARTER],
-      ["tsconfig.json", TSCONFIG],
-    ] as const) {
+    // The pipeline would run the example beside the user's own scenarios.
+    const starter = pipeline && scenarioFilesIn(target).length > 0 ? [] : [[STARTER_NAME, STARTER] as const];
+    for (const [name, content] of [...starter, ["tsconfig.json", TSCONFIG] as const]) {
       const made = await writeNew(join(target, name), content);
       output.write(made ? `wrote ${shown(name)}\n` : `kept  ${shown(name)}, which already existed\n`);
       if (!made && name === "tsconfig.json") output.write(TSCONFIG_ADVICE);
     }
     const count = await writeDeclarations(target);
-    output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n\n`);
-    output.write(`Next: nomos-run plan ${shown(STARTER_NAME)}\n      nomos-run ${shown(STARTER_NAME)}\n`);
+    output.write(`wrote ${shown(DECLARATIONS_FOLDER)}: ${count} files of type declarations\n`);
+    if (pipeline) return output.write(`${await writePipeline(pipeline, target, folder)}\n${PIPELINE_ADVICE}`);
+    output.write(`\nNext: nomos-run plan ${shown(STARTER_NAME)}\n      nomos-run ${shown(STARTER_NAME)}\n`);
   },
 };
+
+const PIPELINE_ADVICE = `Next: give the pipeline a way to get nomos-run, and commit the files.
+      Either add nomos-run to package.json, or set the CI variable NOMOS_RUN_URL to the address of its executable.
+`;
+
+/**
+ * Writes a pipeline at the root of the repository, where CI services look for it. Never replaces a file.
+ * @returns the lines that say what it did
+ */
+async function writePipeline({ file, text, beside }: Pipeline, scenarios: string, folder: string): Promise<string> {
+  const places = [scenarios, ...foldersAbove(scenarios)];
+  const root =
+    places.find((place) => existsSync(join(place, ".git"))) ?? (places.includes(folder) ? folder : scenarios);
+  const content = text(relative(root, scenarios) || ".");
+  const write = async (name: string) => {
+    const path = join(root, name);
+    await orWriteError(makeFolder(dirname(path)), path, "file");
+    const shown = relative(folder, path);
+    return (await writeNew(path, content)) ? `wrote ${shown}\n` : `kept  ${shown}, which already existed\n`;
+  };
+  const present = attempt(() => readFileSync(join(root, file), "utf8"));
+  if (!beside || present === null || present.includes("nomos-run")) return await write(file);
+  return `${await write(file)}${await write(beside.file)}      ${beside.advice}\n`;
+}
 
 const TSCONFIG_ADVICE = `      for editors to find nomos-run, add to its compilerOptions:
         "paths": { "nomos-run": ["./${DECLARATIONS_FOLDER}/nomos-run/lib/index.d.ts"] }

@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { pathToFileURL } from "node:url";
+import { parse } from "yaml";
+import { EXECUTABLE, nomosRun, scratch } from "../../support/program.ts";
+import { ACTIONLINT } from "./actionlint.ts";
+
+/** The shell, YAML and GitHub's expressions would each read a part of this name as code. */
+const FOLDER = `tests/net #1: $\{{ it's }}`;
+const VARIABLES = { NOMOS_RUN_DEPLOYER: "sim", NOMOS_RUN_SEED: "ci" };
+
+/** Creates a repository, and runs `init --ci` in it. */
+async function repository(t: TestContext, service: string): Promise<string> {
+  const cwd = scratch(t);
+  mkdirSync(join(cwd, ".git"));
+  const { code, stderr } = await nomosRun(t, ["init", FOLDER, "--ci", service], { cwd });
+  assert.equal(code, 0, stderr);
+  return cwd;
+}
+
+/** Returns a fresh copy of a repository, as each job gets one. */
+function checkout(t: TestContext, repository: string): string {
+  const cwd = scratch(t);
+  cpSync(repository, cwd, { recursive: true, filter: (path) => !path.endsWith("/.nomos") });
+  return cwd;
+}
+
+function bash(t: TestContext, script: string, cwd: string, env: Record<string, string>) {
+  return nomosRun(t, ["-eo", "pipefail", "-c", script], { cwd, env: { ...VARIABLES, ...env }, program: ["bash"] });
+}
+
+interface Step {
+  readonly uses?: string;
+  readonly run?: string;
+  readonly env?: Record<string, string>;
+  readonly with?: Record<string, string>;
+}
+
+test("the GitHub workflow passes actionlint, and its commands run the scenarios and join the shards", async (t) => {
+  const root = await repository(t, "github");
+  const file = ".github/workflows/nomos-run.yml";
+  const lint = await nomosRun(t, [file], { cwd: root, program: [ACTIONLINT] });
+  assert.deepEqual([lint.code, lint.stdout, lint.stderr], [0, "", ""]);
+
+  const { env, jobs } = parse(readFileSync(join(root, file), "utf8"));
+  const shards: number[] = jobs.scenarios.strategy.matrix.shard;
+  const artifacts = scratch(t);
+  const runJob = async (job: { env?: Step["env"]; steps: Step[] }, shard: number) => {
+    const cwd = checkout(t, root);
+    const values: Record<string, unknown> = {
+      "vars.NOMOS_RUN_URL": pathToFileURL(EXECUTABLE),
+      "matrix.shard": shard,
+      "strategy.job-total": shards.length,
+    };
+    const filled = (part: object = {}): Record<string, string> =>
+      JSON.parse(JSON.stringify(part).replace(/\$\{\{ (\S+) \}\}/g, (_, name: string) => String(values[name])));
+    const added = join(scratch(t), "path");
+    for (const step of job.steps) {
+      const { name = "", path = "", report_paths: junit } = filled(step.with);
+      if (step.uses?.includes("upload-artifact")) {
+        cpSync(join(cwd, path.split("\n")[0] ?? ""), join(artifacts, name), { recursive: true });
+      }
+      if (step.uses?.includes("download-artifact")) cpSync(artifacts, join(cwd, path), { recursive: true });
+      if (junit !== undefined) assert.match(readFileSync(join(cwd, junit), "utf8"), /<testsuite name="first" /);
+      if (step.run === undefined) continue;
+      const PATH = `${existsSync(added) ? `${readFileSync(added, "utf8").trim()}:` : ""}${process.env.PATH}`;
+      const variables = { ...filled({ ...env, ...job.env, ...step.env }), PATH, GITHUB_PATH: added };
+      const { code, stdout, stderr } = await bash(t, step.run, cwd, variables);
+      assert.equal(code, 0, `${step.run}\n${stdout}${stderr}`);
+    }
+  };
+  for (const shard of shards) await runJob(jobs.scenarios, shard);
+  await runJob(jobs.summary, 0);
+  const [, report = ""] =
+    /href="([^"]+)">passed/.exec(readFileSync(join(artifacts, "nomos-results/summary.html"), "utf8")) ?? [];
+  assert.match(report, /^shard-1\/runs\/.*report\.html$/);
+  assert.ok(existsSync(join(artifacts, "nomos-results", report)));
+});
+
+test("the commands of the GitLab pipeline keep a red run, and report it as JUnit", async (t) => {
+  const root = await repository(t, "gitlab");
+  writeFileSync(
+    join(root, FOLDER, "red.scenario.ts"),
+    `import { scenario } from "nomos-run";
+export default scenario("red").topologyWith((t) => t.validators(2)).without("agreement").withRunDuration("16s")
+  .withExpectation({ name: "own", judge: () => ({ outcome: "failed", summary: "no", figures: {}, limits: {}, findings: [] }) })
+  .build();`,
+  );
+  const pipeline = parse(readFileSync(join(root, ".gitlab-ci.yml"), "utf8"));
+  const last = checkout(t, root);
+  const runJob = async (name: string, cwd: string, env: Record<string, string>) => {
+    const { extends: base, script, artifacts } = pipeline[name];
+    const result = await bash(t, [...pipeline[base].before_script, ...script].join("\n"), cwd, env);
+    assert.equal(artifacts.when, "always");
+    return result;
+  };
+  const NOMOS_RUN_URL = pathToFileURL(EXECUTABLE).href;
+  const { parallel, artifacts } = pipeline["nomos-run:scenarios"];
+  for (const [i, expected] of [0, 1].entries()) {
+    const cwd = checkout(t, root);
+    const env = { NOMOS_RUN_URL, CI_NODE_INDEX: `${i + 1}`, CI_NODE_TOTAL: `${parallel}` };
+    const { code, stdout, stderr } = await runJob("nomos-run:scenarios", cwd, env);
+    assert.equal(code, expected, stdout + stderr);
+    for (const path of artifacts.paths) cpSync(join(cwd, path), join(last, path), { recursive: true });
+  }
+  const summary = await runJob("nomos-run:summary", last, { NOMOS_RUN_URL });
+  assert.deepEqual([summary.code, summary.stdout.split("\n").at(-2)], [1, "1 failed, 1 passed"]);
+  const junit = readFileSync(join(last, pipeline["nomos-run:summary"].artifacts.reports.junit), "utf8");
+  assert.match(junit, /<testsuites name="nomos-run" tests="\d+" failures="1" errors="0"/);
+
+  const without = await runJob("nomos-run:summary", checkout(t, root), { PATH: "/usr/bin:/bin" });
+  assert.equal(without.code, 1);
+  assert.match(without.stderr, /nomos-run is missing: .* NOMOS_RUN_URL/);
+});
+
+test("init keeps another pipeline and the user's scenarios, and refuses an unknown service", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, ".gitlab-ci.yml"), "build: { script: make }\n");
+  writeFileSync(join(cwd, "own.scenario.ts"), "");
+  const refused = await nomosRun(t, ["init", "new", "--ci", "jenkins"], { cwd });
+  assert.deepEqual([refused.code, existsSync(join(cwd, "new"))], [64, false]);
+  const { stdout } = await nomosRun(t, ["init", "--ci", "gitlab"], { cwd });
+  assert.match(stdout, /^wrote nomos-run\.gitlab-ci\.yml\n.*include: /m);
+  assert.equal(readFileSync(join(cwd, ".gitlab-ci.yml"), "utf8"), "build: { script: make }\n");
+  assert.ok(!existsSync(join(cwd, "first.scenario.ts")));
+});
