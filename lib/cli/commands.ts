@@ -63,8 +63,16 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load">>
     load: async () => (await import("./commands/replay.ts")).replayCommand,
   },
   "diff <run> <run>": {
-    summary: "Show how the plans and figures of two recorded runs differ",
+    summary: "Compare two runs, or two folders of runs, in per cent",
     load: async () => (await import("./commands/diff.ts")).diffCommand,
+  },
+  "summary [...folders]": {
+    summary: "Join the runs of several shards into one summary and one exit code",
+    load: async () => (await import("./commands/summary.ts")).summaryCommand,
+  },
+  prune: {
+    summary: "Delete old run folders",
+    load: async () => (await import("./commands/prune.ts")).pruneCommand,
   },
   "doctor [backend]": {
     summary: "Check what each backend needs on this machine, and how to fix what is missing",

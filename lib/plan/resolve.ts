@@ -16,6 +16,7 @@ import { withCustomNodeKind } from "./custom-node-kind.ts";
 import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
+import { withNodeCounts } from "./node-counts.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { applySets } from "./sets.ts";
@@ -74,10 +75,11 @@ function examine(
   builtIn: Registry,
   wrong: WrongParts,
 ): { readonly problems: readonly Problem[]; readonly resolved?: ResolvedPlan } {
-  const { document, customs } = written;
+  const { customs } = written;
   const registry = withCustomNodeKind(builtIn, customs);
   const sources = new Sources(written.sites);
-  const problems: Problem[] = [];
+  const { document, ...resized } = withNodeCounts(written.document, settings.sets ?? [], sources);
+  const problems = [...resized.problems];
   const find = (objections: readonly Objection[]) => {
     problems.push(...objections.map((objection) => sources.locate(objection)));
     for (const { path } of objections) wrong.add(path);
@@ -97,7 +99,7 @@ function examine(
   const consensus = resolveConsensus(inputs, choice);
   const draft = draftPlan(inputs, choice, consensus);
   find(draft.objections);
-  const set = applySets(draft.plan, settings.sets ?? [], sources);
+  const set = applySets(draft.plan, resized.sets, sources);
   problems.push(...set.problems);
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
 
