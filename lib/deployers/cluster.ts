@@ -5,11 +5,13 @@ import type {
   Node,
   NodeControl,
   NodeEnd,
+  NodeStarts,
   ProcessObservation,
   RunningNode,
 } from "../model/cluster.ts";
 import type { EventSink } from "../model/events.ts";
 import { finalPanic } from "../model/log-text.ts";
+import type { StartSettings } from "../model/start-settings.ts";
 
 /**
  * The base class of every backend's cluster. Everything that custom code may call is a property instead of a method, so
@@ -22,6 +24,7 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly #listeners = new Set<(end: NodeEnd) => void>();
   /** The length of each node's log at its last crash. A log covers all starts, and a panic explains only one end. */
   readonly #linesAtCrash = new Map<string, number>();
+  readonly #mayExit = new Set<string>();
 
   constructor(events: EventSink) {
     this.#events = events;
@@ -58,9 +61,25 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
     this.#members.set(name, member);
   }
 
+  /** Creates `starts` for a backend whose members keep their settings. */
+  protected startsOf(member: (name: string) => { settings: StartSettings }): NodeStarts {
+    return {
+      settingsOf: (name) => member(name).settings,
+      choose(name, settings) {
+        member(name).settings = settings;
+      },
+      allowExit: (name) => {
+        this.#mayExit.add(name);
+        return () => this.#mayExit.delete(name);
+      },
+    };
+  }
+
   /** Records that a node has exited and notifies the listeners. */
   protected ended(exit: NodeEnd): void {
-    const end = exit.expected ? exit : { ...exit, why: exit.why + this.#panicText(exit.node, this) };
+    // No node chooses to be killed by its backend, or to lose its port.
+    const expected = this.#mayExit.has(exit.node) && exit.cause === undefined;
+    const end = exit.expected ? exit : { ...exit, expected, why: exit.why + this.#panicText(exit.node, this) };
     this.#events.emit("node.ended", { ...end });
     for (const listener of this.#listeners) listener(end);
   }

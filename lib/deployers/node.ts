@@ -1,10 +1,13 @@
 import type { BoundNode } from "../model/binding.ts";
 import type { Node, RunningNode } from "../model/cluster.ts";
 import type { PlannedNode } from "../model/plan.ts";
+import type { StartSettings } from "../model/start-settings.ts";
 import { type NodeAct, wrongState } from "./cluster.ts";
 
 /** The base class of every node that a run controls. A node has at most one process at a time. */
 export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "start" | "handle" | "process">> {
+  /** The settings of its next start. */
+  settings: StartSettings = {};
   protected readonly planned: PlannedNode;
   protected readonly bound: BoundNode;
   /** The current process; null while the node isn't running. */

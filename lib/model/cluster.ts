@@ -2,6 +2,7 @@ import type { BoundNode } from "./binding.ts";
 import type { EventData, NodeProcess } from "./events.ts";
 import type { NodeClient } from "./node-client.ts";
 import type { PlannedNode } from "./plan.ts";
+import type { StartSettings } from "./start-settings.ts";
 
 /** A node that was started and, as far as the runner knows, is still running. Only running nodes have a client. */
 export interface RunningNode {
@@ -84,6 +85,15 @@ export interface NodeControl {
   release(signal?: AbortSignal): Promise<void>;
 }
 
+/** Decides how nodes start from now on, whoever starts them. */
+export interface NodeStarts {
+  settingsOf(name: string): StartSettings;
+  /** Replaces a node's settings. A running node gets them at its next start. */
+  choose(name: string, settings: StartSettings): void;
+  /** Counts an exit of the node as expected, until the returned function is called. */
+  allowExit(name: string): () => void;
+}
+
 /** The deployed network. */
 export interface Cluster {
   /**
@@ -95,6 +105,8 @@ export interface Cluster {
   node(name: string): Node;
   running(): readonly RunningNode[];
   readonly control: NodeControl;
+  /** Absent if the run doesn't start the nodes. */
+  readonly starts?: NodeStarts;
   /** Calls `listener` whenever a node ends. Returns a function that unsubscribes it. */
   onEnd(listener: (end: NodeEnd) => void): () => void;
   /** Observes a node's process independently of the control calls, to verify that a fault took effect. */

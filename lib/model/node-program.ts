@@ -10,6 +10,7 @@ import type { NodeConditions } from "./conditions.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { Json, Plan, PlannedNode } from "./plan.ts";
+import type { NodeIdentity, StartSettings } from "./start-settings.ts";
 import type { Objection } from "./workload.ts";
 
 /** A file that is delivered into a node's folder before the node starts. */
@@ -184,9 +185,13 @@ export interface BoundNodes extends NodeAccess {
   readonly genesisId?: HeaderId;
   /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
+  /** Absent if the nodes are of a custom kind. */
+  identityOf?(node: string): NodeIdentity;
+  /** The settings that `render` takes. Absent if it takes none. */
+  readonly startSettings?: readonly (keyof StartSettings)[];
   /**
    * Renders everything that one node needs to start.
    * @param conditions the faults that apply from its start; none by default
    */
-  render(node: PlannedNode, conditions?: NodeConditions): RenderedNode;
+  render(node: PlannedNode, conditions?: NodeConditions, settings?: StartSettings): RenderedNode;
 }

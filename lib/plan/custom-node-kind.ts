@@ -130,7 +130,15 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
         };
         return {
           executableOf: (node, draft) => render(node, draft).program,
-          bind: async (binding) => ({ ...access, binding, render: (node) => render(node, binding) }),
+          bind: async (binding) => ({
+            ...access,
+            binding,
+            startSettings: ["args"],
+            render(node, _conditions, { args = [] } = {}) {
+              const rendered = render(node, binding);
+              return { ...rendered, args: [...rendered.args, ...args] };
+            },
+          }),
         };
       },
     },

@@ -16,7 +16,7 @@ export function withRendered(kind: NodeKind, replaced: Partial<RenderedNode>): N
           executableOf: (node, draft) => replaced.program ?? prepared.executableOf(node, draft),
           async bind(binding, context) {
             const bound = await prepared.bind(binding, context);
-            return { ...bound, render: (node, conditions) => ({ ...bound.render(node, conditions), ...replaced }) };
+            return { ...bound, render: (...request) => ({ ...bound.render(...request), ...replaced }) };
           },
         };
       },

@@ -193,6 +193,8 @@ export const ROUTES = {
   links: { ...query("/test/links", links), port: "testing" },
   /** Replaces all link conditions. They persist across restarts. */
   setLinks: { ...call("POST", "/test/links", links, none), port: "testing" },
+  /** Makes the node of this name a neighbour until the process ends. Returns true once the two are connected. */
+  dial: { ...call("POST", "/test/dial", name, flag), port: "testing" },
   /** Measures the round-trip time to each connected peer, in ms. It is null for a peer that times out. */
   roundTrips: { ...call("POST", "/test/round-trips", roundTripsRequest, roundTrips), port: "testing" },
   clock: { ...query("/test/clock", clock), port: "testing" },

@@ -9,7 +9,8 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { Inventory } from "../../model/inventory.ts";
-import type { RenderedFile } from "../../model/node-program.ts";
+import type { RenderedFile, RenderedNode } from "../../model/node-program.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { firstTaken } from "../local/listeners.ts";
 import { describeTaken } from "../local/reserve.ts";
@@ -26,10 +27,10 @@ export interface ContainerDriverOptions {
   readonly inventory: Inventory;
   readonly links: RunLinks;
   /**
-   * Returns the node's files for these conditions. The run folder keeps the files without conditions, so a network
+   * Renders the node for a later start. The run folder keeps the files without conditions, so a network
    * booted from it later has no faults.
    */
-  files(conditions: NodeConditions): readonly RenderedFile[];
+  render(conditions: NodeConditions, settings: StartSettings): RenderedNode;
   /** Files that replace the initial ones when the node starts in a running network. */
   readonly later: readonly RenderedFile[];
 }
@@ -41,9 +42,11 @@ export class ContainerDriver implements NodeDriver {
   #isCreated = false;
   #hasRun = false;
   #conditions: readonly LinkCondition[] = [];
+  #later: readonly RenderedFile[];
 
   constructor(options: ContainerDriverOptions) {
     this.#options = options;
+    this.#later = options.later;
   }
 
   /** Returns true if the run itself removed the container with this id. */
@@ -51,14 +54,27 @@ export class ContainerDriver implements NodeDriver {
     return this.#removed.has(id);
   }
 
-  async redeliver(conditions: NodeConditions): Promise<void> {
-    await this.#options.container.deliver(this.#options.files(conditions));
+  async redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void> {
+    const { container, render } = this.#options;
+    const { args, files, later } = render(conditions, settings);
+    if (container.setArgs(args) && this.#isCreated) await this.#replace();
+    await container.deliver(files);
+    this.#later = later?.files ?? [];
+  }
+
+  /** A container's arguments can't change, so the node's folder moves into a new container. */
+  async #replace(): Promise<void> {
+    const { container } = this.#options;
+    const home = await container.readHome();
+    await this.wipe();
+    await this.#create("fault");
+    await container.writeHome(home);
   }
 
   async start({ by }: StartMark): Promise<StartedNode> {
-    const { container, later } = this.#options;
+    const { container } = this.#options;
     if (!this.#isCreated) await this.#create(by);
-    if (by === "fault" && later.length > 0) await container.deliver(later);
+    if (by === "fault" && this.#later.length > 0) await container.deliver(this.#later);
     const { exited } = await this.#startFiltered();
     return {
       handle: `container ${shortId(container.id ?? "")}`,

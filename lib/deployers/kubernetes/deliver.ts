@@ -85,7 +85,7 @@ export async function deliverPods(
       pod,
       binding,
       state: rendered.state,
-      launch: (conditions) => withRelay(launchOf(nodes.render(node, conditions), program, true)),
+      launch: (conditions, settings) => withRelay(launchOf(nodes.render(node, conditions, settings), program, true)),
       cutPeers: (links) => cutPeers(name, links),
     });
     return {

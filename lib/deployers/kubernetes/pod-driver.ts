@@ -5,6 +5,7 @@ import { type CallResult, type Launch, type ProgramExit } from "../../host/super
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
 import { memoryLimit, policyOf } from "./objects.ts";
@@ -18,7 +19,7 @@ export interface PodDriverOptions {
   /** Paths of the node's state in its folder. */
   readonly state: readonly string[];
   /** Returns the instructions for restarting the node under these conditions. */
-  launch(conditions: NodeConditions | undefined): Launch;
+  launch(conditions: NodeConditions | undefined, settings: StartSettings): Launch;
   /** Returns the peers that a NetworkPolicy must cut off from the node. */
   cutPeers(links: readonly LinkCondition[]): readonly string[];
 }
@@ -28,6 +29,7 @@ export class PodDriver implements NodeDriver {
   readonly #options: PodDriverOptions;
   readonly #losesPod: boolean;
   #conditions: NodeConditions | undefined;
+  #settings: StartSettings = {};
   #cut: readonly string[] = [];
   #isRunning = false;
   /** Resolves when the pod has been removed after the node's last exit. */
@@ -38,8 +40,9 @@ export class PodDriver implements NodeDriver {
     this.#losesPod = options.tenancy.release.settings.outages === "pod";
   }
 
-  async redeliver(conditions: NodeConditions): Promise<void> {
+  async redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void> {
     this.#conditions = conditions;
+    this.#settings = settings;
   }
 
   async start({ start, by }: StartMark): Promise<StartedNode> {
@@ -50,7 +53,7 @@ export class PodDriver implements NodeDriver {
         await this.#removal;
         if (this.#losesPod) await pod.scale(1);
         await pod.answers();
-        await pod.call("start", { start, launch: launch(this.#conditions) });
+        await pod.call("start", { start, launch: launch(this.#conditions, this.#settings) });
       }
     } catch (thrown) {
       // End the run with an error: the cluster failed, not the node, and other nodes may be waiting for this one.

@@ -8,6 +8,7 @@ import type { NodeConditions } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
 import type { Exit, SpawnedProcess, SpawnSpec } from "../../model/spawner.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import type { DeliveredNode } from "../managed/deliver.ts";
 import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
@@ -22,7 +23,7 @@ const EXIT_PORT_TAKEN = 3;
 /** Controls a node that runs as a local process. */
 export class ProcessDriver implements NodeDriver {
   readonly #context: DeployContext;
-  readonly #node: DeliveredNode;
+  #node: DeliveredNode;
   #process: SpawnedProcess | null = null;
 
   constructor(context: DeployContext, node: DeliveredNode) {
@@ -30,9 +31,10 @@ export class ProcessDriver implements NodeDriver {
     this.#node = node;
   }
 
-  async redeliver(conditions: NodeConditions): Promise<void> {
-    const { home, files } = this.#node;
-    await writeNodeFiles(home, files(conditions));
+  async redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void> {
+    const rendered = this.#node.render(conditions, settings);
+    await writeNodeFiles(this.#node.home, rendered.files);
+    this.#node = { ...this.#node, rendered };
   }
 
   async start({ start, by }: StartMark): Promise<StartedNode> {

@@ -36,6 +36,7 @@ export interface ManagedClusterOptions {
 export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
   readonly isRelayed?: true;
+  readonly starts = this.startsOf((name) => this.member(name));
   readonly #folder: string;
   readonly #relays: Relays | undefined;
   #relayed = NO_RELAY_FAULTS;

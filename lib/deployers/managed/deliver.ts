@@ -1,8 +1,9 @@
 import { type BoundNode, boundNode } from "../../model/binding.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { BoundNodes, RenderedFile, RenderedNode } from "../../model/node-program.ts";
+import type { BoundNodes, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "./node-files.ts";
 
 /** A node whose files have been written to its folder. */
@@ -12,8 +13,8 @@ export interface DeliveredNode {
   /** Absolute path of the node's folder. */
   readonly home: string;
   readonly rendered: RenderedNode;
-  /** Returns the node's files for these conditions. */
-  files(conditions: NodeConditions): readonly RenderedFile[];
+  /** Renders the node again, for a later start. */
+  render(conditions: NodeConditions, settings: StartSettings): RenderedNode;
 }
 
 /**
@@ -40,7 +41,7 @@ export async function deliverFiles(
       bound: boundNode(nodes.binding, node.name),
       home,
       rendered,
-      files: (conditions) => nodes.render(node, conditions).files,
+      render: (conditions, settings) => nodes.render(node, conditions, settings),
     });
   }
   return delivered;

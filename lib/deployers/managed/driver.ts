@@ -2,6 +2,7 @@ import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } fr
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { NodeProcess } from "../../model/events.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 
 /** Time that a node gets to shut down between SIGTERM and SIGKILL. */
 export const GRACE_MS = 5_000;
@@ -42,8 +43,8 @@ export interface StartMark {
 
 /** Controls one node's program, files and disk for a backend. Calls for the same node run one at a time. */
 export interface NodeDriver {
-  /** Rewrites the node's files so that it starts under these conditions. */
-  redeliver(conditions: NodeConditions): Promise<void>;
+  /** Rewrites the node's files so that it starts under these conditions, and with these settings. */
+  redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void>;
   /** Starts the node's program and adds it to the inventory. */
   start(mark: StartMark): Promise<StartedNode>;
   /** Checks that the node can start again. @throws CodedError if another program uses one of its addresses */

@@ -29,8 +29,8 @@ export interface ManagedNodeOptions {
 export class ManagedNode extends BackendNode<NodeLife> {
   readonly #options: ManagedNodeOptions;
   #starts = 0;
-  /** The conditions that were last written to the node's files. */
-  #rendered = CLEAR_CONDITIONS;
+  /** What was last written to the node's files. */
+  #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();
   #clockOffsetMs = 0;
@@ -100,15 +100,15 @@ export class ManagedNode extends BackendNode<NodeLife> {
     return conditionsOf(this.planned.name, this.#options.links(), this.#clockOffsetMs);
   }
 
-  /** Writes the current link and clock conditions into the node's files, so that they apply as soon as it starts. */
+  /** Writes the current conditions and settings into the node's files, so that they apply as soon as it starts. */
   async #prepare(): Promise<void> {
-    const conditions = this.#conditions();
-    if (isDeepStrictEqual(conditions, this.#rendered)) return;
-    await this.driver.redeliver(conditions);
-    this.#rendered = conditions;
+    const wanted = { conditions: this.#conditions(), settings: this.settings };
+    if (isDeepStrictEqual(wanted, this.#rendered)) return;
+    await this.driver.redeliver(wanted.conditions, wanted.settings);
+    this.#rendered = wanted;
   }
 
-  /** Starts the node with the same files and addresses as before. @throws CodedError if an address was taken */
+  /** Starts the node with the same addresses as before. @throws CodedError if an address was taken */
   protected async begin(by: "run" | "fault"): Promise<void> {
     const { planned, events, clock, restMs } = this.#options;
     const rest = this.#endedAt + restMs - clock.now();
@@ -127,7 +127,7 @@ export class ManagedNode extends BackendNode<NodeLife> {
       start,
       started,
       client,
-      conditions: this.#rendered,
+      conditions: this.#rendered.conditions,
       clock,
       onExit: (life, exit) => this.#ended(life, exit),
     });

@@ -17,6 +17,7 @@ const LINK: LinkModel = { delayMs: 5, jitterMs: 20, loss: 0 };
 /** Embedded nodes that run in this process and in virtual time: real code with simulated links and disks. */
 export class SimulatedCluster extends BackendCluster<SimulatedNode> {
   readonly network: VirtualNetwork;
+  readonly starts = this.startsOf((name) => this.member(name));
   readonly #logs: NodeLogs;
 
   constructor(

@@ -3,15 +3,18 @@ import { checkConfig, type NodeConfig } from "../../devnet/io/config.ts";
 import type { Binding, BoundNode } from "../../model/binding.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PlannedNode } from "../../model/plan.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { daLayout } from "../../nodes/reference/da-layout.ts";
 import { referenceKind } from "../../nodes/reference/kind.ts";
-import { patchedConfig } from "../../nodes/reference/render.ts";
+import { patchedConfig, withSettings } from "../../nodes/reference/render.ts";
 
 /** A deployed node with its configuration. */
 export interface SimulatedConfig {
   readonly planned: PlannedNode;
   readonly bound: BoundNode;
   readonly config: NodeConfig;
+  /** Returns the configuration for a start with these settings. @throws CodedError NR-NODE-CONFIG if it is invalid */
+  configWith(settings: StartSettings): NodeConfig;
 }
 
 /**
@@ -36,7 +39,9 @@ export function configure({ plan, nodeKind, genesis }: DeployContext, binding: B
     const known = new Set([...neighbours, ...holders]);
     known.delete(name);
     const others = [...known].map(placeOf);
-    const rendered = patchedConfig({ plan: { ...plan, da }, binding, genesis, node: planned }, bound, others);
-    return { planned, bound, config: checkConfig(`the configuration of ${name}`, rendered) };
+    const request = { plan: { ...plan, da }, binding, genesis, node: planned };
+    const configWith = (settings: StartSettings) =>
+      checkConfig(`the configuration of ${name}`, withSettings(patchedConfig(request, bound, others), settings));
+    return { planned, bound, config: configWith({}), configWith };
   });
 }

@@ -1,7 +1,7 @@
 import type { Genesis, NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { machineConfig } from "../../devnet/io/config.ts";
+import { genesisOfConfig, machineConfig, type NodeConfig } from "../../devnet/io/config.ts";
 import { DaTraffic } from "../../devnet/io/da-traffic.ts";
 import { FinalBlocks } from "../../devnet/io/final-blocks.ts";
 import { Dispatch } from "../../devnet/io/http/dispatch.ts";
@@ -11,6 +11,7 @@ import type { Output } from "../../devnet/machine/types.ts";
 import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
 import { createCallTransport } from "./call-transport.ts";
@@ -49,19 +50,23 @@ interface Life {
 export class SimulatedNode extends BackendNode<Life> {
   readonly #options: SimulatedNodeOptions;
   readonly #name: string;
-  readonly #log: Log;
+  #log: Log;
+  #config: NodeConfig;
+  /** The settings that `#config` has. */
+  #configured = this.settings;
   #starts = 0;
   #paused: PromiseWithResolvers<void> | null = null;
   #clockOffsetMs: number;
 
   constructor(options: SimulatedNodeOptions) {
-    const { deployed, genesis, network, clock } = options;
+    const { deployed, genesis, network } = options;
     const { config } = deployed;
     super(deployed.planned, deployed.bound);
     this.#options = options;
     this.#name = config.name;
     this.#clockOffsetMs = config.clockOffsetMs;
-    this.#log = createLog(config.logLevel, () => clock.now() + this.#clockOffsetMs, options.print);
+    this.#config = config;
+    this.#log = this.#openLog();
     network.add(machineConfig(config, genesis), config.clockOffsetMs);
     network.impose(config.name, config.peers.links);
   }
@@ -112,7 +117,7 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 
   protected async shiftClock(offsetMs: number): Promise<void> {
-    this.#setClockOffset(this.#options.deployed.config.clockOffsetMs + offsetMs);
+    this.#setClockOffset(this.#config.clockOffsetMs + offsetMs);
   }
 
   /** Sets how far the node's clock is ahead of the virtual clock. */
@@ -142,9 +147,35 @@ export class SimulatedNode extends BackendNode<Life> {
     this.life = life;
     this.why = undefined;
     events.emit("node.started", { node: this.#name, start, handle, by });
+    const { settings } = this;
     clock.at(clock.now() + BOOT_MS, () => {
-      if (this.life === life) network.start(this.#name);
+      if (this.life === life && this.#configure(life, settings)) network.start(this.#name);
     });
+  }
+
+  /** Reads the configuration as a process does. Returns false if the node has refused it and ended. */
+  #configure(life: Life, settings: StartSettings): boolean {
+    if (settings === this.#configured) return true;
+    const { deployed, genesis, network, print } = this.#options;
+    try {
+      const config = deployed.configWith(settings);
+      network.reconfigure(machineConfig(config, settings.patch === undefined ? genesis : genesisOfConfig(config)));
+      this.#setClockOffset(this.#clockOffsetMs - this.#config.clockOffsetMs + config.clockOffsetMs);
+      this.#config = config;
+    } catch (thrown) {
+      if (!(thrown instanceof CodedError)) throw thrown;
+      print(`${thrown.code} ${thrown.message}\n`);
+      this.#end(life, false, "exit code 64, not by us");
+      return false;
+    }
+    this.#configured = settings;
+    this.#log = this.#openLog();
+    return true;
+  }
+
+  #openLog(): Log {
+    const { clock, print } = this.#options;
+    return createLog(this.#config.logLevel, () => clock.now() + this.#clockOffsetMs, print);
   }
 
   #end(life: Life, expected: boolean, why: string): void {
@@ -173,8 +204,8 @@ export class SimulatedNode extends BackendNode<Life> {
   }
 
   #serve(port: NodeRequest["server"], life: Life): Dispatch {
-    const { deployed, clock, network, knownKeys } = this.#options;
-    const { config } = deployed;
+    const { clock, network, knownKeys } = this.#options;
+    const config = this.#config;
     const name = this.#name;
     const machine = network.machine(name);
     const handlers = createHandlers({
@@ -190,8 +221,10 @@ export class SimulatedNode extends BackendNode<Life> {
       da: new DaTraffic(),
       connections: () => {
         const peers = machine.peers().length;
-        return { peers, connections: peers, pending: config.peers.neighbours.length - peers, directions: new Map() };
+        const pending = Math.max(0, config.peers.neighbours.length - peers);
+        return { peers, connections: peers, pending, directions: new Map() };
       },
+      dial: (peer) => network.dial(name, peer),
       roundTrips: (timeoutMs) => measureRoundTrips(network, clock, name, timeoutMs),
       links: () => network.links.imposedOn(name),
       setLinks: (links) => network.impose(name, links),

@@ -1,5 +1,6 @@
 import type { SignedTx } from "../../chain/types.ts";
 import { CodedError } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
 import type {
   Dispersed,
@@ -31,7 +32,7 @@ export interface VirtualNetworkOptions {
 
 /** A node's persistent state, plus its machine while it is running. */
 interface Node {
-  readonly config: NodeMachineConfig;
+  config: NodeMachineConfig;
   /** How far the node's clock is ahead of the virtual clock, in ms. */
   skewMs: number;
   disk: VirtualDisk;
@@ -57,6 +58,8 @@ export class VirtualNetwork {
   readonly #clock: VirtualClock;
   readonly #options: VirtualNetworkOptions;
   readonly #nodes = new Map<string, Node>();
+  /** For each node, the nodes that have it as a neighbour. Either end of a link may be the one that dials. */
+  readonly #dialledBy = new Map<string, Set<string>>();
   #calls = 0;
 
   constructor(options: VirtualNetworkOptions) {
@@ -79,6 +82,33 @@ export class VirtualNetwork {
       connected: new Set(),
       dispersals: new Map(),
     });
+    this.reconfigure(config);
+  }
+
+  /** Replaces a node's configuration. Its machine gets it at the next start. */
+  reconfigure(config: NodeMachineConfig): void {
+    const { name } = config.identity;
+    const node = this.#node(name);
+    for (const peer of node.config.neighbours) this.#diallersOf(peer).delete(name);
+    for (const peer of config.neighbours) this.#diallersOf(peer).add(name);
+    node.config = config;
+  }
+
+  /** Makes `peer` a neighbour of a running node. Returns true once the two are connected. */
+  dial(name: string, peer: string): boolean {
+    const { config } = this.#node(name);
+    this.reconfigure({ ...config, neighbours: [...new Set([...config.neighbours, peer])] });
+    this.#connect(name, peer);
+    return this.#isConnected(name, peer);
+  }
+
+  /** Returns the nodes that a node dials, and then those that dial it. */
+  #peersOf(name: string): ReadonlySet<string> {
+    return new Set([...this.#node(name).config.neighbours, ...this.#diallersOf(name)]);
+  }
+
+  #diallersOf(name: string): Set<string> {
+    return getOrMake(this.#dialledBy, name, () => new Set());
   }
 
   names(): readonly string[] {
@@ -119,7 +149,7 @@ export class VirtualNetwork {
     node.recordsLeft = Number.POSITIVE_INFINITY;
     node.machine = createNodeMachine(node.config, node.life === 1 ? null : node.disk.read(), now, this.#options.memo);
     this.#apply(name, node, node.machine.start(now));
-    for (const neighbour of node.config.neighbours) this.#connect(name, neighbour);
+    for (const neighbour of this.#peersOf(name)) this.#connect(name, neighbour);
   }
 
   /** Stops a node between two steps, whether by SIGTERM or SIGKILL. Does nothing if it isn't running. */
@@ -129,7 +159,7 @@ export class VirtualNetwork {
     node.machine = null;
     node.waiting = null;
     node.dispersals.clear();
-    for (const neighbour of node.config.neighbours) this.#disconnect(name, neighbour);
+    for (const neighbour of new Set([...node.config.neighbours, ...node.connected])) this.#disconnect(name, neighbour);
   }
 
   /** Crashes a node in the middle of a step: it writes `records` more records and dies before the next one. */
@@ -175,7 +205,7 @@ export class VirtualNetwork {
   impose(name: string, conditions: Readonly<Record<string, SentUnder>>): void {
     this.links.impose(name, conditions);
     for (const peer of Object.keys(conditions)) if (!this.links.isOpen(name, peer)) this.#disconnect(name, peer);
-    for (const neighbour of this.#node(name).config.neighbours) {
+    for (const neighbour of this.#peersOf(name)) {
       if (!this.#isConnected(name, neighbour)) this.#connect(name, neighbour);
     }
   }
@@ -215,7 +245,8 @@ export class VirtualNetwork {
     const now = this.#clock.now();
     this.#clock.at(this.links.arrival(a, b, now) ?? now, () => {
       const able = this.#node(a).machine && this.#node(b).machine && this.links.isOpen(a, b);
-      if (!able || this.#isConnected(a, b)) return;
+      const isWanted = this.#diallersOf(a).has(b) || this.#diallersOf(b).has(a);
+      if (!able || this.#isConnected(a, b) || !isWanted) return;
       this.#node(a).connected.add(b);
       this.#node(b).connected.add(a);
       this.deliver(a, { type: "connected", peer: b });

@@ -89,6 +89,7 @@ export async function serveNode(
     da,
     answered,
     connections: () => ({ ...transport.counts(), directions: transport.directions() }),
+    dial: (peer) => transport.addNeighbour(peer),
     roundTrips: (timeoutMs) => transport.roundTrips(timeoutMs),
     links: () => transport.links(),
     setLinks: (links) => {

@@ -3,6 +3,7 @@ import type { BindContext, BoundNodes, Executable } from "../../model/node-progr
 import type { Json, Plan } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
+import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { createLogosClient } from "./client.ts";
@@ -10,7 +11,7 @@ import { machineConfig } from "./config.ts";
 import { filesOf, START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
 import { networkOf } from "./network.ts";
-import { addressOf, isConfined, peeringConfig } from "./peering.ts";
+import { addressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
 import type { LogosProgram } from "./program.ts";
 
 /** A plan, and the program that was found for it. */
@@ -29,29 +30,49 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   const confined = isConfined(plan, binding);
   const late = new Set(plan.topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
   const idOf = (name: string) => peerId(nodeKeys(plan.seed, name).peer.public);
+  const fullAddress = (name: string) => {
+    const { host, peerPort } = boundNode(binding, name);
+    return `${quic(host, peerPort)}/p2p/${idOf(name)}`;
+  };
   return {
     binding,
     genesisId: networkOf(plan, binding, program.dialect).genesis.id,
 
-    ...(confined && {
+    startSettings: ["peers", "downloadFrom", "args", "patch"],
+
+    identityOf(name) {
+      const { stake, fees, blend, blendSigning } = nodeKeys(plan.seed, name);
+      const keys = { stake: stake.public, fees: fees.public, blend: blend.public, blendSigning: blendSigning.public };
+      return { peerId: idOf(name), address: fullAddress(name), keys };
+    },
+
+    // A node that was started without peers has nobody to dial when it comes back.
+    ...((confined || plan.topology.startedBySteps) && {
       contactOf: (node, neighbour) => ({ id: idOf(neighbour), address: addressOf(binding, node, neighbour) }),
     }),
 
-    render({ name, neighbours, configPatch }) {
+    render({ name, neighbours, configPatch }, _conditions, { peers, downloadFrom, args = [], patch } = {}) {
       const bound = boundNode(binding, name);
       const pushed = tracingOfNode(tracing, name, binding.runId, receiver);
       const server = bound.timeServer ?? timeServer;
       const own = merge(machineConfig(bound, server, pushed, program), clockConfig(server, program));
       const files = (dialled: readonly string[]) => {
-        const peering = confined ? peeringConfig(binding, name, dialled) : undefined;
-        return filesOf(plan, binding, program.dialect, name, merge(merge(own, peering), configPatch));
+        const peering = confined ? peeringConfig(binding, name, dialled) : peers && dialConfig(peers.map(fullAddress));
+        const download = downloadFrom && downloadConfig(downloadFrom.map(idOf));
+        return filesOf(
+          plan,
+          binding,
+          program.dialect,
+          name,
+          [peering, download, configPatch, patch].reduce(merge, own),
+        );
       };
       return {
-        files: files(neighbours.filter((peer) => !late.has(peer))),
+        files: files(peers ?? neighbours.filter((peer) => !late.has(peer))),
         // A node that comes back dials nobody: the run connects it once its neighbours have noticed that it was gone.
-        ...(confined && { later: { files: files([]), restMs: 0 } }),
+        ...(confined && !peers && !downloadFrom && { later: { files: files([]), restMs: 0 } }),
         program: executable,
-        args: START,
+        args: [...START, ...args],
         // Pass nothing else: many variables, such as LOG_LEVEL and HTTP_HOST, would override the configuration.
         env: tracing.env,
         state: ["state"],

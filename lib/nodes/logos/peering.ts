@@ -16,6 +16,16 @@ export function addressOf(binding: Binding, node: string, neighbour: string): st
   return quic(address.host, address.port);
 }
 
+/** Returns the setting for the addresses that a node dials when it starts. */
+export function dialConfig(addresses: readonly string[]): Json {
+  return { network: { backend: { initial_peers: addresses } } };
+}
+
+/** Returns the setting for a node's initial download. The node exits if none of these peers serves it. */
+export function downloadConfig(peerIds: readonly string[]): Json {
+  return { cryptarchia: { network: { bootstrap: { ibd: { peers: peerIds } } } } };
+}
+
 /**
  * Returns the settings that keep a node from finding peers by itself.
  * @param dialled the neighbours that it dials when it starts

@@ -1,9 +1,11 @@
 import { readFile } from "node:fs/promises";
+import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
+import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
 import { type Common, createNomosClient } from "./client.ts";
@@ -47,21 +49,36 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
   };
   const { circuits, kzgFile } = plan.deployer === "local" ? installation : IN_IMAGES;
   const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
+  const idOf = (name: string) => peerId(must(nodes.get(name), `the keys of ${name}`).keys.identity.public);
+  const addressOf = (name: string) => quic(boundNode(binding, name).host, boundNode(binding, name).peerPort);
   return {
     binding,
     genesisId: genesis.id,
     blobCode: blobCodeOf(await readFile(installation.kzgFile)),
 
-    render(node) {
+    startSettings: ["peers", "downloadFrom", "args", "patch"],
+
+    identityOf(name) {
+      const { keys } = must(nodes.get(name), `the keys of ${name}`);
+      const address = `${addressOf(name)}/p2p/${idOf(name)}`;
+      const blend = { blend: keys.provider.public, blendSigning: keys.identity.public };
+      return { peerId: idOf(name), address, keys: { stake: keys.leader.public, ...blend } };
+    },
+
+    render(node, _conditions, { peers, downloadFrom = peers && [], args = [], patch: ofStart } = {}) {
       const pushed = tracingOfNode(tracing, node.name, binding.runId, receiver);
       const ofMachine = merge(machineConfig(boundNode(binding, node.name), timeServer, pushed), sampling);
-      const patch = merge(ofMachine, node.configPatch);
+      const dialled = peers && { network: { backend: { initial_peers: peers.map(addressOf) } } };
+      const download = downloadFrom && {
+        cryptarchia: { network: { bootstrap: { ibd: { peers: downloadFrom.map(idOf) } } } },
+      };
+      const patch = [dialled, download, node.configPatch, ofStart].reduce(merge, ofMachine);
       const options = { name: node.name, kzgFile, patch, proofs };
       return {
         files: filesOf(plan, binding, options),
         later: { files: filesOf(plan, binding, { ...options, isLate: true }), restMs: REST_MS },
         program: executableOf(node),
-        args: [CONFIG_FILE],
+        args: [CONFIG_FILE, ...args],
         // Dev mode skips leadership proofs, which take longer than a slot. Other variables would override the
         // configuration, so none are passed on.
         env: { POL_PROOF_DEV_MODE: "true", NOMOS_CIRCUITS: circuits, ...tracing.env },

@@ -8,15 +8,17 @@ import { leaderSecret } from "../../chain/wallet.ts";
 import { must } from "../../core/errors.ts";
 import { MACHINE_METRICS } from "../../devnet/machine/metrics.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
+import { boundNode } from "../../model/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
 import type { NodeAccess, NodeProgram, RenderedNode } from "../../model/node-program.ts";
-import type { Plan } from "../../model/plan.ts";
+import type { Json, Plan } from "../../model/plan.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
-import { CONFIG_FILE, checkPatch, type RenderRequest, renderConfig, STATE_FOLDER } from "./render.ts";
+import { CONFIG_FILE, checkPatch, type RenderRequest, renderConfig, STATE_FOLDER, withSettings } from "./render.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
@@ -54,7 +56,14 @@ const program: NodeProgram = {
     bind: async (binding, { genesis }) => ({
       ...access(false),
       binding,
-      render: (node, conditions) => renderNode({ plan, binding, genesis, node, ...(conditions && { conditions }) }),
+      startSettings: ["peers", "downloadFrom", "patch"],
+      identityOf(name) {
+        const { host, peerPort } = boundNode(binding, name);
+        const address = `/ip4/${host}/tcp/${peerPort}/p2p/${name}`;
+        return { peerId: name, address, keys: { stake: leaderKey(plan.seed, name) } };
+      },
+      render: (node, conditions, settings) =>
+        renderNode({ plan, binding, genesis, node, ...(conditions && { conditions }) }, settings),
     }),
   }),
 };
@@ -94,9 +103,10 @@ function access(isForeign: boolean): NodeAccess {
 }
 
 /** Renders the files and the command of one embedded node. */
-export function renderNode(request: RenderRequest): RenderedNode {
+export function renderNode(request: RenderRequest, settings: StartSettings = {}): RenderedNode {
+  const config = withSettings(renderConfig(request) as unknown as Json, settings);
   return {
-    files: [{ path: CONFIG_FILE, content: `${JSON.stringify(renderConfig(request), null, 1)}\n` }],
+    files: [{ path: CONFIG_FILE, content: `${JSON.stringify(config, null, 1)}\n` }],
     program: "self",
     args: ["node", "--config", CONFIG_FILE],
     env: SMALL_PROCESS,

@@ -7,6 +7,7 @@ import { MISBEHAVIOURS, misbehaviourDefect } from "../../devnet/misbehaviour/mis
 import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
 import { daLayout } from "./da-layout.ts";
@@ -70,6 +71,14 @@ export function patchedConfig(
     store: `${STATE_FOLDER}/node.db`,
   };
   return merge(config as unknown as Json, node.configPatch);
+}
+
+/**
+ * Applies the settings of a start, without checking the result: it is the node that refuses a wrong patch.
+ * `downloadFrom` changes nothing, because the node always gets its peers' chain before it goes online.
+ */
+export function withSettings(config: Json, { peers, patch }: StartSettings): Json {
+  return merge(merge(config, peers && { peers: { neighbours: peers } }), patch);
 }
 
 const FIELDS = Object.keys(NodeConfigSchema.entries);

@@ -1,25 +1,132 @@
+import { type Duration, formatDuration } from "../../core/duration.ts";
+import type { RunningNode } from "../../model/cluster.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
+import { readDuration } from "../../plan/read.ts";
+import { checkKeys, type Sight } from "../check.ts";
+import { argument, StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
+import { Launch } from "./launch.ts";
+import type { StepNode } from "./node.ts";
+import { peerNames, SETTINGS, type StartOptions, settingsWith, startsOf } from "./start-options.ts";
+import { askEach } from "./state-waits.ts";
+import { nodesText, runningNode } from "./views.ts";
 
-/** Starts and stops a node. */
+/** Starts, connects and stops a node. */
 export interface Lifecycle {
-  /** Starts the node, and waits until it answers. */
-  start(): Promise<void>;
+  /** Starts the node, and waits until it answers and has shown its chain. */
+  start(options?: StartOptions): Promise<void>;
   /** Shuts the node down: SIGTERM, and SIGKILL after 5 s. */
   stop(): Promise<void>;
   /** Kills the node with SIGKILL. */
   kill(): Promise<void>;
-  /** Stops the node and starts it again. */
-  restart(): Promise<void>;
+  /** Stops the node and starts it again. It keeps its state. */
+  restart(options?: StartOptions): Promise<void>;
+  /** Adds a running node to this one's peers, and waits until the two are connected. */
+  connect(other: StepNode, options?: { readonly within?: Duration }): Promise<void>;
 }
 
+/** A node answers within seconds, but a busy machine or a long stored chain can slow it down. */
+const ANSWER_MS = 60_000;
+/** A real node gives up a handshake after 5 s. */
+const DIAL_TIMEOUT_MS = 6_000;
+
 export function lifecycle(tools: StepTools, name: string): Lifecycle {
-  const { ctx, leftDown } = tools;
-  const { control } = ctx.cluster;
-  const act = (verb: keyof Lifecycle) => () =>
+  const { cluster, signal } = tools.ctx;
+  const end = (verb: "stop" | "kill") => () =>
     tools.step({ title: `${verb} ${name}`, nodes: [name] }, async () => {
-      await control[verb](name, ctx.signal);
-      if (verb === "stop" || verb === "kill") leftDown.add(name);
-      else leftDown.delete(name);
+      tools.leftDown.add(name);
+      await cluster.control[verb](name, signal);
     });
-  return { start: act("start"), stop: act("stop"), kill: act("kill"), restart: act("restart") };
+  const begin =
+    (verb: "start" | "restart") =>
+    (options: StartOptions = {}) => {
+      checkKeys(verb, options, [...SETTINGS, "within"]);
+      const settings = settingsWith(tools, verb, name, options);
+      const withinMs = deadlineOf(options);
+      return tools.step({ title: `${verb} ${name}${described(settings)}`, nodes: [name], withinMs }, async () => {
+        if (verb === "restart") await cluster.control.stop(name, signal);
+        await start(tools, name, settings, withinMs);
+      });
+    };
+  return {
+    start: begin("start"),
+    stop: end("stop"),
+    kill: end("kill"),
+    restart: begin("restart"),
+    connect: (other, options = {}) => connect(tools, name, other, options),
+  };
+}
+
+function deadlineOf({ within }: Pick<StartOptions, "within">): number {
+  return within === undefined ? ANSWER_MS : argument(readDuration("within", within));
+}
+
+/** Describes settings in a title: ` with the peer validator-0 and a patch`. */
+function described({ peers = [], downloadFrom = [], args = [], patch }: StartSettings): string {
+  const others = peers.filter((peer) => !downloadFrom.includes(peer));
+  const parts = [
+    ...(downloadFrom.length > 0 ? [`the chain of ${nodesText(downloadFrom)}`] : []),
+    ...(others.length > 0 ? [`${nodesText(others)} as ${others.length === 1 ? "its peer" : "peers"}`] : []),
+    ...(args.length > 0 ? ["further arguments"] : []),
+    ...(patch === undefined ? [] : ["a patch"]),
+  ];
+  return parts.length === 0 ? "" : ` with ${parts.join(" and ")}`;
+}
+
+async function start(tools: StepTools, name: string, settings: StartSettings, withinMs: number): Promise<void> {
+  const launch = new Launch(tools, name, settings);
+  await launch.begin();
+  launch.join();
+  const wrong = await until(tools, [name], withinMs, () => launch.answers());
+  if (!wrong) return;
+  const expected = `${name} to answer within ${formatDuration(withinMs)} of its start`;
+  throw new StepFailure({ nodes: [name], expected, seen: wrong.seen + (await launch.logEnd()) });
+}
+
+function connect(tools: StepTools, name: string, other: unknown, options: Pick<StartOptions, "within">): Promise<void> {
+  const { bound, ctx } = tools;
+  checkKeys("connect", options, ["within"]);
+  const withinMs = deadlineOf(options);
+  const [peer, ...more] = peerNames(tools, "connect", name, other);
+  if (peer === undefined || more.length > 0) throw wrongUse("connect needs one node", "Write a.connect(b).");
+  const starts = startsOf(tools, "connect");
+  const nodes = [name, peer];
+  return tools.step({ title: `connect ${name} to ${peer}`, nodes, withinMs }, async () => {
+    const identity = bound.identityOf?.(peer);
+    if (!identity || !runningNode(tools, name).client.dial) {
+      throw wrongUse(`${ctx.nodeKind.name} nodes can't connect while they run`, "Restart the node with other options.");
+    }
+    const address = bound.contactOf?.(name, peer).address ?? identity.address;
+    const call = { signal: ctx.signal, timeoutMs: DIAL_TIMEOUT_MS };
+    const dial = async ({ client }: RunningNode) => {
+      runningNode(tools, peer);
+      if (!(await client.peerIds?.(call))?.includes(identity.peerId)) await client.dial?.(address, call);
+      return { holds: true, seen: "they are connected" };
+    };
+    const wrong = await until(tools, nodes, withinMs, async () => (await askEach(tools, [name], dial))[0]);
+    if (wrong) {
+      const expected = `${name} to connect to ${peer} within ${formatDuration(withinMs)}`;
+      throw new StepFailure({ nodes, expected, seen: wrong.seen });
+    }
+    const { peers, ...others } = starts.settingsOf(name);
+    if (peers) starts.choose(name, { ...others, peers: [...new Set([...peers, peer])] });
+    ctx.events.emit("node.dialled", { node: name, peers: [peer], atStart: false });
+  });
+}
+
+/** Looks until a sight holds. Returns the last one if the time is up, or if one of the nodes is down. */
+async function until(
+  { ctx: { clock, cluster, signal }, lookMs }: StepTools,
+  nodes: readonly string[],
+  withinMs: number,
+  look: () => Promise<Sight | undefined>,
+): Promise<Sight | undefined> {
+  const deadline = clock.now() + withinMs;
+  for (;;) {
+    const isLast = clock.now() >= deadline || nodes.some((name) => cluster.node(name).state === "stopped");
+    const sight = await look();
+    if (sight?.holds) return undefined;
+    if (isLast) return sight;
+    await clock.sleep(lookMs, signal);
+  }
 }

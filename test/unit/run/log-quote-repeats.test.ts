@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { quoteLog } from "../../../lib/run/log-quote.ts";
+import { quoteLog } from "../../../lib/evidence/log-quote.ts";
 
 test("an error that a node repeats is quoted once, so that it doesn't hide the one before it", () => {
   const cause = "2026-12-26T12:00:00.000001Z ERROR api: Failed to bind";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { quoteLog } from "../../../lib/run/log-quote.ts";
+import { quoteLog } from "../../../lib/evidence/log-quote.ts";
 
 const LINES = [
   "1 INFO starting",

@@ -21,6 +21,8 @@ export interface NodeParts {
   readonly finalBlocks: FinalBlocks;
   readonly da: DaTraffic;
   connections(): ConnectionCounts & { readonly directions: ReadonlyMap<string, "inbound" | "outbound"> };
+  /** Makes a node a neighbour. Returns true if it is connected already. */
+  dial(peer: string): boolean;
   roundTrips(timeoutMs: number): Promise<Readonly<Record<string, number | null>>>;
   links(): Readonly<Record<string, LinkConditions>>;
   setLinks(links: Readonly<Record<string, LinkConditions>>): void;
@@ -33,6 +35,10 @@ export interface NodeParts {
 export function createHandlers(node: NodeParts): Handlers {
   const { machine, loop, da, config } = node;
   const commitments = ({ blob }: { readonly blob: BlobId }) => machine.shares(blob)[0]?.commitments ?? null;
+  const checkKnown = (peer: string) => {
+    if (config.peers.nodes.some((known) => known.name === peer)) return;
+    throw refuse("badBody", `${peer} is not a node of this network`);
+  };
   return {
     chainInfo: () => machine.info(),
     headers: ({ from, to }) => machine.headers(from, to),
@@ -100,10 +106,13 @@ export function createHandlers(node: NodeParts): Handlers {
     branches: () => machine.branchTips(),
     links: () => node.links(),
     setLinks: (links) => {
-      const unknown = Object.keys(links).find((peer) => !config.peers.nodes.some((known) => known.name === peer));
-      if (unknown !== undefined) throw refuse("badBody", `${unknown} is not a node of this network`);
+      for (const peer of Object.keys(links)) checkKnown(peer);
       node.setLinks(links);
       return null;
+    },
+    dial: (peer) => {
+      checkKnown(peer);
+      return node.dial(peer);
     },
     clock: () => ({ offset_ms: node.clockOffset() }),
     setClock: ({ offset_ms }) => {

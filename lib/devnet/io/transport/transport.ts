@@ -58,7 +58,10 @@ const MAX_WAITING = 256;
 export class PeerTransport {
   readonly #options: TransportOptions;
   readonly #addresses: ReadonlyMap<string, { readonly host: string; readonly port: number }>;
-  readonly #neighbours: ReadonlySet<string>;
+  /** The nodes that this one dials. */
+  readonly #neighbours: Set<string>;
+  /** The connected nodes that get gossip: neighbours, and nodes that have this one as their neighbour. */
+  readonly #gossiping = new Set<string>();
   readonly #server: Server;
   readonly #closed = new AbortController();
   readonly #open = new Map<string, PeerConnection>();
@@ -106,9 +109,22 @@ export class PeerTransport {
     this.#dial(to);
   }
 
+  /** Stays connected to one more node. Returns true if it is connected already. */
+  addNeighbour(peer: string): boolean {
+    this.#neighbours.add(peer);
+    if (this.#open.has(peer)) this.#gossipWith(peer);
+    else this.#dial(peer);
+    return this.#gossiping.has(peer);
+  }
+
+  #gossipWith(peer: string): void {
+    if (this.#gossiping.has(peer)) return;
+    this.#gossiping.add(peer);
+    this.#options.onConnected(peer);
+  }
+
   counts(): ConnectionCounts {
-    const peers = [...this.#open.keys()].filter((peer) => this.#neighbours.has(peer)).length;
-    return { peers, connections: this.#open.size, pending: this.#dialling.size };
+    return { peers: this.#gossiping.size, connections: this.#open.size, pending: this.#dialling.size };
   }
 
   /** Returns the direction of the open connection to each peer. */
@@ -198,7 +214,11 @@ export class PeerTransport {
       admit: (theirs) => this.#admit(theirs, dialled),
       link: (peer) => this.#link(peer),
       onOpen: (opened, theirs) => this.#opened(opened, theirs),
-      onMessage: this.#options.onMessage,
+      onMessage: (peer, message) => {
+        // Only a node that wants gossip says hello. One that connects for a share doesn't.
+        if (message.type === "hello" && this.#open.get(peer) === connection) this.#gossipWith(peer);
+        this.#options.onMessage(peer, message);
+      },
       onClose: (closed, reason) => this.#connectionClosed(closed, dialled, reason),
     });
     this.#all.add(connection);
@@ -225,10 +245,10 @@ export class PeerTransport {
     this.#redial.succeeded(peer);
     if (old) {
       old.close("another connection to this peer replaced it");
-      if (this.#neighbours.has(peer)) this.#options.onDisconnected(peer);
+      if (this.#gossiping.delete(peer)) this.#options.onDisconnected(peer);
     }
     this.#options.onLog("INFO", `connected to ${peer} at ${connection.remoteAddress}`);
-    if (this.#neighbours.has(peer)) this.#options.onConnected(peer);
+    if (this.#neighbours.has(peer)) this.#gossipWith(peer);
     for (const bytes of this.#waiting.get(peer) ?? []) connection.send(bytes);
     this.#waiting.delete(peer);
   }
@@ -254,8 +274,8 @@ export class PeerTransport {
     if (this.#open.get(peer) !== connection) return;
     this.#open.delete(peer);
     this.#options.onLog("INFO", `disconnected from ${peer}: ${reason}`);
+    if (this.#gossiping.delete(peer)) this.#options.onDisconnected(peer);
     if (!this.#neighbours.has(peer)) return;
-    this.#options.onDisconnected(peer);
     if (this.#options.clock.now() - connection.since >= STEADY_MS) this.#redial.now(peer);
     else this.#redial.failed(peer, true);
   }
@@ -273,7 +293,7 @@ export class PeerTransport {
           if (silent >= GREETING_MS) connection.destroy("the peer sent no greeting");
         } else if (silent > 3 * HEARTBEAT_MS) {
           connection.destroy(`received nothing from the peer for ${Math.round(silent / 1000)} s`);
-        } else if (!this.#neighbours.has(connection.theirs.name) && unused > DIRECT_IDLE_MS) {
+        } else if (!this.#gossiping.has(connection.theirs.name) && unused > DIRECT_IDLE_MS) {
           connection.close("the connection was idle");
         } else {
           connection.ping();

@@ -2,7 +2,9 @@ import { once } from "node:events";
 import { constants } from "node:os";
 import { posix } from "node:path";
 import type { Duplex } from "node:stream";
+import { buffer } from "node:stream/consumers";
 import { finished } from "node:stream/promises";
+import { isDeepStrictEqual } from "node:util";
 import type Docker from "dockerode";
 import type { BoundNode } from "../../../model/binding.ts";
 import type { ProcessUsage } from "../../../model/cluster.ts";
@@ -81,7 +83,7 @@ const ENDED = [404, 409];
 export class NodeContainer {
   readonly name: string;
   readonly #engine: Engine;
-  readonly #spec: ContainerSpec;
+  #spec: ContainerSpec;
   readonly #container: Docker.Container;
   #files: readonly RenderedFile[];
   /** True if the container got its files through its environment. */
@@ -128,6 +130,25 @@ export class NodeContainer {
   async deliver(files: readonly RenderedFile[]): Promise<void> {
     this.#files = files;
     if (this.#id !== null) await this.#putFiles();
+  }
+
+  /** Sets the arguments for the next `create`. Returns true if they have changed. */
+  setArgs(args: readonly string[]): boolean {
+    const isChanged = !isDeepStrictEqual(args, this.#spec.args);
+    this.#spec = { ...this.#spec, args };
+    return isChanged;
+  }
+
+  /** Returns the node's whole folder as a tar archive. @throws CodedError NR-DOCKER-* */
+  async readHome(): Promise<Buffer> {
+    const read = async () => await buffer(await this.#container.getArchive({ path: IMAGE_HOME }));
+    return await this.#engine.does(`copy the node's folder out of ${this.name}`, read);
+  }
+
+  /** Unpacks what `readHome` returned. @throws CodedError NR-DOCKER-* */
+  async writeHome(tar: Buffer): Promise<void> {
+    const write = () => this.#container.putArchive(tar, { path: posix.dirname(IMAGE_HOME) });
+    await this.#engine.does(`copy the node's folder into ${this.name}`, write);
   }
 
   /**

@@ -102,7 +102,7 @@ test("boots a finished run's network from its compose file", async (t) => {
   const place = { imageOf: nodeImages(engine, systemClock, runId), nodes: bound, networks: reservation };
   const delivered = await deliver(context, place, new AbortController().signal);
   // Simulate a node that was last started during a fault.
-  delivered[0]?.files({ links: {}, clockOffsetMs: -HOUR_MS });
+  delivered[0]?.render({ links: {}, clockOffsetMs: -HOUR_MS }, {});
   const written = JSON.parse(readFileSync(join(folder, "nodes/validator-0/node.json"), "utf8"));
   assert.equal(written.imposed, undefined, "a network that boots later has no faults");
   const nodes = delivered.map(({ spec }) => spec);

@@ -1,0 +1,22 @@
+import type { Json } from "./plan.ts";
+
+/** What steps choose for a node's starts, on top of the plan. */
+export interface StartSettings {
+  /** The nodes that it dials. By default, these are its neighbours in the layout. */
+  readonly peers?: readonly string[];
+  /** The peers from which it downloads the chain before it goes online. */
+  readonly downloadFrom?: readonly string[];
+  /** Further arguments for its program. */
+  readonly args?: readonly string[];
+  /** Merged into its configuration, after the plan's patch. */
+  readonly patch?: Json;
+}
+
+/** How other nodes know a node. */
+export interface NodeIdentity {
+  readonly peerId: string;
+  /** The multiaddress at which peers dial it, with its peer id. */
+  readonly address: string;
+  /** Public keys in hex, as far as its kind has them. */
+  readonly keys: { readonly [Name in "stake" | "fees" | "blend" | "blendSigning"]?: string };
+}

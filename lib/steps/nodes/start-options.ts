@@ -1,0 +1,72 @@
+import type { Duration } from "../../core/duration.ts";
+import type { NodeStarts } from "../../model/cluster.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
+import { readJsonObject } from "../../plan/read.ts";
+import { shown } from "../../plan/shown.ts";
+import { argument, wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+import { nodeNames, type StepNode } from "./node.ts";
+
+/** How a node starts. It keeps each option for its later starts, until one of them replaces it. */
+export interface StartOptions {
+  /** The nodes that it dials. By default it dials none after `startedBySteps()`, and else its neighbours. */
+  readonly peers?: StepNode | readonly StepNode[];
+  /** The nodes from which it downloads the chain before it goes online. It dials them too. */
+  readonly downloadFrom?: StepNode | readonly StepNode[];
+  /** Further arguments for its program. */
+  readonly args?: readonly string[];
+  /** Merged into its configuration, after that of `nodeConfigPatch`. */
+  readonly patch?: Readonly<Record<string, unknown>>;
+  /** The deadline for its first answer; 60 s by default. Later starts don't keep it. */
+  readonly within?: Duration;
+}
+
+export const SETTINGS = ["peers", "downloadFrom", "args", "patch"] as const;
+
+/** @throws CodedError NR-STEP-USE if the run can't start its nodes */
+export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeStarts {
+  if (cluster.starts) return cluster.starts;
+  throw wrongUse(`${call} needs nodes that this run has started`, "Run the scenario on a network of its own.");
+}
+
+/** Returns the settings of a node's next start: its earlier ones, with these options on top. */
+export function settingsWith(tools: StepTools, call: string, name: string, options: StartOptions): StartSettings {
+  const { bound, ctx } = tools;
+  const known = bound.startSettings ?? [];
+  const unknown = SETTINGS.find((option) => options[option] !== undefined && !known.includes(option));
+  if (unknown) {
+    throw wrongUse(`${ctx.nodeKind.name} nodes can't start with ${unknown}`, `They take ${known.join(", ")}.`);
+  }
+  const { downloadFrom: sources, ...earlier } = startsOf(tools, call).settingsOf(name);
+  const given = (option: "peers" | "downloadFrom") =>
+    options[option] === undefined ? undefined : peerNames(tools, option, name, options[option]);
+  const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
+  const dialled = given("peers") ?? earlier.peers ?? apart;
+  // Earlier sources would be peers again, so new peers replace them too.
+  const downloadFrom = given("downloadFrom") ?? (options.peers === undefined ? sources : undefined);
+  return {
+    ...earlier,
+    ...(dialled && { peers: [...new Set([...dialled, ...(downloadFrom ?? [])])] }),
+    ...(downloadFrom && { downloadFrom }),
+    ...(options.args !== undefined && { args: readArgs(options.args) }),
+    ...(options.patch !== undefined && { patch: argument(readJsonObject("patch", options.patch)) }),
+  };
+}
+
+/** Returns the names of nodes that a node is to dial. Relays and expectations know only the links of the layout. */
+export function peerNames({ ctx }: StepTools, option: string, name: string, nodes: unknown): readonly string[] {
+  const peers = [...new Set(nodeNames(option, nodes))];
+  if (peers.includes(name)) throw wrongUse(`${option}: ${name} can't be its own peer`, "Name other nodes.");
+  const { neighbours } = ctx.cluster.node(name).planned;
+  const stranger = peers.find((peer) => !neighbours.includes(peer));
+  if (stranger === undefined) return peers;
+  throw wrongUse(
+    `${option}: the layout ${ctx.plan.topology.layout} has no link between ${name} and ${stranger}`,
+    "Use startedBySteps() or networkFull(), which allow every link.",
+  );
+}
+
+function readArgs(args: unknown): readonly string[] {
+  if (Array.isArray(args) && args.every((arg) => typeof arg === "string" && !arg.includes("\0"))) return [...args];
+  throw wrongUse(`args needs a list of strings, not ${shown(args)}`, 'Write args: ["--flag", "value"].');
+}
