@@ -1,10 +1,10 @@
 import { CodedError, errorText } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
+import { quoteLog } from "../evidence/log-quote.ts";
 import type { Cluster } from "../model/cluster.ts";
 import type { PreparedNodes } from "../model/node-program.ts";
 import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
-import { quoteLog } from "./log-quote.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import type { Network, Run } from "./run.ts";
 import { deploy, reserve } from "./stages/deploy.ts";

@@ -108,9 +108,9 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       }
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });
       const shared = { engine, clock, removing: removing.signal, inventory, links };
-      const nodes = delivered.map(({ planned, bound, spec, files, rendered }) => {
+      const nodes = delivered.map(({ planned, bound, spec, render, rendered }) => {
         const container = new NodeContainer(engine, spec);
-        const driver = new ContainerDriver({ ...shared, bound, container, files, later: rendered.later?.files ?? [] });
+        const driver = new ContainerDriver({ ...shared, bound, container, render, later: rendered.later?.files ?? [] });
         return { planned, bound, rendered, container, driver };
       });
       containers = nodes.map(({ planned, container }) => ({ node: planned.name, container }));

@@ -71,6 +71,12 @@ export function createNodeClient(node: string, transport: Transport, isForeign =
 
     branches: (options) => caller.call(ROUTES.branches, null, options),
 
+    async dial(address, options) {
+      const peer = address.slice(address.lastIndexOf("/") + 1);
+      if (await caller.call(ROUTES.dial, peer, options)) return;
+      throw new CodedError("NR-NODE-STATE", `${node} is still dialling ${peer}`);
+    },
+
     roundTrips: (timeoutMs, options) =>
       caller.call(
         ROUTES.roundTrips,

@@ -4,7 +4,9 @@ import type { Check } from "../check.ts";
 import { StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
+import { type Identity, withIdentity } from "./identity.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
+import { type StartWaits, startWaits } from "./refusal.ts";
 import { type StateWaits, stateWaits } from "./state-waits.ts";
 import { finalHeight, viewOf } from "./views.ts";
 
@@ -20,7 +22,7 @@ export interface NodeChainState {
 }
 
 /** A node of the network, whether it runs or not. */
-export interface StepNode extends Lifecycle {
+export interface StepNode extends Lifecycle, Identity {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
@@ -29,26 +31,26 @@ export interface StepNode extends Lifecycle {
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits {}
+export interface NodeWaits extends ChainWaits, StateWaits, StartWaits {}
 
 const made = new WeakSet<object>();
 
 export function stepNode(tools: StepTools, name: string): StepNode {
-  const node: StepNode = {
+  const node: StepNode = withIdentity(tools, {
     ...lifecycle(tools, name),
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
     },
     chain: () => chainOf(tools, name),
-  };
+  });
   made.add(node);
   return node;
 }
 
 export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check): NodeWaits {
   const names = nodes.map(({ name }) => name);
-  return { ...chainWaits(tools, names, check), ...stateWaits(tools, names, check) };
+  return { ...chainWaits(tools, names, check), ...stateWaits(tools, names, check), ...startWaits(tools, names, check) };
 }
 
 export function isStepNode(value: unknown): value is StepNode {
