@@ -1,9 +1,17 @@
 import { CodedError } from "./errors.ts";
 
-/** A duration as scenarios write it: `"90s"`, `"1500ms"`, `"2m"`, `"1h"`, or a number of milliseconds. */
-export type Duration = `${number}${"ms" | "s" | "m" | "h"}` | number;
+/** A duration as scenarios write it: `"90s"`, `"1500ms"`, `"1m30s"`, `"1h"`, or a number of milliseconds. */
+export type Duration =
+  | `${number}${"ms" | "s" | "m" | "h"}`
+  | `${number}s${number}ms`
+  | `${number}m${Seconds}`
+  | `${number}h${`${number}m${"" | Seconds}` | Seconds}`
+  | number;
+type Seconds = `${number}${"ms" | "s"}` | `${number}s${number}ms`;
 
-const UNIT_MS = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 } as const;
+/** The parts of a duration, from the largest unit to the smallest. Each is optional. */
+const PARTS = /^(?:(\d+(?:\.\d+)?)h)?(?:(\d+(?:\.\d+)?)m)?(?:(\d+(?:\.\d+)?)s)?(?:(\d+(?:\.\d+)?)ms)?$/;
+const PART_MS = [3_600_000, 60_000, 1_000, 1];
 const QUANTITY = /^(\d+(?:\.\d+)?)([A-Za-z]+)$/;
 
 export const DURATION_HINT = 'Write "90s", "1500ms", "2m", "1h", or a number of milliseconds.';
@@ -11,7 +19,8 @@ export const DURATION_HINT = 'Write "90s", "1500ms", "2m", "1h", or a number of 
 /** Converts a duration to milliseconds. Returns undefined if it is malformed, negative or not finite. */
 export function parseDuration(written: unknown): number | undefined {
   if (typeof written === "number") return Number.isFinite(written) && written >= 0 ? written : undefined;
-  return parseQuantity(written, UNIT_MS);
+  const parts = typeof written === "string" && written !== "" ? PARTS.exec(written) : null;
+  return parts ? PART_MS.reduce((sum, ms, i) => sum + Number(parts[i + 1] ?? 0) * ms, 0) : undefined;
 }
 
 /** Converts text such as `"1.5GiB"` to a number, given each unit's factor. Returns undefined if it is malformed. */

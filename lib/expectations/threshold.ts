@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { type Duration, durationMs } from "../core/duration.ts";
+import { parseDuration } from "../core/duration.ts";
 import { aggregate, USAGE_MEASURES, type UsageMeasure } from "../evidence/folds/samples.ts";
 import type { ExpectationKind } from "../model/expectation.ts";
 import type { Plan } from "../model/plan.ts";
@@ -35,7 +35,7 @@ const CALL = /^([\w.]+)\(\s*(.+?)\s*\)$/;
 const METRIC = /^[a-zA-Z_:][\w:]*(?:\{[^}]*\})?$/;
 const MEMBER = /^([A-Za-z0-9][\w-]*)\.(\w+)$/;
 const FIGURE = /^([A-Za-z0-9][\w-]*)\.([^()<>=]*[^()<>=\s])$/;
-const FORM = /^\s*(.+?)\s*(<=|>=|<|>|==)\s*(-?\d+(?:\.\d+)?)\s*(ms|s|m|h)?\s*$/;
+const FORM = /^\s*(.+?)\s*(<=|>=|<|>|==)\s*(-?\d+(?:\.\d+)?)\s*((?:ms|s|m|h)(?:[\d.]+(?:ms|s|m))*)?\s*$/;
 const MALFORMED: ThresholdRefusal = {
   message: "is not a threshold",
   hint: 'Write "transaction-inclusion.inclusionP99Ms < 10s", "max(mempool_transactions_pending) <= 100", "max(resources.residentMiB) < 300" or, for a metric of a custom workload "reads", "p99(reads.readMs) < 200ms".',
@@ -113,7 +113,8 @@ export function readThreshold(text: unknown): { readonly value: ThresholdLimit }
   const base = { subject: name, op: op as ThresholdLimit["op"] };
   if (unit === undefined) return { value: { ...base, limit: Number(number) } };
   if (Number(number) < 0) return { message: "has a negative duration", hint: "Write a duration, such as 10s." };
-  return { value: { ...base, limitMs: durationMs(`${number}${unit}` as Duration) } };
+  const limitMs = parseDuration(`${number}${unit}`);
+  return limitMs === undefined ? MALFORMED : { value: { ...base, limitMs } };
 }
 
 /** Returns the subject's name if it is a duration, which is the case if it ends in `Ms`. */

@@ -7,8 +7,9 @@ import { notNegative, positive } from "./bounds.ts";
 import { shown } from "./shown.ts";
 import type { JsonObject } from "./written.ts";
 
-/** An argument of a builder call: its value, or the reason why it was refused. */
-export type Read<T> = { readonly value: T } | { readonly refusal: Omit<Objection, "path"> };
+/** An argument of a builder call: its value, perhaps with a warning, or the reason why it was refused. */
+export type Read<T> = { readonly value: T; readonly warning?: Remark } | { readonly refusal: Remark };
+type Remark = Omit<Objection, "path">;
 
 /** Names that are safe in file names, labels and `--set` paths. */
 const NAME = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
@@ -35,9 +36,16 @@ export function readNotNegative(call: string, value: unknown): Read<number> {
 export function readDuration(call: string, value: unknown): Read<number> {
   const ms = parseDuration(value);
   if (ms === undefined) return isNot(call, value, "a duration", DURATION_HINT, "NR-CORE-DURATION");
-  if (ms > 0) return { value: ms };
+  if (ms > 0) return typeof value === "number" ? readMilliseconds(call, ms) : { value: ms };
   const message = `${call}: the duration must be greater than 0, not ${shown(value)}`;
   return refusal(message, 'Write a duration such as "10s".', "NR-CORE-DURATION");
+}
+
+/** Reads a duration without a unit. It warns if the author may have meant seconds, which 2000 or 90000 hardly are. */
+export function readMilliseconds(call: string, value: number): Read<number> {
+  if (Math.abs(value) >= 10_000 || value % 1_000 === 0) return { value };
+  const message = `${call}: ${value} has no unit, so it means ${value} milliseconds`;
+  return { value, warning: { code: "NR-CORE-DURATION", message, hint: `Write "${value}s" or "${value}ms".` } };
 }
 
 export function readFlag(call: string, value: unknown): Read<boolean> {

@@ -73,6 +73,7 @@ export class Draft {
     const written = writtenPlan({
       document: structuredClone(this.document),
       sites: new Map(this.log.sites),
+      warnings: new Map(this.log.warnings),
       customs: {
         workloads: new Map(this.customWorkloads),
         expectations: new Map(this.customExpectations),

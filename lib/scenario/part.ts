@@ -12,6 +12,8 @@ export class CallLog {
   /** The line that set each part, by path in the plan. */
   readonly sites = new Map<string, string>();
   readonly problems: Problem[] = [];
+  /** Warnings about values that were accepted, by path in the plan. */
+  readonly warnings = new Map<string, Problem>();
   /** Paths of refused values. Checks must not rely on these parts. */
   readonly refused = new Set<string>();
 
@@ -52,6 +54,8 @@ export class Part {
   take<T>(read: Read<T>): T | undefined {
     if ("refusal" in read) return this.refuse(read.refusal.message, read.refusal.hint, read.refusal.code);
     this.#log.refused.delete(this.#path);
+    if (read.warning) this.#log.warnings.set(this.#path, { ...read.warning, ...(this.#at && { at: this.#at }) });
+    else this.#log.warnings.delete(this.#path);
     this.wrote();
     return read.value;
   }

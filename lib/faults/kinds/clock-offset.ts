@@ -2,14 +2,14 @@ import * as v from "valibot";
 import { type Duration, formatDuration } from "../../core/duration.ts";
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
-import { type Read, readDuration } from "../../plan/read.ts";
+import { type Read, readDuration, readMilliseconds } from "../../plan/read.ts";
 import { LASTING_FIELDS, type LastingFault } from "../fields.ts";
 import type { Act, FaultKind, Fields, OptionsOf } from "../kind.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet } from "../run/processes.ts";
 
 export interface ClockOffset extends LastingFault {
   /** The offset, at least one slot: `"4s"` is ahead, `"-4s"` is behind. */
-  readonly offset: Duration | `-${number}${"ms" | "s" | "m"}`;
+  readonly offset: Duration | `-${Extract<Duration, string>}`;
 }
 
 const fields = {
@@ -43,7 +43,7 @@ function readOffset(call: string, value: unknown): Read<number> {
     const read = readDuration(call, value.slice(1));
     return "value" in read ? { value: -read.value } : read;
   }
-  if (typeof value === "number" && Number.isFinite(value) && value !== 0) return { value };
+  if (typeof value === "number" && Number.isFinite(value) && value !== 0) return readMilliseconds(call, value);
   return readDuration(call, value);
 }
 
