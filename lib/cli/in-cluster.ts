@@ -21,6 +21,7 @@ import { endGuardian, startGuardianIn } from "../run/part-from-guardian.ts";
 import type { StartOptions } from "../run/start.ts";
 import { cacheFolder } from "./cache-folder.ts";
 import { ARCHIVE, loadPlan } from "./load-plans.ts";
+import { notesTo } from "./notes.ts";
 import { readRunDocuments } from "./recorded-run.ts";
 import { optionError } from "./refusals.ts";
 import type { Call, Outcome, PreparedRun } from "./run-all.ts";
@@ -84,7 +85,7 @@ export async function runInCluster(
   const guardian = await startGuardianIn(folder, runId);
   // The Job records the run's events; the ones emitted here are only printed.
   const events: EventSink = {
-    emit: (_type, data) => "text" in data && errors.write(`kubernetes: ${printable(data.text)}\n`),
+    emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
   };
   let listener: ReturnType<typeof onStart> | undefined;
   const onLine = (line: string) => {

@@ -1,6 +1,7 @@
 import { appendFileSync, closeSync, ftruncateSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { writeError } from "../host/files/disk-errors.ts";
 import type { JobSummary } from "../report/github.ts";
+import { notesTo } from "./notes.ts";
 import type { World } from "./world.ts";
 
 /** Opens the job summary of GitHub Actions; null outside of it. Other programs of the step write to the same file. */
@@ -13,7 +14,7 @@ export function openJobSummary({ env, errors }: World): JobSummary | null {
       return hasFailed ? undefined : act();
     } catch (error) {
       hasFailed = true;
-      errors.write(`warning: the job summary wasn't written: ${writeError(path, error, "file").message}\n`);
+      notesTo(errors).warn(`the job summary wasn't written: ${writeError(path, error, "file").message}`);
       return undefined;
     }
   };

@@ -1,7 +1,6 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { setImmediate } from "node:timers/promises";
-import { cac } from "cac";
 import { CodedError, must, systemCode } from "../core/errors.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { watchErrors } from "../host/runtime/caught-errors.ts";
@@ -10,9 +9,10 @@ import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { renderError, renderOrigin } from "../report/error-text.ts";
 import { readArguments } from "./arguments.ts";
-import { COMMON_OPTIONS, type Command, loadCommand } from "./command.ts";
+import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
+import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
 import { VERSION_LINE } from "./version.ts";
 import { processWorld, type World } from "./world.ts";
@@ -95,20 +95,20 @@ async function dispatch(argv: readonly string[], world: World): Promise<number> 
   }
   if (word === "--help" || word === "-h" || word === "help") {
     const about = await commandNamed(argv[1]);
-    if (about) printCommandHelp(about);
-    else printHelp();
+    if (about) printCommandHelp(about, world.output);
+    else printHelp(COMMANDS, world.output);
     return EXIT.passed;
   }
   if (word === "") {
     // Not a success: a script that passes an empty variable must not conclude that its test passed.
-    printHelp();
+    printHelp(COMMANDS, world.output);
     return EXIT.refused;
   }
   requireNode();
   const { command, rest } = await choose(argv, world.folder);
   const args = readArguments(command, rest);
   if (args.has("help")) {
-    printCommandHelp(command);
+    printCommandHelp(command, world.output);
     return EXIT.passed;
   }
   return (await command.run(args, world, COMMANDS)) ?? EXIT.passed;
@@ -131,52 +131,4 @@ async function choose(argv: readonly string[], folder: string): Promise<{ comman
 async function commandNamed(wanted: string | undefined): Promise<Command | undefined> {
   const listed = COMMANDS.find(({ name }) => name === wanted);
   return listed && loadCommand(listed);
-}
-
-/** Examples for new users; each command's own help has more. */
-const FIRST_EXAMPLES: Command["examples"] = [
-  ["demo", "boot two nodes, send traffic, judge them, take them down"],
-  ["scenarios/chaos.scenario.ts", "run a scenario; exits with 0 if it passes"],
-  ["plan scenarios/chaos.scenario.ts", "show what it would do, without starting anything"],
-  ["run chaos.scenario.ts --profile fast --seed 7", "run eight times as fast, with seed 7"],
-  ["run --help", "show a command's flags and more examples"],
-];
-
-/** Prints the program's help on standard output. */
-function printHelp(): void {
-  const program = cac("nomos-run");
-  program.usage("<scenario.ts> [options], or a command:");
-  // cac adds --help itself.
-  for (const { flags, summary } of COMMON_OPTIONS) if (!flags.includes("--help")) program.option(flags, summary);
-  program.option("--version", "Show the version");
-  for (const { name, parameters, summary } of COMMANDS) program.command(`${name} ${parameters}`.trimEnd(), summary);
-  for (const example of exampleLines(FIRST_EXAMPLES)) program.example(example);
-  leaveOutRepeats(program);
-  program.outputHelp();
-}
-
-/** Prints the help of one command on standard output. */
-function printCommandHelp({ name, parameters, summary, options, examples }: Command): void {
-  const program = cac("nomos-run");
-  program.option("--debug", "Show where an error comes from");
-  const command = program.command(`${name} ${parameters}`.trimEnd(), summary);
-  for (const option of options) command.option(option.flags, option.summary);
-  for (const example of exampleLines(examples)) command.example(example);
-  leaveOutRepeats(program);
-  command.outputHelp();
-}
-
-function exampleLines(examples: Command["examples"]): string[] {
-  const width = Math.max(...examples.map(([line]) => line.length));
-  return examples.map(([line, what]) => `  nomos-run ${line.padEnd(width)}  ${what}`);
-}
-
-/** Removes cac's version line and its second list of commands. */
-function leaveOutRepeats(program: ReturnType<typeof cac>): void {
-  program.help((sections) =>
-    sections
-      .slice(1)
-      .filter(({ title }) => !title?.startsWith("For more info"))
-      .map((section) => ({ ...section, body: section.body.replaceAll(/ +$/gm, "") })),
-  );
 }

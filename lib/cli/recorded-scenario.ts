@@ -9,6 +9,7 @@ import type { Customs } from "../plan/written.ts";
 import { printable } from "../report/printable.ts";
 import type { OptionSpec } from "./command.ts";
 import { type LoadedPlan, loadPlan } from "./load-plans.ts";
+import { notesTo } from "./notes.ts";
 import type { World } from "./world.ts";
 
 /** The flag for commands that reload a run's custom workloads, expectations and tasks. */
@@ -50,8 +51,8 @@ export async function recordedScenario(wanted: Wanted, world: World): Promise<Re
     .catch(async (thrown: unknown) => {
       const copy = environment.sources && join(folder, environment.sources);
       if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
-      world.errors.write(
-        `${printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`)}\n`,
+      notesTo(world.errors).info(
+        printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`),
       );
       return await loadPlan(copy, world);
     })

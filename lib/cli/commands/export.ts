@@ -7,6 +7,7 @@ import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
+import { notesTo } from "../notes.ts";
 import { PLAN_OPTIONS } from "../plan-flags.ts";
 import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError, optionError } from "../refusals.ts";
@@ -51,7 +52,7 @@ export const exportCommand: CommandDetail = {
     const folder = findRunFolder(run, args, world);
     const { lock, report, events, runId } = readRunSoFar(folder);
     const state = isUnfinished(report) ? { verdict: report.verdict, why: report.why } : undefined;
-    if (state) world.errors.write(`${printable(`warning: the tables are incomplete: ${state.why}`)}\n`);
+    if (state) notesTo(world.errors).warn(printable(`the tables are incomplete: ${state.why}`));
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const tables = Object.entries(TABLES)
       .filter(([name]) => name === (wanted ?? name))

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { describe, it } from "node:test";
+import { COMMANDS } from "../../../../lib/cli/commands.ts";
 import { ask } from "../../../support/ask.ts";
 import { nomosRun } from "../../../support/program.ts";
 
@@ -18,6 +19,18 @@ describe("help and version", { concurrency: 4 }, () => {
     const { code, stdout } = await nomosRun(t, [], { cwd });
     assert.equal(code, 64);
     assert.match(stdout, /^Usage:\n {2}\$ nomos-run <scenario\.ts>/);
+  });
+
+  it("lists every command once, in groups, and wraps at words", async (t) => {
+    const { stdout } = await nomosRun(t, ["--help"], { cwd });
+    assert.match(stdout, /^Understand a run:\n {2}why /m);
+    for (const { name, summary } of COMMANDS) {
+      assert.equal(stdout.match(new RegExp(`^ {2}${name} `, "gm"))?.length, 1, name);
+      assert.ok(stdout.replaceAll(/\s+/g, " ").includes(summary), summary);
+    }
+    const all = stdout + (await nomosRun(t, ["run", "--help"], { cwd })).stdout;
+    // An example can't be wrapped, because it is copied.
+    for (const line of all.split("\n")) assert.ok(line.length <= 100 || line.startsWith("  nomos-run "), line);
   });
 
   it("the executable contains the error pages and the demo", async (t) => {
