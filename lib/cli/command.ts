@@ -49,6 +49,11 @@ export function without(options: readonly OptionSpec[], ...names: readonly strin
 
 export const JSON_OPTION: OptionSpec = { flags: "--json", summary: "Print one JSON document" };
 
+export const VERBOSE_OPTION: OptionSpec = {
+  flags: "--verbose",
+  summary: "Show everything: all events and findings, whole ids, and the raw figures of run.json",
+};
+
 /** Flags that every command takes. */
 export const COMMON_OPTIONS: readonly OptionSpec[] = [
   { flags: "-h, --help", summary: "Show this help" },

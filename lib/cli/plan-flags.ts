@@ -56,10 +56,11 @@ function kindOfBinary(path: string): string | undefined {
   return kindByName(String(stdout).split(" ")[0] ?? "");
 }
 
-/** Returns 16 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */
+/** Returns 12 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */
 function drawSeed(): string {
-  const half = () => Math.floor(Math.random() * 2 ** 32).toString(16);
-  return half().padStart(8, "0") + half().padStart(8, "0");
+  return Math.floor(Math.random() * 2 ** 48)
+    .toString(16)
+    .padStart(12, "0");
 }
 
 function readDuration(written: string | undefined): number | undefined {

@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 
 /** Matches a stack frame: `at name (file:line:column)` or `at file:line:column`. */
-const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):\d+\)?$/gm;
+const FRAME = /^\s*at (?:.*? \()?(?:async )?(.+?):(\d+):(\d+)\)?$/gm;
 
 /**
  * Returns `file:line` of the code that called `call`, a public function that is running now; undefined if the stack trace
@@ -14,9 +14,11 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   return place && `${place.path}:${place.line}`;
 }
 
-/** Yields the file and line of each frame in a stack trace, innermost first. */
-export function* placesIn(stack: string): Generator<{ readonly path: string; readonly line: string }> {
-  for (const [, place = "", line = ""] of stack.matchAll(FRAME)) yield { path: pathOf(place), line };
+/** Yields the file, line and column of each frame in a stack trace, innermost first. */
+export function* placesIn(stack: string): Generator<Readonly<Record<"path" | "line" | "column", string>>> {
+  for (const [, place = "", line = "", column = ""] of stack.matchAll(FRAME)) {
+    yield { path: pathOf(place), line, column };
+  }
 }
 
 /** Converts a module URL to a path. Drops the query string, which loaders add to tell versions apart. */

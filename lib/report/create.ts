@@ -1,5 +1,5 @@
 import type { Clock } from "../core/clock.ts";
-import { LiveRun } from "./live-run.ts";
+import { LiveRun, leftText } from "./live-run.ts";
 import { printableJson } from "./printable.ts";
 import { type Reporter, type RunHeader, SILENT } from "./reporter.ts";
 import { every, type Screen } from "./screen.ts";
@@ -41,11 +41,13 @@ const STATUS_EVERY_MS = 10_000;
 /** Creates a reporter for pipes and logs. It prints one timestamped line for each notable event. */
 function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
   const { plan } = header;
-  const run = new LiveRun(header, clock);
+  const run = new LiveRun(header, "log", clock);
   const line = (t: number, text: string) => screen.write(`[${(t / 1_000).toFixed(3).padStart(8)}s] ${text}\n`);
   const stop = every(clock, STATUS_EVERY_MS, () => {
     const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up`;
-    const parts = [nodes, run.chain() ?? [], run.traffic().map((part) => part.join(" "))].flat();
+    const left = run.timeLeft();
+    const traffic = run.traffic().map((part) => part.join(" "));
+    const parts = [run.step() ?? [], left ? leftText(left.leftMs) : [], nodes, run.chain() ?? [], traffic].flat();
     line(run.time(), `${run.now.stage}: ${parts.join("; ")}`);
   });
   return {
@@ -57,7 +59,7 @@ function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): R
     abandon: stop,
     end(report) {
       stop();
-      screen.write(verdictBlock(report, header, screen));
+      screen.write(verdictBlock(report, header, run.events, screen));
     },
   };
 }

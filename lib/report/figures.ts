@@ -197,9 +197,10 @@ function healingIn(events: readonly RunEvent[]): number | undefined {
   const faults = foldFaults(events);
   // A network that never recovered has no recovery time.
   if (faults.some(({ state }) => state === "unhealed")) return undefined;
-  const times = faults.flatMap(({ fault, healedAt }) =>
-    healedAt === null ? [] : healedAt - (ends.get(fault) ?? healedAt),
-  );
+  const times = faults.flatMap(({ fault, healedAt }) => {
+    const endedAt = ends.get(fault);
+    return healedAt === null || endedAt === undefined ? [] : healedAt - endedAt;
+  });
   return times.length === 0 ? undefined : times.reduce((longest, ms) => Math.max(longest, ms));
 }
 

@@ -1,10 +1,17 @@
 import { basename } from "node:path";
 import type { Clock } from "../core/clock.ts";
+import { seconds } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import { nodesText } from "../plan/check-program.ts";
-import { type EventLine, Narrator } from "./narrator.ts";
+import { type Detail, type EventLine, Narrator } from "./narrator.ts";
+import { printable } from "./printable.ts";
 import type { RunHeader } from "./reporter.ts";
+import { shortIds } from "./shorten.ts";
+
+/** A longer run keeps no events of its traffic, because a reporter may hold a second copy of them. */
+const MOST_EVENTS = 1_000_000;
+const TRAFFIC = /^(tx|block|blob)\.|^chain\.view$/;
 
 /** Tracks a run in progress for the live reporters. */
 export class LiveRun {
@@ -15,11 +22,15 @@ export class LiveRun {
   readonly now: ProgressFold["now"] = this.#progress.now;
   /** The start of the run on this process's clock. Each event corrects it. */
   #startedAt: number;
+  readonly #settleMs: number | undefined;
+  #events: RunEvent[] = [];
+  #isLong = false;
 
-  constructor({ plan, program }: Pick<RunHeader, "plan" | "program">, clock: Clock) {
+  constructor({ plan, program, forecast, verbose }: RunHeader, detail: Detail, clock: Clock) {
     // The first line must fit a terminal. The verdict has the whole path.
     const short = program && { ...program, program: basename(program.program) };
-    this.#narrator = new Narrator(nodesText(plan.nodeKind, short));
+    this.#narrator = new Narrator(nodesText(plan.nodeKind, short), verbose ? "all" : detail);
+    this.#settleMs = forecast && forecast.settleSlots * plan.consensus.slotMs;
     this.#plan = plan;
     this.#clock = clock;
     this.#startedAt = clock.now();
@@ -29,7 +40,50 @@ export class LiveRun {
   event(event: RunEvent): EventLine | null {
     this.#startedAt = this.#clock.now() - event.t;
     this.#progress.event(event);
+    if (!this.#isLong || !TRAFFIC.test(event.type)) this.#events.push(event);
+    if (!this.#isLong && this.#events.length > MOST_EVENTS) {
+      this.#isLong = true;
+      this.#events = this.#events.filter(({ type }) => !TRAFFIC.test(type));
+    }
     return this.#narrator.line(event);
+  }
+
+  /** The events so far, for the verdict. */
+  get events(): readonly RunEvent[] {
+    return this.#events;
+  }
+
+  /** True while the scenario's steps run. They end the drive, so its length is unknown. */
+  get isInSteps(): boolean {
+    return this.now.stage === "drive" && this.#plan.workloads.some(({ kind, custom }) => kind === "steps" && !custom);
+  }
+
+  /**
+   * Returns the planned time from the start of the drive until the verdict, and how much of it is left. Returns null
+   * while the nodes start, while steps run, and once the run is judged.
+   */
+  timeLeft(): { readonly leftMs: number; readonly wholeMs: number } | null {
+    const { stage, stageStartedAt } = this.now;
+    const { durationMs } = this.#plan;
+    const settleMs = this.#settleMs;
+    if (settleMs === undefined || this.isInSteps) return null;
+    const rest = (plannedMs: number) => Math.max(0, plannedMs - (this.time() - stageStartedAt));
+    const leftMs = { drive: rest(durationMs) + settleMs, heal: settleMs, settle: rest(settleMs) }[stage];
+    return leftMs ? { leftMs, wholeMs: durationMs + settleMs } : null;
+  }
+
+  /** Describes the innermost step that is running; null if none is. */
+  step(): string | null {
+    const step = [...this.#narrator.steps.values()].at(-1);
+    if (!step) return null;
+    const limit = step.withinMs === undefined ? "" : ` of at most ${seconds(step.withinMs)}`;
+    const sinceMs = Math.max(0, this.time() - step.t);
+    return `step ${step.step}, ${Math.floor(sinceMs / 1_000)}s${limit}: ${printable(shortIds(step.title))}`;
+  }
+
+  /** Names the faults that have begun and not yet healed. */
+  faults(): string[] {
+    return [...this.#narrator.faults.values()].map(({ kind, target }) => `${kind} ${target}`);
   }
 
   /** Returns the time on the run's clock. */
@@ -61,6 +115,14 @@ export class LiveRun {
     if (faults.planned + faults.started > 0) rows.push(["faults", faultText]);
     return rows;
   }
+}
+
+/** Words a time that is left, to the second: `about 1m05s left`. */
+export function leftText(ms: number): string {
+  const whole = Math.ceil(ms / 1_000);
+  const [h, m, s] = [Math.floor(whole / 3_600), Math.floor(whole / 60) % 60, whole % 60];
+  const two = (n: number) => String(n).padStart(2, "0");
+  return `about ${h > 0 ? `${h}h${two(m)}m` : m > 0 ? `${m}m${two(s)}s` : `${s}s`} left`;
 }
 
 /** State of a transaction that the run sent. */

@@ -1,6 +1,9 @@
+import { stripVTControlCharacters } from "node:util";
 import { formatDuration } from "../core/duration.ts";
-import type { EventData, RunEvent } from "../model/events.ts";
+import { duration, seconds } from "../evidence/text.ts";
+import type { EventData, EventOf, RunEvent } from "../model/events.ts";
 import { printable } from "./printable.ts";
+import { shortIds } from "./shorten.ts";
 
 /** Severity of a line, which determines its colour. */
 export type Weight = "plain" | "good" | "warning" | "bad";
@@ -15,34 +18,122 @@ const good = (text: string): EventLine => ({ weight: "good", text });
 const warning = (text: string): EventLine => ({ weight: "warning", text });
 const bad = (text: string): EventLine => ({ weight: "bad", text });
 
+/**
+ * How much to tell. A `screen` has a panel for the stages, which a `log` lacks. Both tell a planned fault as a whole,
+ * and only `all` lists what each node did meanwhile.
+ */
+export type Detail = "screen" | "log" | "all";
+
 /** Turns events into one-line messages for the user. */
 export class Narrator {
   /** Nodes that aren't expected to answer, because they are still starting or have ended. */
   readonly #excused = new Set<string>();
   /** Nodes whose outage wasn't reported, so their recovery isn't either. */
   readonly #unreported = new Set<string>();
+  /** The faults that have begun and not yet healed, by name. */
+  readonly faults = new Map<string, EventOf<"fault.started">>();
+  /** The steps that have begun and not yet ended, by number. */
+  readonly steps = new Map<number, EventOf<"step.started">>();
 
   readonly #nodes: string;
+  readonly #detail: Detail;
 
   /** @param nodes names the run's nodes in its first line */
-  constructor(nodes: string) {
+  constructor(nodes: string, detail: Detail) {
     this.#nodes = nodes;
+    this.#detail = detail;
   }
 
   /** Returns the event's line; null for routine events and for those that are only counted. */
   line(event: RunEvent): EventLine | null {
     if (event.type === "run.started") return printable(plain(`${this.#nodes}; run ${event.runId}, seed ${event.seed}`));
+    if (event.type === "fault.started") this.faults.set(event.fault, event);
+    if (event.type === "step.started") this.steps.set(event.step, event);
+    const line = this.#isExcused(event) ? null : (this.#stepLine(event) ?? this.#otherLine(event));
+    if (event.type === "fault.healed" || event.type === "fault.unhealed" || event.type === "fault.ineffective") {
+      this.faults.delete(event.fault);
+    }
+    if (event.type === "step.ended") this.steps.delete(event.step);
+    return printable(line);
+  }
+
+  #isExcused(event: RunEvent): boolean {
     if (event.type === "node.started" || event.type === "node.ended") this.#excused.add(event.node);
     if (event.type === "node.answered") this.#excused.delete(event.node);
-    if (event.type === "node.reachable") {
-      if (event.reachable && this.#unreported.delete(event.node)) return null;
-      if (!event.reachable && this.#excused.has(event.node)) {
-        this.#unreported.add(event.node);
-        return null;
-      }
-    }
-    return printable(eventLine(event));
+    if (event.type !== "node.reachable") return false;
+    if (event.reachable) return this.#unreported.delete(event.node);
+    const isPaused = this.#detail !== "all" && this.#faultOn(event.node)?.kind === "pause";
+    if (isPaused || this.#excused.has(event.node)) this.#unreported.add(event.node);
+    return this.#unreported.has(event.node);
   }
+
+  #faultOn(node: string): EventOf<"fault.started"> | undefined {
+    return [...this.faults.values()].find(({ targets }) => targets?.includes(node));
+  }
+
+  #stepLine(event: RunEvent): EventLine | undefined {
+    if (event.type === "step.started" && this.#detail === "all") return plain(`step ${event.step}: ${event.title}`);
+    if (event.type !== "step.ended") return undefined;
+    const { title = "" } = this.steps.get(event.step) ?? {};
+    const text = this.#detail === "all" ? title : shortIds(title);
+    const took = event.ms < 1_000 ? duration(event.ms) : seconds(event.ms);
+    if (event.outcome === "passed") return plain(`step ${event.step}: ${text} (${took})`);
+    if (event.outcome === "failed") return bad(`step ${event.step} failed after ${took}: ${text}`);
+    return plain(`step ${event.step} was cancelled: ${text}`);
+  }
+
+  #otherLine(event: RunEvent): EventLine | null {
+    if (this.#detail === "all") return eventLine(event);
+    if (this.#detail === "screen" && isOnlyForLogs(event)) return null;
+    const line = this.#calmLine(event);
+    // Errors and the notes of tasks may have checksums and names of images.
+    const isVerbatim = event.type === "error" || event.type === "task.note" || event.type === "task.ended";
+    return line && (isVerbatim ? line : { ...line, text: shortIds(line.text) });
+  }
+
+  /** Leaves out what happens as planned, so that a restart is one line. */
+  #calmLine(event: RunEvent): EventLine | null {
+    switch (event.type) {
+      case "node.ended":
+        return event.expected ? null : eventLine(event);
+      case "node.started":
+        if (event.by !== "fault") return eventLine(event);
+        return this.steps.size > 0 || this.#faultOn(event.node) ? null : plain(`${event.node} started again`);
+      case "fault.started":
+        return event.kind === "restart" || this.steps.size > 0 ? null : eventLine(event);
+      case "fault.effective":
+        return null;
+      case "fault.healed":
+      case "fault.unhealed":
+      case "fault.ineffective":
+        return this.#faultEnd(event);
+      case "expectation.judged":
+        return event.outcome === "passed" ? null : eventLine(event);
+      case "workload.ended": {
+        // The verdict shows the rest, such as the diff of an assertion.
+        const [first = ""] = stripVTControlCharacters(event.why).trim().split("\n");
+        return eventLine({ ...event, why: first.replace(/:$/, "") });
+      }
+      default:
+        return eventLine(event);
+    }
+  }
+
+  #faultEnd(
+    event: EventOf<"fault.healed"> | EventOf<"fault.unhealed"> | EventOf<"fault.ineffective">,
+  ): EventLine | null {
+    const started = this.faults.get(event.fault);
+    if (!started) return eventLine(event);
+    const fault = `${event.fault}: ${started.kind} ${started.target}`;
+    if (event.type !== "fault.healed") return eventLine({ ...event, fault: `${fault},` });
+    return this.steps.size > 0 ? null : plain(`fault ${fault}, healed after ${seconds(event.t - started.t)}`);
+  }
+}
+
+/** Returns true for what a screen shows in its panel or its verdict. */
+function isOnlyForLogs(event: RunEvent): boolean {
+  if (event.type === "stage.ended" || event.type === "workload.ended") return event.outcome === "done";
+  return event.type === "window.opened" || event.type === "window.closed" || event.type === "expectation.judged";
 }
 
 function eventLine(event: RunEvent): EventLine | null {

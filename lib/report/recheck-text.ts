@@ -1,9 +1,11 @@
+import type { RunEvent } from "../model/events.ts";
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
-import { type Screen, wrap } from "./screen.ts";
-import { judgementLines } from "./verdict-block.ts";
+import { ALL, failureLines, rowLines, type View } from "./result-lines.ts";
+import { resultsOf } from "./results.ts";
+import { wrap } from "./screen.ts";
 
 /** A judgement of a run and the version that made it. */
 export type Judged = Pick<RunReport, "verdict" | "why" | "build" | "expectations">;
@@ -17,16 +19,19 @@ export interface RecheckReport extends Judged, Pick<RunReport, "runId" | "name">
   readonly changed: readonly string[];
 }
 
+/** Lines for the details of each failure. */
+const ROOM = 8;
+
 /** Formats the result of a recheck for the terminal. */
-export function recheckText(written: RecheckReport, screen: Screen): string {
+export function recheckText(written: RecheckReport, events: readonly RunEvent[], view: View): string {
   const report = printable(written);
-  const columns = screen.columns();
+  const { columns, verbose } = view;
+  const { rows, failures } = resultsOf(written, events);
   const lines = [
+    ...rowLines(rows, view),
+    ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
+    "",
     `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
-    wrap(report.why, columns, "  "),
-    "",
-    ...judgementLines(report.expectations, screen),
-    "",
     report.verdict === report.recorded.verdict
       ? `  the verdict is unchanged: ${report.verdict}`
       : `  the verdict was ${report.recorded.verdict} and is now ${report.verdict}`,

@@ -42,13 +42,25 @@ export function paintFor(screen: Pick<Screen, "color">): Paint {
 /** Code points from this one upwards may be two columns wide: Chinese, Japanese, Korean and emoji. */
 const FIRST_WIDE = 0x1100;
 
+function columnsOf(character: string): number {
+  const code = character.codePointAt(0) ?? 0;
+  return code < FIRST_WIDE || character === "…" ? 1 : 2;
+}
+
+/** Returns how many columns a plain line may fill. */
+export function widthOf(line: string): number {
+  let width = 0;
+  for (const character of line) width += columnsOf(character);
+  return width;
+}
+
 /** Cuts a plain line to at most `columns` columns. An ellipsis marks the cut. */
 export function fit(line: string, columns: number): string {
   let width = 0;
   let end = 0;
   let kept = 0;
   for (const character of line) {
-    width += (character.codePointAt(0) ?? 0) < FIRST_WIDE ? 1 : 2;
+    width += columnsOf(character);
     if (width > columns) return `${line.slice(0, kept)}…`;
     end += character.length;
     if (width < columns) kept = end;

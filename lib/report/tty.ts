@@ -1,13 +1,16 @@
 import type { Clock } from "../core/clock.ts";
-import { LiveRun } from "./live-run.ts";
+import { LiveRun, leftText } from "./live-run.ts";
 import type { Weight } from "./narrator.ts";
 import { printable } from "./printable.ts";
 import type { Reporter, RunHeader } from "./reporter.ts";
 import { every, fit, paintFor, type Screen } from "./screen.ts";
+import { clamp } from "./shorten.ts";
 import { verdictBlock } from "./verdict-block.ts";
 
 /** Time between two redraws: short enough to show movement, long enough for a slow terminal. */
 const REDRAW_MS = 250;
+/** An event may fill this many lines, so that a warning keeps its hint. */
+const MOST_LINES = 4;
 const BAR_WIDTH = 24;
 const ERASE_LINE = "\u001b[2K";
 const HIDE_CURSOR = "\u001b[?25l";
@@ -21,24 +24,31 @@ const STYLES = { plain: "reset", good: "green", warning: "yellow", bad: "red" } 
 export function createTtyReporter(header: RunHeader, screen: Screen, clock: Clock): Reporter {
   const { plan } = header;
   const paint = paintFor(screen);
-  const run = new LiveRun(header, clock);
+  const run = new LiveRun(header, "screen", clock);
   const nodes = plan.topology.nodes.length;
   let drawn = 0;
 
+  const progress = (): string => {
+    const { stage, stageDeadlineMs, stageStartedAt } = run.now;
+    const inStage = seconds(run.time() - stageStartedAt);
+    const left = run.timeLeft();
+    if (left) return `${stage.padEnd(6)}  ${bar(1 - left.leftMs / left.wholeMs)}  ${leftText(left.leftMs)}`;
+    if (run.isInSteps) return run.step() ?? `${stage}  ${inStage}`;
+    return `${stage}  ${inStage} of at most ${seconds(stageDeadlineMs)}`;
+  };
   const panel = (): string[] => {
-    const { nodesUp, stage, stageDeadlineMs, stageStartedAt } = run.now;
-    const inStage = run.time() - stageStartedAt;
+    const { nodesUp } = run.now;
+    const faults = run.faults();
     const chain = run.chain();
     const rows = [
       ["nodes", `${nodesUp.size} of ${nodes} up`] as const,
       ...(chain === null ? [] : [["chain", chain] as const]),
       ...run.traffic(),
+      ...(faults.length === 0 ? [] : [["now", faults.join("; ")] as const]),
     ];
     return [
       `${plan.name}  ${plan.deployer}, ${nodes} ${plan.nodeKind} nodes, seed ${plan.seed}`,
-      stage === "drive"
-        ? `${stage}  ${seconds(inStage)} of ${seconds(plan.durationMs)}  ${bar(inStage / plan.durationMs)}`
-        : `${stage}  ${seconds(inStage)} of at most ${seconds(stageDeadlineMs)}`,
+      progress(),
       ...rows.map(([title, text]) => `  ${title.padEnd(13)}${text}`),
     ];
   };
@@ -64,8 +74,10 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
 
   const above = (t: number, weight: Weight, text: string) => {
     erase();
-    const line = `${seconds(t).padStart(8)}  ${text}`;
-    screen.write(`${paint(STYLES[weight], fit(printable(line), screen.columns() - 1))}\n`);
+    const lines = clamp(printable(text), screen.columns() - 11, header.verbose ? Number.POSITIVE_INFINITY : MOST_LINES);
+    for (const [i, line] of lines.entries()) {
+      screen.write(`${paint("dim", (i === 0 ? seconds(t) : "").padStart(8))}  ${paint(STYLES[weight], line)}\n`);
+    }
     draw();
   };
   const leave = (last: string) => {
@@ -80,7 +92,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
       if (shown) above(event.t, shown.weight, shown.text);
     },
     note: (text) => above(run.time(), "warning", text),
-    end: (report) => leave(verdictBlock(report, header, screen)),
+    end: (report) => leave(verdictBlock(report, header, run.events, screen)),
     abandon: () => leave(""),
   };
 }

@@ -1,106 +1,171 @@
 import { existsSync } from "node:fs";
-import { basename, join } from "node:path";
-import { formatDuration } from "../core/duration.ts";
-import { marginText, tight } from "../diagnosis/margin.ts";
+import { basename, dirname, join } from "node:path";
+import { counted, names, seconds } from "../evidence/text.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
-import type { Figure, Outcome, Verdict } from "../model/verdict.ts";
+import type { RunEvent } from "../model/events.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
-import { messageLines } from "./error-text.ts";
-import { marginsIn } from "./explanation.ts";
+import { keyFigures, labelOf } from "./figures.ts";
 import { printable } from "./printable.ts";
 import { PAGE_FILE, type RunHeader } from "./reporter.ts";
-import { paintFor, type Screen, wrap } from "./screen.ts";
+import { ALL, failureLines, figureLines, rowLines, STYLES, shortPath, type View } from "./result-lines.ts";
+import { type Results, type Row, resultsOf } from "./results.ts";
+import { paintFor, type Screen } from "./screen.ts";
+import { clamp, heightOf, shortIds } from "./shorten.ts";
 
-const MARKS = { passed: "+", failed: "x", inconclusive: "?" } as const satisfies Record<Outcome, string>;
-const STYLES = {
-  passed: "green",
-  failed: "red",
-  inconclusive: "yellow",
-  error: "red",
-  interrupted: "yellow",
-} as const satisfies Record<Verdict, string>;
+/** The most rows of a terminal that the block may fill, for a run that passed and for any other. */
+const PASSED_ROWS = 20;
+const OTHER_ROWS = 32;
 
-/** Maximum number of findings shown for each expectation; the rest are in run.json. */
-const FINDINGS_SHOWN = 5;
+/** The name of a field in camel case. The name of a call stays as it must be typed. */
+const FIELD = /\b[a-z]+(?:[A-Z][a-z\d]*)+\b(?!\()/g;
+
+/** One way to lay the block out. */
+interface Layout {
+  /** About how many lines the details of each failure may fill. */
+  readonly room: number;
+  /** Blank lines come between `all` parts, between `most` but not above the verdict, or only `above` the block. */
+  readonly gaps: "all" | "most" | "above";
+  /** True if the expectations that passed share one line. */
+  readonly isFolded: boolean;
+  /** How many failures are explained. */
+  readonly most: number;
+}
+
+/** The layouts from the most generous to the tightest. The first that fits is used. */
+const LAYOUTS: readonly Layout[] = [
+  ...[16, 12, 8, 6].map((room) => ({ room, gaps: "all", isFolded: false, most: ALL }) as const),
+  ...[6, 5].map((room) => ({ room, gaps: "most", isFolded: false, most: ALL }) as const),
+  ...[6, 4, 3].map((room) => ({ room, gaps: "above", isFolded: false, most: ALL }) as const),
+  ...[8, 6, 4].map((room) => ({ room, gaps: "all", isFolded: true, most: ALL }) as const),
+  ...[4, 3, 2].map((room) => ({ room, gaps: "above", isFolded: true, most: ALL }) as const),
+  ...[4, 3, 2, 1].map((most) => ({ room: 2, gaps: "above", isFolded: true, most }) as const),
+  { room: 1, gaps: "above", isFolded: true, most: 1 },
+];
+const WHOLE: Layout = { room: ALL, gaps: "all", isFolded: false, most: ALL };
+
+/** Returns how a run is shown on a screen. */
+export function viewOf(
+  { folder, cwd, verbose = false }: Pick<RunHeader, "folder" | "cwd" | "verbose">,
+  screen: Screen,
+): View {
+  const path = shortPath(folder, cwd);
+  // Without --out, commands find a run by its id only in the default folder.
+  const run = quoteWord(printable(dirname(path) === join(".nomos-run", "runs") ? basename(path) : path));
+  return { paint: paintFor(screen), columns: screen.columns(), verbose, cwd, run };
+}
 
 /**
- * Renders the final summary: the verdict, each expectation with its figures, the errors, and where to find out more.
+ * Renders the end of a run so that it fits one screen: a line for each expectation, the key figures, the failures, the
+ * verdict, and the command to type next.
  */
-export function verdictBlock(written: RunReport, { folder, command }: RunHeader, screen: Screen): string {
-  const report = { ...printable(written), errors: written.errors };
-  const paint = paintFor(screen);
-  const columns = screen.columns();
-  const lines: string[] = [];
-  const took = formatDuration(Math.round((Date.parse(report.endedAt) - Date.parse(report.startedAt)) / 100) * 100);
-  lines.push("", paint(["bold", STYLES[report.verdict]], `${report.verdict.toUpperCase()}  ${report.name}, ${took}`));
-  lines.push(wrap(report.why, columns, "  "), "");
-
-  lines.push(...judgementLines(report.expectations, screen));
-  if (report.expectations.length > 0) lines.push("");
-
-  for (const { code, message, hint, stage } of report.errors) {
-    const [first = "", ...quoted] = messageLines({ code, message });
-    lines.push(wrap(paint("red", `error ${code} in ${stage}: ${first}`), columns, "  "));
-    lines.push(...quoted.map((line) => `      ${line}`));
-    if (hint !== null) lines.push(wrap(printable(hint), columns, "    "));
+export function verdictBlock(
+  report: RunReport,
+  header: RunHeader,
+  events: readonly RunEvent[],
+  screen: Screen,
+): string {
+  const view = viewOf(header, screen);
+  const results = resultsOf(report, events);
+  const figures = figureLines(keyFigures(report, events), view);
+  const verdict = verdictLines(report, results, events, view);
+  const mostRows = report.verdict === "passed" ? PASSED_ROWS : OTHER_ROWS;
+  let lines: readonly string[] = [];
+  for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
+    const parts = [
+      overview(results.rows, layout, view),
+      figures,
+      ...explanations(results, layout, view),
+      factLines(report, header, layout, view),
+      verdict,
+    ].filter((part) => part.length > 0);
+    const gaps = { all: parts.length, most: parts.length - 1, above: 1 }[layout.gaps];
+    lines = parts.flatMap((part, i) => (i < gaps ? ["", ...part] : part));
+    if (heightOf(lines, view.columns) <= mostRows) break;
   }
-  if (report.errors.length > 0) lines.push("");
+  return `${lines.join("\n")}\n`;
+}
 
+function overview(rows: readonly Row[], { isFolded, most }: Layout, view: View): string[] {
+  if (!isFolded) return rowLines(rows, view);
+  const notable = rows.filter(({ outcome, isNear }) => outcome !== "passed" || isNear);
+  const worstFirst = notable.toSorted((a, b) => Number(b.outcome === "failed") - Number(a.outcome === "failed"));
+  const shown = worstFirst.slice(0, 2 * most + 2);
+  const folded = (["passed", "inconclusive", "failed"] as const).flatMap((outcome) => {
+    const own = rows.filter((row) => row.outcome === outcome && !shown.includes(row));
+    const text = own.map(({ name }) => name).join(", ");
+    const more = shown.some((row) => row.outcome === outcome) ? " more" : "";
+    return own.length === 0 ? [] : { name: `${own.length}${more} ${outcome}`, outcome, text };
+  });
+  return rowLines([...shown, ...folded], view);
+}
+
+function explanations({ failures }: Results, { room, most }: Layout, view: View): string[][] {
+  const shown = failures.slice(0, most).map((failure) => failureLines(failure, room, view));
+  const left = failures.length - shown.length;
+  if (left === 0) return shown;
+  return [...shown, [view.paint("dim", `  … ${counted(left, "more problem")}: nomos-run why ${view.run}`)]];
+}
+
+/** Says what was tested, what is left of the run, and how to repeat it. */
+function factLines(report: RunReport, { folder, command }: RunHeader, { room }: Layout, view: View): string[] {
+  const { paint, columns, verbose, cwd } = view;
+  const line = (label: string, text: string) => `  ${paint("dim", label.padEnd(8))}${text}`;
+  const fact = (label: string, text: string, most: number) =>
+    clamp(printable(text), columns - 10, verbose ? ALL : most).map((part, i) => line(i === 0 ? label : "", part));
   const { created, removed } = report.inventory;
-  lines.push(`  tested      ${nodesText(report.nodeKind, report.nodeProgram)}`);
-  for (const change of fittedTexts(report.fitted)) {
-    lines.push(`  fitted      ${wrap(change, columns, " ".repeat(14)).trimStart()}`);
-  }
-  lines.push(`  resources   ${created} created, ${removed} removed`);
-  if (report.kept) lines.push(`  kept        the nodes are up; take them down with: nomos-run down ${report.runId}`);
-  lines.push(`  evidence    ${printable(folder)}`);
-  const page = join(folder, PAGE_FILE);
-  if (existsSync(page)) lines.push(`  report      ${printable(page)}`);
-  const near = report.expectations.flatMap((judged) =>
-    judged.outcome === "passed"
-      ? tight(marginsIn(judged)).map((margin) => `${judged.expectation}: ${marginText(margin)}`)
-      : [],
+  const fitted = fittedTexts(report.fitted).map((text) =>
+    verbose ? text : text.replace(FIELD, (id) => labelOf(id).name),
   );
-  lines.push(...near.map((text) => `  near limit  ${text}`));
-  if (report.verdict !== "passed" || near.length > 0) {
-    const run = quoteWord(basename(printable(folder)));
-    lines.push(`  look closer nomos-run why ${run} [ID]; nomos-run logs ${run} [NODE]`);
-  }
-  lines.push(`  again       ${printable(command) ?? `--seed ${quoteWord(report.seed)}`}`, "");
-  return lines.join("\n");
+  const left = room > 4 ? 0 : fitted.length - 2;
+  const changes = left > 0 ? [...fitted.slice(0, 1), `… ${left + 1} more: nomos-run report ${view.run}`] : fitted;
+  const page = join(folder, PAGE_FILE);
+  const hasPage = existsSync(page);
+  const path = (whole: string) => printable(verbose ? whole : shortPath(whole, cwd));
+  return [
+    ...fact("tested", nodesText(report.nodeKind, report.nodeProgram), 2),
+    ...changes.flatMap((text) => fact("fitted", text, room > 4 ? 2 : 1)),
+    ...(verbose || (created !== removed && !report.kept)
+      ? [line("cleanup", `${counted(created, "resource")} created, ${removed} removed`)]
+      : []),
+    ...(report.kept ? [line("kept", `the nodes are up; take them down with: nomos-run down ${report.runId}`)] : []),
+    // The report is in the run folder, so one path names both.
+    ...(verbose || !hasPage ? [line("folder", path(folder))] : []),
+    ...(hasPage ? [line("report", path(page))] : []),
+    line("again", printable(command) ?? `--seed ${quoteWord(printable(report.seed))}`),
+  ];
 }
 
-/**
- * Renders each expectation's result with its figures and limits. Those that did not pass also get their first findings.
- */
-export function judgementLines(judged: RunReport["expectations"], screen: Screen): string[] {
-  const expectations = printable(judged);
-  const paint = paintFor(screen);
-  const columns = screen.columns();
-  const lines: string[] = [];
-  const width = Math.max(0, ...expectations.map(({ expectation }) => expectation.length));
-  for (const { expectation, outcome, summary, figures, limits, findings } of expectations) {
-    const mark = paint(STYLES[outcome], `${MARKS[outcome]} ${expectation.padEnd(width)}`);
-    lines.push(`  ${mark}  ${wrap(summary, columns, " ".repeat(width + 6)).trimStart()}`);
-    const detail = [figuresText("", figures), figuresText("limits ", limits)].filter((text) => text !== "").join("; ");
-    if (detail !== "") lines.push(paint("dim", wrap(detail, columns, "      ")));
-    if (outcome === "passed") continue;
-    for (const finding of findings.slice(0, FINDINGS_SHOWN)) lines.push(wrap(`- ${finding}`, columns, "      "));
-    if (findings.length > FINDINGS_SHOWN) lines.push(`      ... ${findings.length - FINDINGS_SHOWN} more in run.json`);
-  }
-  return lines;
+function verdictLines(report: RunReport, results: Results, events: readonly RunEvent[], view: View): string[] {
+  const { paint, columns, verbose, run } = view;
+  const { verdict, name, errors } = report;
+  const took = seconds(Date.parse(report.endedAt) - Date.parse(report.startedAt));
+  const reason = printable(reasonOf(report, results, events));
+  const indent = " ".repeat(verdict.length + 2);
+  const text = `${printable(name)}, ${took}: ${verbose ? reason : shortIds(reason)}`;
+  const [first, ...more] = clamp(text, columns - indent.length, verbose ? ALL : 3);
+  const [error] = errors;
+  const next =
+    verdict === "passed"
+      ? `report ${run} --open`
+      : verdict === "error" && error
+        ? `explain ${printable(error.code)}`
+        : `why ${run}`;
+  return [
+    paint(["bold", STYLES[verdict]], `${verdict.toUpperCase()}  ${first}`),
+    ...more.map((line) => indent + paint(STYLES[verdict], line)),
+    `  ${paint("dim", "next    ")}${paint("bold", `nomos-run ${next}`)}`,
+  ];
 }
 
-function figuresText(prefix: string, figures: Readonly<Record<string, Figure>>): string {
-  const entries = Object.entries(figures);
-  if (entries.length === 0) return "";
-  return prefix + entries.map(([name, value]) => `${name} ${figureText(value)}`).join(", ");
-}
-
-function figureText(value: Figure): string {
-  if (value === null) return "none";
-  if (typeof value !== "number" || Number.isInteger(value)) return String(value);
-  return Math.abs(value) >= 0.001 ? String(Number(value.toFixed(3))) : value.toExponential(1);
+/** Names what decided the verdict. Its details are already on the screen. */
+function reasonOf({ verdict, why, errors }: RunReport, { rows }: Results, events: readonly RunEvent[]): string {
+  const [error] = errors;
+  const deciding = rows.filter(({ outcome }) => outcome === verdict).map(({ name }) => name);
+  const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
+  if (verdict === "error" && error) return [`${error.code} in ${error.stage}`, ...givenUp].join("; ");
+  if (verdict === "passed" || deciding.length === 0) return why;
+  const who = deciding.length > 3 ? `${deciding[0]} and ${deciding.length - 1} more` : names(deciding);
+  return [`${who} ${verdict === "failed" ? "failed" : "could not be decided"}`, ...givenUp].join("; ");
 }

@@ -13,8 +13,9 @@ import {
   recheckReasons,
   recheckText,
 } from "../../report/recheck-text.ts";
+import { viewOf } from "../../report/verdict-block.ts";
 import { recheck } from "../../run/recheck.ts";
-import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { readSet } from "../plan-flags.ts";
 import { readRecordedRun } from "../recorded-run.ts";
@@ -31,6 +32,7 @@ export const recheckCommand: CommandDetail = {
       repeatable: true,
     },
     SCENARIO_OPTION,
+    VERBOSE_OPTION,
     JSON_OPTION,
     OUT_OPTION,
   ],
@@ -70,8 +72,9 @@ export const recheckCommand: CommandDetail = {
         ...judgementChanges(report.expectations, judged.expectations),
       ],
     };
+    const view = viewOf({ folder, cwd: world.folder, verbose: args.has("verbose") }, world.output);
     world.output.write(
-      args.has("json") ? `${printableJson({ v: 1, ...result }, 2)}\n` : recheckText(result, world.output),
+      args.has("json") ? `${printableJson({ v: 1, ...result }, 2)}\n` : recheckText(result, events, view),
     );
     return verdictExit(judged.verdict, null);
   },

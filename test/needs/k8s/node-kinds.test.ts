@@ -45,7 +45,7 @@ test("relays in the pods delay a star of real nodes, and shift a clock", async (
   const settings = ["consensus.f=0.5", "consensus.k=30", "topology.layout=star"].flatMap((one) => ["--set", one]);
   await undisturbed(t, async (cwd) => {
     const env = { ...NO_DOCKER, LOGOS_BLOCKCHAIN_NODE_IMAGE: image };
-    const { stdout } = await passes(t, cwd, [threeNodes(cwd, calls), ...ON_K8S, ...settings], env);
+    const { stdout } = await passes(t, cwd, [threeNodes(cwd, calls), ...ON_K8S, ...settings, "--verbose"], env);
     assert.match(stdout, /took effect: relays held \d+ packets? on \d links? for at least \d+ ms/);
     assert.match(stdout, /took effect: validator-1 reports slot/);
   });

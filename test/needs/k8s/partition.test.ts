@@ -95,7 +95,7 @@ test("partitions other node kinds only if NetworkPolicies apply to open connecti
   const files = scratch(t);
   copyFileSync(scenario("custom-node-kind"), join(files, "kind.ts"));
   writeFileSync(join(files, "cut.scenario.ts"), ETCD);
-  const args = [join(files, "cut.scenario.ts"), ...ON_K8S];
+  const args = [join(files, "cut.scenario.ts"), ...ON_K8S, "--verbose"];
   assert.match(
     (await withKubeconfig(t, files, args)).stdout,
     /NR-K8S-PARTITION in reserve: .*don't apply to open connections/,

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { sweepProcesses } from "../../../lib/host/processes/processes.ts";
@@ -63,7 +63,7 @@ describe("run", { concurrency: 2 }, () => {
         "sources",
       ]);
       const report = readReport(folder);
-      assert.ok(stdout.includes(folder));
+      assert.ok(stdout.includes(`${relative(cwd, folder)}/report.html`), stdout);
       assert.deepEqual([report.inventory.created, report.inventory.removed], [3, 3]);
       const load = readEvents(folder).find((event) => event.type === "machine.load");
       assert.equal(load !== undefined, process.platform === "linux");

@@ -12,6 +12,7 @@ import { printable, printableJson } from "../../../lib/report/printable.ts";
 import { recheckText } from "../../../lib/report/recheck-text.ts";
 import { fit, tableText, wrap } from "../../../lib/report/screen.ts";
 import { taskProgressInLines } from "../../../lib/report/task-progress.ts";
+import { viewOf } from "../../../lib/report/verdict-block.ts";
 import type { RunReport } from "../../../lib/run/run-report.ts";
 import { event, header, paper, report } from "./fixture.ts";
 
@@ -72,7 +73,7 @@ test("text from scenarios and nodes can't inject lines or CI commands into a rep
     }
     const recorded = { verdict: "failed" as const, why: text, build: text };
     const reasons = [{ expectation: text, was: null, is: null, by: "rule" as const, text }];
-    assertHarmless(recheckText({ ...run, recorded, reasons, changed: [text] }, paper()), "recheck");
+    assertHarmless(recheckText({ ...run, recorded, reasons, changed: [text] }, [], viewOf(header, paper())), "recheck");
     assertHarmless(tableText([[text, text]]), "table");
     assertHarmless(junitDocument([run]), "junit");
     const refusal = { code: "NR-PLAN-VALUE" as const, at: text, message: text, hint: text };

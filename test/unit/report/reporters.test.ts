@@ -3,8 +3,10 @@ import test from "node:test";
 import { stripVTControlCharacters } from "node:util";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { VirtualClock } from "../../../lib/deployers/simulation/virtual-clock.ts";
+import type { RunEvent } from "../../../lib/model/events.ts";
 import { createReporter } from "../../../lib/report/create.ts";
 import { renderError } from "../../../lib/report/error-text.ts";
+import type { RunHeader } from "../../../lib/report/reporter.ts";
 import { event, header, paper, report, story } from "./fixture.ts";
 
 const ESCAPE = "\u001b";
@@ -32,37 +34,32 @@ test("the plain reporter prints a line for each notable event, then the verdict"
     `[   0.000s] stand-in nodes; run run-1, seed s33d
 [   0.013s] reserve: done after 13ms
 [   1.500s] the judged window opens at slot 2, height 1
-[   2.000s] fault restart-0: restart validator-1
-[   2.050s] validator-1 ended: exit code 0, as asked
-[   2.060s] validator-1 started again (start 2, pid 9)
-[   2.100s] fault restart-0 took effect: pid 1 became pid 9
-[   2.700s] fault restart-0 healed: it answers, and its tip moved
+[   2.700s] fault restart-0: restart validator-1, healed after 700ms
 [   4.000s] validator-2 ended unexpectedly: SIGKILL, not by us
 [   5.000s] warning: the network is slow
 [   6.000s] error NR-RUN-STAGE in heal: stage heal failed (Look.)
 
-FAILED  conformance, 90s
-  no-unexpected-exit: validator-2 ended
-
   + liveness            90 blocks in 100 slots, at least 70 were needed
-      blocks 90, slots 100, power 0.988; limits minimumBlocks 70, falseAlarm 1.0e-6
   x no-unexpected-exit  1 node ended although nobody asked it to
-      ended 1; limits ended 0
-      - validator-2, start 1: SIGKILL, not by us
-      - more 0
-      - more 1
-      - more 2
-      - more 3
-      ... 2 more in run.json
+
+  blocks
+  90
+
+  no-unexpected-exit: 1 node ended although nobody asked it to
+    - validator-2, start 1: SIGKILL, not by us
+    - more 0
+    - more 1
+    … 4 more: nomos-run why /tmp/runs/run-1-2
 
   error NR-RUN-STAGE in heal: stage heal failed
     Look.
 
-  tested      reference nodes
-  resources   6 created, 6 removed
-  evidence    /tmp/runs/run-1-2
-  look closer nomos-run why run-1-2 [ID]; nomos-run logs run-1-2 [NODE]
-  again       --seed s33d
+  tested  reference nodes
+  folder  /tmp/runs/run-1-2
+  again   --seed s33d
+
+FAILED  conformance, 90s: no-unexpected-exit failed
+  next    nomos-run why /tmp/runs/run-1-2
 `,
   );
 });
@@ -99,7 +96,7 @@ test("the tty reporter redraws at least every two seconds and stays within the t
   }
   const live = stripVTControlCharacters(screen.text()).replaceAll("\r", "");
   for (const line of live.split("\n")) assert.ok(line.length < 50, line);
-  assert.match(live, /^drive {2}2\d\.\ds of 1\.0s {2}#{24}$/m);
+  assert.match(live, /^drive {2}2\d\.\ds of at most 70\.0s$/m);
   assert.match(live, /^ {2}transactions 1 sent, 1 accepted, 1 in blocks, …$/m);
   assert.match(live, /4\.0s {2}validator-2 ended unexpectedly/);
 
@@ -107,6 +104,57 @@ test("the tty reporter redraws at least every two seconds and stays within the t
   const end = screen.text();
   assert.ok(end.lastIndexOf(`${ESCAPE}[?25h`) > end.lastIndexOf(`${ESCAPE}[?25l`), "the cursor is shown again");
   assert.match(end, /FAILED {2}conformance/);
+});
+
+/** Starts a reporter for a drive of a minute and a settle stage of 20 s. `after` returns what it writes until a time. */
+function driving(name: "tty" | "plain", more: Partial<RunHeader["plan"]> = {}, verbose = false) {
+  const plan = { ...header.plan, durationMs: 60_000, consensus: { ...header.plan.consensus, slotMs: 1_000 }, ...more };
+  const [screen, clock] = [paper(), new VirtualClock()];
+  const reporter = createReporter(name, { ...header, plan, forecast: report.forecast, verbose }, screen, clock);
+  reporter.event(event(0, "stage.started", { stage: "drive", deadlineMs: 90_000 }));
+  return async (untilMs: number, ...events: readonly RunEvent[]) => {
+    const before = screen.text().length;
+    for (const one of events) reporter.event(one);
+    await clock.drive(clock.sleep(untilMs - (events.at(-1)?.t ?? 0)), 1e9);
+    return stripVTControlCharacters(screen.text().slice(before));
+  };
+}
+
+test("progress shows the time that is left for the whole run", async () => {
+  const after = driving("tty");
+  assert.match(await after(10_100), /^drive {3}#{3}\.{21} {2}about 1m10s left$/m);
+  const settling = event(61_000, "stage.started", { stage: "settle", deadlineMs: 100_000 });
+  assert.match(await after(71_400, settling), /^settle {2}#{21}\.{3} {2}about 10s left$/m);
+  assert.match(await driving("plain")(10_100), /drive: about 1m10s left; /);
+});
+
+test("progress shows the current step and no time left, and a log has one line for each step", async () => {
+  const workloads = [{ kind: "steps", name: "steps", options: {}, custom: false }];
+  const events = [
+    event(0, "step.started", { step: 1, title: "restart validator-1", nodes: ["validator-1"] }),
+    ...story.filter(({ t }) => t >= 2_000 && t <= 2_700),
+    event(2_700, "step.ended", { step: 1, outcome: "passed", ms: 2_700 }),
+    event(2_700, "step.started", { step: 2, title: "wait for height 9", nodes: [], withinMs: 30_000 }),
+  ];
+  const panel = await driving("tty", { workloads })(8_000, ...events);
+  assert.match(panel, /^step 2, 5s of at most 30s: wait for height 9$/m);
+  assert.doesNotMatch(panel, /left/);
+  assert.equal(
+    await driving("plain", { workloads })(8_000, ...events),
+    "[   2.700s] step 1: restart validator-1 (2.7s)\n",
+  );
+});
+
+test("--verbose tells what each node did during a fault", async () => {
+  assert.equal(
+    await driving("plain", {}, true)(3_000, ...story.filter(({ t }) => t >= 2_000 && t <= 2_700)),
+    `[   2.000s] fault restart-0: restart validator-1
+[   2.050s] validator-1 ended: exit code 0, as asked
+[   2.060s] validator-1 started again (start 2, pid 9)
+[   2.100s] fault restart-0 took effect: pid 1 became pid 9
+[   2.700s] fault restart-0 healed: it answers, and its tip moved
+`,
+  );
 });
 
 test("reporters use colours only when they are enabled", async () => {

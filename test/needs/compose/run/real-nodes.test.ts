@@ -51,7 +51,7 @@ test("relays delay a star of real nodes in containers, and shift a clock", (t) =
   undisturbed(t, async (cwd) => {
     const env = { LOGOS_BLOCKCHAIN_NODE_IMAGE: await standInImage([await quickLogosProgram()]) };
     writeFileSync(join(cwd, "delayed.scenario.ts"), DELAYED);
-    const args = ["delayed.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
+    const args = ["delayed.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5", "--verbose"];
     const { code, stdout, stderr } = await nomosRun(t, args, { cwd, env });
     assert.equal(code, 0, stdout + stderr);
     assert.match(stdout, /took effect: relays held \d+ packets? on \d links? for at least \d+ ms/);

@@ -68,7 +68,7 @@ test("a network in containers stays reachable and keeps logging until it is take
   );
   // On a busy machine 5 s may be too short for a result.
   assert.ok(attached.code === 0 || attached.code === 2, attached.stdout + attached.stderr);
-  assert.match(attached.stdout, /agreement passed/);
+  assert.match(attached.stdout, /^ {2}\+ agreement /m);
 
   // The logs continue although the run that started the containers has ended.
   const log = join(folder, "logs/validator-0.log");

@@ -1,0 +1,164 @@
+import { isAbsolute, relative, sep } from "node:path";
+import { counted } from "../evidence/text.ts";
+import type { Figure, Outcome, Verdict } from "../model/verdict.ts";
+import { codeFrame } from "./code-frame.ts";
+import type { KeyFigure } from "./figures.ts";
+import { printable, printableOutput } from "./printable.ts";
+import type { Failure, Row } from "./results.ts";
+import { fit, type Paint, widthOf } from "./screen.ts";
+import { clamp, firstClauses, shortIds } from "./shorten.ts";
+
+const MARKS = { passed: "+", failed: "x", inconclusive: "?" } as const satisfies Record<Outcome, string>;
+export const STYLES = {
+  passed: "green",
+  failed: "red",
+  inconclusive: "yellow",
+  error: "red",
+  interrupted: "yellow",
+} as const satisfies Record<Verdict, string>;
+
+/** How the results of one run are shown. */
+export interface View {
+  readonly paint: Paint;
+  readonly columns: number;
+  /** True if nothing is cut, and raw figures are shown. */
+  readonly verbose: boolean;
+  readonly cwd: string | undefined;
+  /** The word by which commands find the run. */
+  readonly run: string;
+}
+
+export const ALL = Number.POSITIVE_INFINITY;
+const MOST_FINDINGS = 3;
+
+/** Returns a path relative to the working folder, if it is within it. */
+export function shortPath(path: string, cwd: string | undefined): string {
+  const within = cwd === undefined ? path : relative(cwd, path);
+  return within === "" || within.split(sep)[0] === ".." || isAbsolute(within) ? path : within;
+}
+
+function prose(text: string, { verbose }: View): string {
+  return printable(verbose ? text : shortIds(text));
+}
+
+/** Renders one line for each row. With `verbose`, the whole summary and the raw figures follow. */
+export function rowLines(rows: readonly Row[], view: View): string[] {
+  const { paint, columns, verbose } = view;
+  const nameOf = ({ name }: Row) => (verbose ? printable(name) : fit(printable(name), Math.floor(columns / 3)));
+  const width = Math.max(0, ...rows.map((row) => widthOf(nameOf(row))));
+  const room = columns - width - 6;
+  return rows.flatMap((row) => {
+    const { outcome, judged, isNear } = row;
+    const mark = paint(STYLES[outcome], `${MARKS[outcome]} ${nameOf(row).padEnd(width)}`);
+    if (!verbose) {
+      const text = firstClauses(prose(row.text, view), room);
+      return `  ${mark}  ${isNear ? paint("yellow", text) : outcome === "passed" ? paint("dim", text) : text}`;
+    }
+    const [first, ...more] = clamp(printable(judged?.summary ?? row.text), room, ALL);
+    const raw = [rawText("", judged?.figures), rawText("limits ", judged?.limits)].flat().join("; ");
+    return [
+      `  ${mark}  ${first}`,
+      ...more.map((line) => " ".repeat(width + 6) + line),
+      ...(raw === "" ? [] : clamp(printable(raw), columns - 6, ALL)).map((line) => paint("dim", `      ${line}`)),
+    ];
+  });
+}
+
+function rawText(prefix: string, figures: Readonly<Record<string, Figure>> = {}): string[] {
+  const entries = Object.entries(figures).map(([name, value]) => `${name} ${rawValue(value)}`);
+  return entries.length === 0 ? [] : [prefix + entries.join(", ")];
+}
+
+function rawValue(value: Figure): string {
+  if (value === null) return "none";
+  if (typeof value !== "number" || Number.isInteger(value)) return String(value);
+  return Math.abs(value) >= 0.001 ? String(Number(value.toFixed(3))) : value.toExponential(1);
+}
+
+/** Renders the key figures as a table: names above, values below. A narrow screen gets several such pairs. */
+export function figureLines(figures: readonly KeyFigure[], { paint, columns }: View): string[] {
+  const pairs: { names: string; values: string }[] = [];
+  for (const { name, text } of figures) {
+    const last = pairs.at(-1);
+    const start = Math.max(last?.names.length ?? 0, last?.values.length ?? 0) + 3;
+    if (last && start + Math.max(name.length, text.length) <= columns - 2) {
+      last.names = last.names.padEnd(start) + name;
+      last.values = last.values.padEnd(start) + text;
+    } else pairs.push({ names: name, values: text });
+  }
+  return pairs.flatMap(({ names, values }) => [`  ${paint("dim", names)}`, `  ${paint("bold", values)}`]);
+}
+
+/**
+ * Renders a failure. What is left out is counted, with the command that shows it.
+ * @param room about how many lines its findings or its diff may fill
+ */
+export function failureLines(failure: Failure, room: number, view: View): string[] {
+  const { paint, columns } = view;
+  const { outcome, title, facts = [], hint } = failure;
+  const most = room === ALL ? ALL : room > 2 ? 3 : 2;
+  // An error's hashes may be checksums that the reader has to compare.
+  const head = clamp(outcome === "error" ? printable(title) : prose(title, view), columns - 4, most);
+  const factLines = facts.flatMap(([label, text]) =>
+    clamp(prose(text, view), columns - 15, most).map((line, i) => paint("dim", (i > 0 ? "" : label).padEnd(11)) + line),
+  );
+  const body = [
+    ...factLines,
+    ...quotedLines(failure, room, view),
+    ...findingLines(failure, room, view),
+    ...frameLines(failure, room, view),
+    ...(hint ? clamp(printable(hint), columns - 4, most + 1) : []),
+  ];
+  const isCut = [...head, ...factLines].some((line) => line.includes("…"));
+  const rest =
+    isCut && !body.some((line) => line.includes(view.run)) ? [restLine("the whole text", failure, view)] : [];
+  return [
+    ...head.map((line, i) => `${i === 0 ? "  " : "    "}${paint(["bold", STYLES[outcome]], line)}`),
+    ...[...body, ...rest].map((line) => `    ${line}`),
+  ];
+}
+
+/** `why` explains findings and errors. Only a recheck shows diffs and code. */
+function restLine(what: string, { source, quoted = [], outcome }: Failure, { paint, run }: View): string {
+  const hasCode = outcome !== "error" && (source !== undefined || quoted.length > 0);
+  return paint("dim", `… ${what}: nomos-run ${hasCode ? `recheck ${run} --verbose` : `why ${run}`}`);
+}
+
+function quotedLines(failure: Failure, room: number, view: View): string[] {
+  const { quoted = [], outcome } = failure;
+  const all = quoted.map((line) => printableOutput(line));
+  const isChange = (line: string) => outcome !== "error" && /^[+-] /.test(line);
+  // The end of a log says the most, and so do the changed lines of a diff.
+  const ranked = [...all.entries()].toSorted(([i, a], [k, b]) =>
+    outcome === "error" ? k - i : Number(isChange(b)) - Number(isChange(a)),
+  );
+  const kept = new Set(ranked.slice(0, all.length <= room + 1 ? ALL : room).map(([i]) => i));
+  const lines = all.filter((_, i) => kept.has(i)).map((line) => (view.verbose ? line : fit(line, view.columns - 4)));
+  const left = all.length - kept.size;
+  const isCut = left > 0 || lines.some((line) => !all.includes(line));
+  return [
+    ...lines.map((line) => (isChange(line) ? view.paint(line.startsWith("+") ? "green" : "red", line) : line)),
+    ...(isCut ? [restLine(left > 0 ? counted(left, "more line") : "the whole lines", failure, view)] : []),
+  ];
+}
+
+function findingLines(failure: Failure, room: number, view: View): string[] {
+  const { findings = [] } = failure;
+  const shown: string[][] = [];
+  for (const finding of findings.slice(0, room === ALL ? ALL : MOST_FINDINGS)) {
+    const lines = clamp(prose(finding, view), view.columns - 6, room === ALL ? ALL : Math.min(4, room));
+    if (shown.length > 0 && shown.flat().length + lines.length > room) break;
+    shown.push(lines.map((line, i) => `${i === 0 ? "-" : " "} ${line}`));
+  }
+  const left = findings.length - shown.length;
+  if (left > 0) return [...shown.flat(), restLine(`${left} more`, failure, view)];
+  const isCut = shown.some((lines) => lines.at(-1)?.endsWith("…"));
+  return [...shown.flat(), ...(isCut ? [restLine("the whole text", failure, view)] : [])];
+}
+
+function frameLines({ source }: Failure, room: number, { paint, columns, cwd }: View): string[] {
+  if (!source) return [];
+  const place = printable(`${shortPath(source.file, cwd)}:${source.line}:${source.column}`);
+  const around = room >= 12 ? 2 : room >= 5 ? 1 : 0;
+  return [paint("cyan", `at ${place}`), ...codeFrame(source, around, columns - 4, paint)];
+}

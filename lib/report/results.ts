@@ -1,0 +1,173 @@
+import { tight } from "../diagnosis/margin.ts";
+import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { failedStep } from "../evidence/folds/steps.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
+import type { Outcome } from "../model/verdict.ts";
+import { type Source, sourceSuffix } from "../run/own-error-text.ts";
+import type { ReportedError, RunReport } from "../run/run-report.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { messageLines } from "./error-text.ts";
+import { brokenLimits, labelOf, limitSentence, limitsOf } from "./figures.ts";
+
+/** One line of the overview: an expectation, or a workload that went wrong. */
+export interface Row {
+  readonly name: string;
+  readonly outcome: Outcome;
+  readonly text: string;
+  /** True if it passed, but came close to a limit. */
+  readonly isNear?: boolean;
+  readonly judged?: JudgedExpectation;
+}
+
+/** Something that went wrong, with all that is known about it. */
+export interface Failure {
+  readonly outcome: "failed" | "error" | "inconclusive";
+  readonly title: string;
+  /** Short facts, each with its label. */
+  readonly facts?: readonly (readonly [label: string, text: string])[];
+  /** Lines to show as they are: a diff, or the end of a log. */
+  readonly quoted?: readonly string[];
+  /** Causes and details, the most important first. */
+  readonly findings?: readonly string[];
+  readonly source?: Source | undefined;
+  readonly hint?: string | null;
+}
+
+/** What a terminal says about a run, before it is fitted to a screen. Failures are in the order of their importance. */
+export interface Results {
+  readonly rows: readonly Row[];
+  readonly failures: readonly Failure[];
+}
+
+/** The name of the workload that runs a scenario's steps, and of the expectation that judges them. */
+const STEPS = "steps";
+
+export function resultsOf(
+  report: Pick<RunReport, "verdict" | "expectations"> & Partial<Pick<RunReport, "errors">>,
+  events: readonly RunEvent[],
+): Results {
+  const { verdict, expectations, errors = [] } = report;
+  const trouble = foldMachineTrouble(events);
+  const ends = events.filter((event) => event.type === "workload.ended");
+  // A coded error of a workload is also an error of the run.
+  const thrown = ends.filter(
+    ({ outcome, why }) => outcome === "failed" && errors.every(({ message }) => message !== why),
+  );
+  const step = stepFailure(
+    events,
+    thrown.find(({ workload }) => workload === STEPS),
+  );
+  const isTold = (name: string) => step !== undefined && name === STEPS;
+  const workloads = [
+    ...thrown.filter(({ workload }) => !isTold(workload)).map(thrownBy),
+    ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
+  ];
+  const bad = expectations.filter(({ outcome, expectation }) => outcome !== "passed" && !isTold(expectation));
+  const machine = { outcome: "inconclusive", title: "the machine had problems", findings: trouble } as const;
+  const failures = [
+    ...(verdict === "inconclusive" && trouble.length > 0 ? [machine] : []),
+    ...(step ? [step] : []),
+    ...workloads.map(({ failure }) => failure),
+    ...bad.map((judged) => judgementFailure(judged, trouble)),
+    ...errors.map(errorFailure),
+  ];
+  const rank = ({ outcome }: Failure) => (outcome === verdict ? 0 : outcome === "inconclusive" ? 2 : 1);
+  return {
+    rows: [...expectations.map(rowOf), ...workloads.map(({ row }) => row)],
+    failures: failures.toSorted((a, b) => rank(a) - rank(b)),
+  };
+}
+
+function rowOf(judged: JudgedExpectation): Row {
+  const { expectation: name, outcome } = judged;
+  if (outcome !== "passed") return { name, outcome, judged, text: headlineOf(judged) };
+  const limits = limitsOf(judged);
+  const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
+  if (near) return { name, outcome, judged, text: `near its limit: ${limitSentence(near)}`, isNear: true };
+  // The summary of thresholds repeats their identifiers.
+  const isRaw = judged.kind === "thresholds" && limits.length === Object.keys(judged.limits).length;
+  return {
+    name,
+    outcome,
+    judged,
+    text: isRaw ? limits.map(limitSentence).join("; ") : inWords(judged.summary, judged),
+  };
+}
+
+/** Names the limits that broke, or else what the expectation found. */
+function headlineOf(judged: JudgedExpectation): string {
+  const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
+  if (broken.length > 0) return broken.map(limitSentence).join("; ");
+  return inWords(splitMessage(judged.summary, judged.source).first, judged);
+}
+
+function judgementFailure(judged: JudgedExpectation, trouble: readonly string[]): Failure {
+  const { expectation, summary, source } = judged;
+  const outcome = judged.outcome === "failed" ? "failed" : "inconclusive";
+  const headline = headlineOf(judged);
+  const { first, quoted } = splitMessage(summary, source);
+  const own = judged.findings.filter((text) => !trouble.includes(text) && text !== summary);
+  // Without findings, only the summary names the nodes.
+  const findings = (own.length > 0 ? own : [first]).map((text) => inWords(text, judged));
+  const title = `${expectation}: ${headline}`;
+  return { outcome, title, quoted, source, findings: findings.filter((text) => text !== headline) };
+}
+
+/** Replaces the subjects of thresholds by their names. */
+function inWords(text: string, judged: JudgedExpectation): string {
+  if (judged.kind !== "thresholds") return text;
+  const subjects = Object.keys(judged.figures).toSorted((a, b) => b.length - a.length);
+  return subjects.reduce((worded, id) => worded.replaceAll(id, () => labelOf(id, judged).name), text);
+}
+
+/** Splits the message of a thrown error into its first line and the rest, such as the diff of an assertion. */
+function splitMessage(text: string, source: Source | undefined): { first: string; quoted: readonly string[] } {
+  const suffix = sourceSuffix(source);
+  const message = text.endsWith(suffix) ? text.slice(0, text.length - suffix.length) : text;
+  const [first = "", ...rest] = message.trim().split(/\r?\n/);
+  const quoted = rest.filter((line) => line.trim() !== "");
+  return { first: quoted.length > 0 ? first.replace(/:$/, "") : first, quoted };
+}
+
+function thrownBy({ workload, why, source }: EventOf<"workload.ended">): { row: Row; failure: Failure } {
+  const { first, quoted } = splitMessage(why, source);
+  return {
+    row: { name: `workload ${workload}`, outcome: "failed", text: first },
+    failure: { outcome: "failed", title: `workload ${workload} failed: ${first}`, quoted, source },
+  };
+}
+
+function unfinishedWork(event: RunEvent): readonly { row: Row; failure: Failure }[] {
+  const isAbandoned = event.type === "workload.ended" && event.outcome === "cancelled";
+  if (!isAbandoned && event.type !== "workload.unsettled") return [];
+  const name = `workload ${event.workload}`;
+  const text = `${isAbandoned ? "was abandoned" : "did not settle"}: ${event.why}`;
+  return [
+    { row: { name, outcome: "inconclusive", text }, failure: { outcome: "inconclusive", title: `${name} ${text}` } },
+  ];
+}
+
+/** @param thrown the end of the steps' workload, which knows the line of an assertion within a step */
+function stepFailure(events: readonly RunEvent[], thrown: EventOf<"workload.ended"> | undefined): Failure | undefined {
+  const step = failedStep(events);
+  if (!step) return undefined;
+  const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
+  const { first, quoted } = splitMessage(seen || (thrown?.why ?? ""), thrown?.source);
+  const facts = [
+    [nodes.length === 1 ? "node" : "nodes", nodes.join(", ")],
+    ["expected", expected],
+    ["last seen", first],
+  ] as const;
+  return {
+    outcome: "failed",
+    title: `step ${step.step} failed: ${step.title}`,
+    facts: facts.filter(([, text]) => text !== ""),
+    quoted,
+    source: thrown?.source ?? step.source,
+  };
+}
+
+function errorFailure({ code, message, hint, stage }: ReportedError): Failure {
+  const [first = "", ...quoted] = messageLines({ code, message });
+  return { outcome: "error", title: `error ${code} in ${stage}: ${first}`, quoted, hint };
+}
