@@ -11,13 +11,20 @@ export function callSite(call: (...args: never[]) => unknown): string | undefine
   const trace: { stack?: string } = {};
   Error.captureStackTrace(trace, call);
   const [place] = placesIn(trace.stack ?? "");
-  return place && `${place.path}:${place.line}`;
+  return place && `${place.file}:${place.line}`;
 }
 
-/** Yields the file, line and column of each frame in a stack trace, innermost first. */
-export function* placesIn(stack: string): Generator<Readonly<Record<"path" | "line" | "column", string>>> {
-  for (const [, place = "", line = "", column = ""] of stack.matchAll(FRAME)) {
-    yield { path: pathOf(place), line, column };
+/** The position of a call. Lines and columns count from 1. */
+export interface Place {
+  readonly file: string;
+  readonly line: number;
+  readonly column: number;
+}
+
+/** Yields the place of each frame in a stack trace, innermost first. */
+export function* placesIn(stack: string): Generator<Place> {
+  for (const [, place = "", line, column] of stack.matchAll(FRAME)) {
+    yield { file: pathOf(place), line: Number(line), column: Number(column) };
   }
 }
 

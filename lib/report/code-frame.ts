@@ -1,5 +1,5 @@
 import { readRegular } from "../host/run-folder/regular-file.ts";
-import type { Source } from "../run/own-error-text.ts";
+import type { Place } from "../plan/call-site.ts";
 import { printableSource } from "./printable.ts";
 import { fit, type Paint } from "./screen.ts";
 
@@ -8,7 +8,7 @@ import { fit, type Paint } from "./screen.ts";
  * can't be read, for example because the run was on another machine.
  * @param around how many lines to show before and after it
  */
-export function codeFrame({ file, line, column }: Source, around: number, columns: number, paint: Paint): string[] {
+export function codeFrame({ file, line, column }: Place, around: number, columns: number, paint: Paint): string[] {
   const all = linesOf(file);
   const marked = all[line - 1];
   if (marked === undefined) return [];

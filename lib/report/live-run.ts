@@ -3,6 +3,7 @@ import type { Clock } from "../core/clock.ts";
 import { seconds } from "../evidence/text.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
+import { hasSteps } from "../model/steps.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { type Detail, type EventLine, Narrator } from "./narrator.ts";
 import { printable } from "./printable.ts";
@@ -55,7 +56,7 @@ export class LiveRun {
 
   /** True while the scenario's steps run. They end the drive, so its length is unknown. */
   get isInSteps(): boolean {
-    return this.now.stage === "drive" && this.#plan.workloads.some(({ kind, custom }) => kind === "steps" && !custom);
+    return this.now.stage === "drive" && hasSteps(this.#plan);
   }
 
   /**

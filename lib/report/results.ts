@@ -2,8 +2,10 @@ import { tight } from "../diagnosis/margin.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
+import { STEPS } from "../model/steps.ts";
 import type { Outcome } from "../model/verdict.ts";
-import { type Source, sourceSuffix } from "../run/own-error-text.ts";
+import type { Place } from "../plan/call-site.ts";
+import { sourceSuffix } from "../run/own-error-text.ts";
 import type { ReportedError, RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { messageLines } from "./error-text.ts";
@@ -29,7 +31,7 @@ export interface Failure {
   readonly quoted?: readonly string[];
   /** Causes and details, the most important first. */
   readonly findings?: readonly string[];
-  readonly source?: Source | undefined;
+  readonly source?: Place | undefined;
   readonly hint?: string | null;
 }
 
@@ -38,9 +40,6 @@ export interface Results {
   readonly rows: readonly Row[];
   readonly failures: readonly Failure[];
 }
-
-/** The name of the workload that runs a scenario's steps, and of the expectation that judges them. */
-const STEPS = "steps";
 
 export function resultsOf(
   report: Pick<RunReport, "verdict" | "expectations"> & Partial<Pick<RunReport, "errors">>,
@@ -121,7 +120,7 @@ function inWords(text: string, judged: JudgedExpectation): string {
 }
 
 /** Splits the message of a thrown error into its first line and the rest, such as the diff of an assertion. */
-function splitMessage(text: string, source: Source | undefined): { first: string; quoted: readonly string[] } {
+function splitMessage(text: string, source: Place | undefined): { first: string; quoted: readonly string[] } {
   const suffix = sourceSuffix(source);
   const message = text.endsWith(suffix) ? text.slice(0, text.length - suffix.length) : text;
   const [first = "", ...rest] = message.trim().split(/\r?\n/);
