@@ -1,4 +1,5 @@
 import { tight } from "../diagnosis/margin.ts";
+import { few } from "../diagnosis/words.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import type { EventOf, RunEvent } from "../model/events.ts";
@@ -52,16 +53,12 @@ export function resultsOf(
   const thrown = ends.filter(
     ({ outcome, why }) => outcome === "failed" && errors.every(({ message }) => message !== why),
   );
-  const step = stepFailure(
-    events,
-    thrown.find(({ workload }) => workload === STEPS),
-  );
-  const isTold = (name: string) => step !== undefined && name === STEPS;
+  const step = stepFailure(events, expectations, trouble);
   const workloads = [
-    ...thrown.filter(({ workload }) => !isTold(workload)).map(thrownBy),
+    ...thrown.filter(({ workload }) => !step || workload !== STEPS).map(thrownBy),
     ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
   ];
-  const bad = expectations.filter(({ outcome, expectation }) => outcome !== "passed" && !isTold(expectation));
+  const bad = expectations.filter(({ outcome, kind }) => outcome !== "passed" && !(step && kind === STEPS));
   const machine = { outcome: "inconclusive", title: "the machine had problems", findings: trouble } as const;
   const failures = [
     ...(verdict === "inconclusive" && trouble.length > 0 ? [machine] : []),
@@ -70,9 +67,10 @@ export function resultsOf(
     ...bad.map((judged) => judgementFailure(judged, trouble)),
     ...errors.map(errorFailure),
   ];
+  const withStep = (row: Row) => (step && row.judged?.kind === STEPS ? { ...row, text: step.title } : row);
   const rank = ({ outcome }: Failure) => (outcome === verdict ? 0 : outcome === "inconclusive" ? 2 : 1);
   return {
-    rows: [...expectations.map(rowOf), ...workloads.map(({ row }) => row)],
+    rows: [...expectations.map(rowOf).map(withStep), ...workloads.map(({ row }) => row)],
     failures: failures.toSorted((a, b) => rank(a) - rank(b)),
   };
 }
@@ -146,23 +144,29 @@ function unfinishedWork(event: RunEvent): readonly { row: Row; failure: Failure 
   ];
 }
 
-/** @param thrown the end of the steps' workload, which knows the line of an assertion within a step */
-function stepFailure(events: readonly RunEvent[], thrown: EventOf<"workload.ended"> | undefined): Failure | undefined {
+function stepFailure(
+  events: readonly RunEvent[],
+  expectations: readonly JudgedExpectation[],
+  trouble: readonly string[],
+): Failure | undefined {
   const step = failedStep(events);
   if (!step) return undefined;
+  const judged = expectations.find(({ kind }) => kind === STEPS);
   const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
-  const { first, quoted } = splitMessage(seen || (thrown?.why ?? ""), thrown?.source);
+  const { first, quoted } = splitMessage(seen, undefined);
   const facts = [
-    [nodes.length === 1 ? "node" : "nodes", nodes.join(", ")],
-    ["expected", expected],
+    [nodes.length === 1 ? "node" : "nodes", few(nodes)],
+    // An error of the user's own code expects nothing but the step's title.
+    ["expected", expected.endsWith(step.title) ? "" : expected],
     ["last seen", first],
   ] as const;
   return {
-    outcome: "failed",
+    outcome: judged?.outcome === "inconclusive" ? "inconclusive" : "failed",
     title: `step ${step.step} failed: ${step.title}`,
     facts: facts.filter(([, text]) => text !== ""),
     quoted,
-    source: thrown?.source ?? step.source,
+    findings: judged?.findings.filter((text) => !trouble.includes(text)) ?? [],
+    source: step.source,
   };
 }
 

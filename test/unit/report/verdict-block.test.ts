@@ -114,7 +114,7 @@ test("a failed step comes first, with its node, what was expected, what was last
   const text = block({ expectations }, events);
   const expected = `
   x keep-up  it broke
-  x steps    it broke
+  x steps    step 2 failed: wait for height 9
 
   step 2 failed: wait for height 9
     node       validator-1
