@@ -1,5 +1,5 @@
 import uPlot from "uplot";
-import { type ChartName, type Limit, type Lines, MOST_LINES, type RunData } from "../page/data.ts";
+import { type ChartName, type Focus, type Limit, type Lines, MOST_LINES, type RunData } from "../page/data.ts";
 import { brief } from "./dom.ts";
 
 /** The content of one chart. Its x values are ms of the run, or durations in a histogram. */
@@ -51,6 +51,7 @@ export function chartsOf(run: RunData): readonly Chart[] {
   const charts: readonly Omit<Chart, "limits">[] = [
     { name: "heights", title: `Height of ${ofNodes}`, unit: "", ...heights(run) },
     { name: "lag", title: `Time that ${ofNodes} was behind the network`, unit: "ms", ...drawn(lag, LINE) },
+    { name: "leaders", title: `Blocks of ${ofNodes} that reached the chain`, unit: "", ...leaders(run) },
     { name: "gaps", title: "Slots in a row without a block", unit: "", ...gaps(run) },
     { name: "transactions", title: `Transactions: ${totals(transactions)}`, unit: "", ...drawn(transactions, STEPS) },
     { name: "refusals", title: `Transactions: ${totals(refusals)}`, unit: "", ...drawn(refusals, STEPS) },
@@ -120,6 +121,24 @@ function gaps({ history }: RunData): Drawn {
   };
 }
 
+function leaders({ history: { blocks, end }, lanes, focus }: RunData): Drawn {
+  const chain = blocks.filter(({ isCanonical }) => isCanonical).sort((a, b) => a.seenAt - b.seenAt);
+  const shown = lanes.slice(0, MOST_LINES).map(({ node }) => node);
+  const lines = shown.map((node) => {
+    let sum = 0;
+    return [0, ...chain.map(({ leader }) => (sum += Number(leader === node))), sum];
+  });
+  return {
+    data: [[0, ...chain.map(({ seenAt }) => seenAt), end], ...lines],
+    series: shown.map((node, i) => lineOf(node, i, focus)),
+  };
+}
+
+/** The line of the worst culprit is bold. */
+function lineOf(node: string, i: number, { nodes }: Focus): uPlot.Series {
+  return { label: node, stroke: colour(i), ...STEPS, width: node === nodes[0] ? 3 : 1.5 };
+}
+
 function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Drawn {
   const shown = lanes.slice(0, MOST_LINES).flatMap(({ node }) => nodes.find(({ name }) => name === node) ?? []);
   const final = blocks.flatMap(({ finalAt, height }) => (finalAt === null ? [] : [[finalAt, height] as const]));
@@ -135,12 +154,7 @@ function heights({ history: { nodes, blocks, end }, lanes, focus }: RunData): Dr
   return {
     data: [times, ...joined.slice(0, -1).map(held), ...joined.slice(-1)],
     series: [
-      ...shown.map(({ name }, i) => ({
-        label: name,
-        stroke: colour(i),
-        ...STEPS,
-        width: name === focus.nodes[0] ? 3 : 1.5,
-      })),
+      ...shown.map(({ name }, i) => lineOf(name, i, focus)),
       { label: "final", stroke: "#8b949e", dash: [4, 4], ...STEPS, width: 1.5 },
       dots("reorganisation", RED),
     ],

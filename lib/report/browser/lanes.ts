@@ -135,5 +135,9 @@ export function nodeLanes(run: RunData, axis: TimeAxis, links: Links, most = run
   );
   const more = run.lanes.length - lanes.length;
   const rest = more > 0 ? [h("span", { className: "rest" }, `${more} more in the timeline`)] : [];
-  return box("nodes", box("rows", ...rows), box("key", ...key, ...rest));
+  return box(
+    "nodes",
+    box("rows", ...rows),
+    box("key", ...key, h("span", { className: "selected" }, h("i", {}), "selected moment"), ...rest),
+  );
 }

@@ -21,6 +21,9 @@ const ROUND_MS = [0.1, 0.2, 0.5, 1, 2, 5, 10, 20, 50, 100, 200, 500].concat(
 );
 const WHOLE = Array.from({ length: 10 }, (_, power) => [1, 2, 5].map((digit) => digit * 10 ** power)).flat();
 
+/** The lines of these charts end at the top right, so the label of a limit is on the left. */
+const RISING: ReadonlySet<Chart["name"]> = new Set(["heights", "transactions", "refusals", "blobs"]);
+
 /** A time in which a chart's background has a colour. */
 export interface Band extends Span {
   readonly colour: string;
@@ -88,7 +91,7 @@ export function plot(chart: Chart, figure: HTMLElement, options: PlotOptions): u
   const limits = chart.limits
     .filter(({ value }) => value <= top)
     .map(({ value, label, isBroken }, i) => {
-      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 0 ? "" : "aside"}`;
+      const className = `limit ${isBroken ? "failed" : ""} ${i % 2 === 1 ? "middle" : RISING.has(name) ? "left" : ""}`;
       return h("div", { className, style: `bottom: ${(100 * value) / top}%` }, h("span", {}, label));
     });
   drawn.over.append(...limits, ...(onTime ? [box("now")] : []), tip);

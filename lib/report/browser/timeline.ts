@@ -24,7 +24,7 @@ export function explainingView(axis: TimeAxis, links: Links): View {
     const steps = stepLanes(run, axis, 2);
     const lanes = [
       ...steps,
-      nodeLanes(run, axis, links, chart ? FIRST_LANES - Math.min(2, steps.length) : 3 * FIRST_LANES),
+      nodeLanes(run, axis, links, chart ? FIRST_LANES - Number(steps.length > 1) : 3 * FIRST_LANES),
     ];
     if (!chart) {
       const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);
@@ -65,8 +65,8 @@ export function timelineView(axis: TimeAxis, links: Links, others: () => readonl
     shown.textContent = slider.ariaValueText = seconds(axis.moment ?? 0);
   });
   const { element, draw } = board(axis, (within) => {
-    // The bands of the other charts show the gaps.
-    const charts = chartsOf(run).filter(({ name }) => name !== "gaps");
+    // The bands of the other charts show the gaps, and the table of nodes shows their blocks.
+    const charts = chartsOf(run).filter(({ name }) => name !== "gaps" && name !== "leaders");
     const beside = others().flatMap(chartsOf);
     const figures = charts.map((chart) => ({ chart, figure: labelled(chart, run, axis, within, links) }));
     const labels = faultLabels(run, axis, within.clientWidth - gutter() - MARGIN, links);

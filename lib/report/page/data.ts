@@ -109,6 +109,7 @@ export interface Change {
 export type ChartName =
   | "heights"
   | "lag"
+  | "leaders"
   | "gaps"
   | "transactions"
   | "refusals"

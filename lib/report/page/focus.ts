@@ -13,6 +13,7 @@ const CHARTS: Readonly<Partial<Record<Topic | "step", ChartName>>> = {
   refusals: "refusals",
   "slow-blobs": "blobs",
   "lost-blobs": "blobs",
+  "unheard-nodes": "leaders",
 };
 
 /**

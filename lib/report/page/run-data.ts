@@ -50,7 +50,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   return {
     ...printable({
       name: plan.name,
-      why: sentenceOf(record, failures),
+      why: sentenceOf(record, failures, trouble),
       description: descriptionOf(shown, history),
       keyFigures: tilesOf(record, history, series),
       failure: report && shownFailure(record, failures, reasons, history),

@@ -2,9 +2,13 @@ import { causeText, tallyText } from "../../diagnosis/culprit-text.ts";
 import { talliesOf } from "../../diagnosis/culprits.ts";
 import { stepText } from "../../diagnosis/failed-step.ts";
 import type { History } from "../../diagnosis/history.ts";
+import { counted } from "../../evidence/text.ts";
 import type { Topic } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
+import { brokenLimits, limitSentence } from "../figures.ts";
 import type { Failure } from "../results.ts";
+import { firstClauses, shortIds } from "../shorten.ts";
 import type { RunData, ShownFailure } from "./data.ts";
 import { worstFirst } from "./shown-figures.ts";
 import { keptLines } from "./shown-steps.ts";
@@ -19,12 +23,26 @@ const COUNTED: Readonly<Partial<Record<Topic, string>>> = {
   gaps: "Empty slots",
 };
 
+/** The length of a sentence that fits on one line of the first screen. */
+const SENTENCE = 130;
+/** The section Why has all lines. */
+const MOST_LINES = 4;
+
 /** Returns the verdict's reason in one sentence. @param failures the most important first */
-export function sentenceOf({ report }: RunRecord, failures: readonly Failure[]): string {
+export function sentenceOf(record: RunRecord, failures: readonly Failure[], trouble: readonly string[]): string {
+  const { report } = record;
   const [first, ...others] = failures;
   if (!report || !first || !["failed", "error", "inconclusive"].includes(report.verdict)) return report?.why ?? "";
+  const [worst] = worstFirst(record);
+  const broken = worst?.outcome === "failed" && isAbout(first, worst) ? brokenLimits(worst) : [];
+  const machine = report.verdict === "inconclusive" ? trouble[0] : undefined;
+  const text = machine ?? (broken.map(limitSentence).join("; ") || first.title);
   const more = others.filter(({ outcome }) => outcome === "failed").length;
-  return first.title + (more === 0 ? "" : ` (and ${more} more ${more === 1 ? "failure" : "failures"})`);
+  return firstClauses(shortIds(text), SENTENCE) + (more === 0 ? "" : ` (and ${counted(more, "more failure")})`);
+}
+
+function isAbout({ title }: Failure, { expectation }: JudgedExpectation): boolean {
+  return title.startsWith(`${expectation}: `);
 }
 
 /** Returns what the first screen says about the most important failure. */
@@ -38,7 +56,7 @@ export function shownFailure(
   const { facts = [], quoted = [], source } = first;
   const step = stepText(history);
   const [worst] = worstFirst(record);
-  const tally = (!step && worst?.outcome === "failed" ? talliesOf(worst, () => history) : []).find(
+  const tally = (worst?.outcome === "failed" && isAbout(first, worst) ? talliesOf(worst, () => history) : []).find(
     ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
   );
   // The facts have a step's first two lines, and the bars have the first line of a tally.
@@ -46,17 +64,14 @@ export function shownFailure(
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],
   ];
-  const isJudged = step !== null || source === undefined;
-  const lines = isJudged ? reasons.flatMap(({ culprits }) => culprits) : [];
+  // What a workload threw has no findings, and the run's extremes don't explain it.
+  const lines = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
   return {
     title: tally ? `${COUNTED[tally.topic]}, by cause` : step ? "The step that failed" : "What went wrong",
     counts: tally?.culprits.map((culprit) => [causeText(culprit, history), culprit.count] as const) ?? [],
     facts,
     quoted,
     source: source ? { ...source, code: keptLines(record.folder, source.file)?.[source.line - 1]?.trim() ?? "" } : null,
-    lines: [...new Set(lines)].filter((line) => !told.includes(line)).slice(0, MOST_LINES),
+    lines: lines.filter((line) => !told.includes(line)).slice(0, MOST_LINES),
   };
 }
-
-/** The section Why has all of them. */
-const MOST_LINES = 4;

@@ -35,7 +35,7 @@ dl { display: grid; grid-template-columns: fit-content(60%) minmax(0, 1fr); gap:
 dd { margin: 0 }
 summary, button { cursor: pointer }
 a { color: var(--link) }
-.link { text-decoration: none }
+.link { text-decoration: none; white-space: nowrap }
 .link:hover, li .link, p .link { text-decoration: underline; text-decoration-color: #8886; text-underline-offset: 2px }
 label { display: inline-block; margin: 4px 16px 4px 0; max-width: 100%; color: var(--dim) }
 input, select, button { font: inherit; max-width: 100% }
@@ -144,7 +144,8 @@ main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .limit:not(.failed) { color: var(--dim) }
 .limit span { position: absolute; right: 0; top: -10px; padding: 0 7px; border: 1px solid; border-radius: 5px;
   font-size: 11px; font-weight: 600; line-height: 17px; white-space: nowrap; background: var(--card) }
-.limit.aside span { right: 32% }
+.limit.middle span { right: 32% }
+.limit.left span { right: auto; left: 8px }
 .marked .now { top: 0; bottom: 0; left: var(--now); border-left: 1px solid var(--link); opacity: .7 }
 .tip { top: 0; z-index: 150; padding: 6px 10px; border: 1px solid var(--line); border-radius: 6px; font-size: 12px;
   white-space: nowrap; background: var(--card); box-shadow: 0 4px 14px #0002 }
@@ -170,6 +171,8 @@ main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .is-clock { background: #1b9aaa }
 .key { display: flex; flex-wrap: wrap; gap: 0 14px; margin: 4px var(--margin) 0 var(--gutter); font-size: 11px; color: var(--dim) }
 .key i { display: inline-block; width: 9px; height: 9px; margin-right: 5px; border-radius: 2px }
+.key .selected i { width: 2px; background: var(--link) }
+.board:not(.marked) .selected { display: none }
 .key .rest { margin-left: auto }
 `;
 
