@@ -1,4 +1,6 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
+import type { LedgerClient } from "./ledger.ts";
+import type { NodeClient } from "./node-client.ts";
 import type { Plan } from "./plan.ts";
 
 export type Consensus = Readonly<Plan["consensus"]>;
@@ -23,6 +25,19 @@ export interface KeptWallets {
   readonly serveLaterRuns: boolean;
   /** Returns the key from which a node pays for messages. */
   payerOf(node: string): NotePublicKey;
+}
+
+/** How the wallets of steps work on a chain. */
+export interface NamedWallets {
+  readonly hasFees: boolean;
+  /** True if notes can be deposited in channels. */
+  readonly hasDeposits: boolean;
+  /** The most notes that one transaction can spend. */
+  readonly maxInputs: number;
+  keyOf(wallet: string): NotePublicKey;
+  /** Returns the key from which a node pays its own fees. No other node knows its notes. Absent if nodes have none. */
+  feeKeyOf?(node: string): NotePublicKey;
+  at(client: NodeClient): LedgerClient;
 }
 
 /** The blockchain that the nodes of a kind make. Everything here follows from the plan, without any program. */
@@ -52,6 +67,8 @@ export interface NodeChain {
   genesis(plan: Plan): Genesis;
   /** Returns the wallets that the nodes keep. Absent when clients have the wallets and sign themselves. */
   keptWallets?(plan: Plan): KeptWallets;
+  /** Returns the wallets of steps. Absent if steps can't use any on this chain. */
+  namedWallets?(plan: Plan): NamedWallets;
   /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;
   /**

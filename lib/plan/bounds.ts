@@ -3,6 +3,8 @@ import * as v from "valibot";
 /** The maximum number of nodes. Each local node needs its own address from a range of 65,536. */
 export const MAX_NODES = 65_000;
 export const MAX_WALLETS = 1_000_000;
+/** The most notes that all named wallets together can have in the genesis. */
+export const MAX_NAMED_NOTES = 20_000;
 /** Tokens that `wallets(n)` gives each wallet, as in the Rust framework. */
 export const DEFAULT_FUNDS_PER_WALLET = 100;
 /** Value of a node's leader note, as in the Rust framework. */

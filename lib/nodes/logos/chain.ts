@@ -1,9 +1,10 @@
 import { NO_GENESIS } from "../../chain/genesis.ts";
+import { must } from "../../core/errors.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
 import { nodeKeys } from "./keys.ts";
-import { feeNotes, walletKeys } from "./wallets.ts";
+import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 
 /** The chain of `logos-blockchain-node`. */
 export const logosChain: NodeChain = {
@@ -18,8 +19,19 @@ export const logosChain: NodeChain = {
   genesis: () => NO_GENESIS,
   keptWallets: (plan) => ({
     serveLaterRuns: true,
-    keys: walletKeys(plan).map((key) => key.public),
+    keys: walletKeys(plan)
+      .slice(0, plan.wallets.count)
+      .map((key) => key.public),
     messages: feeNotes(plan) * plan.topology.nodes.length,
     payerOf: (name) => nodeKeys(plan.seed, name).fees.public,
+  }),
+  namedWallets: ({ seed }) => ({
+    hasFees: true,
+    hasDeposits: true,
+    // A transaction has at most 255 operations, and one may be a message or a deposit.
+    maxInputs: 254 * INPUTS_PER_TRANSFER,
+    keyOf: (name) => namedKey(seed, name).public,
+    feeKeyOf: (name) => nodeKeys(seed, name).fees.public,
+    at: (client) => must(client.ledger, "the ledger of a logos node"),
   }),
 };

@@ -1,4 +1,3 @@
-import * as v from "valibot";
 import { ZERO_ID } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
@@ -6,8 +5,9 @@ import { CodedError } from "../../core/errors.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../model/node-client.ts";
 import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
+import { inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
-import { type InscribeOp, transactionHash } from "./transaction.ts";
+import { transactionHash } from "./transaction.ts";
 
 /** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
 const MAX_FEE = 100_000_000;
@@ -15,8 +15,6 @@ const MAX_FEE = 100_000_000;
 const PRIORITY_PERCENT = 12;
 /** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
 const PRIORITY_UNITS = 500;
-/** The node proves that it owns the notes before it responds, which takes up to a second. */
-const WALLET_TIMEOUT_MS = 15_000;
 
 /**
  * Creates a client for one `logos-blockchain-node`.
@@ -30,6 +28,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
     ...baseClient(caller, "logos"),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
     wallet: walletOf(caller),
+    ledger: ledgerOf(caller),
 
     async outline(id, options) {
       const block = await caller.find(LOGOS_ROUTES.block, { id }, options);
@@ -79,11 +78,7 @@ function walletOf(caller: Caller): NodeWallet {
       // A run that attaches to a network hasn't seen the messages of earlier runs, so ask the node for the latest one.
       const existing = known === ZERO_ID ? await caller.find(LOGOS_ROUTES.channel, { id: channel }, options) : null;
       const parent = existing?.tip_message ?? known;
-      const signer = channelSigner();
-      const op: InscribeOp = {
-        opcode: 17,
-        payload: { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: signer.key },
-      };
+      const op = inscribeOp({ channel, parent, inscription });
       const fund = {
         tip: null,
         tx_builder: {
@@ -103,7 +98,7 @@ function walletOf(caller: Caller): NodeWallet {
       if ("refused" in funded) return refused(funded.refused);
       const { funded_tx, transfer_proof } = funded.value;
       const tx = transactionHash(funded_tx.ops);
-      const signature = bytesToHex(signer.sign(hexToBytes(tx)));
+      const signature = bytesToHex(channelSigner().sign(hexToBytes(tx)));
       const signed = { mantle_tx: funded_tx, ops_proofs: [{ Ed25519Sig: signature }, transfer_proof] };
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, signed, options);
       return "value" in answer ? { accepted: true, tx } : refused(answer.refused);
@@ -111,10 +106,6 @@ function walletOf(caller: Caller): NodeWallet {
   };
 }
 
-const errorSchema = v.pipe(v.string(), v.parseJson(), v.object({ message: v.string() }));
-
-/** The node sends errors as JSON, or as plain text if it couldn't parse the request. */
-function refused({ status, text }: NodeResponse): Made {
-  const error = v.safeParse(errorSchema, text);
-  return { accepted: false, status, reason: error.success ? error.output.message : text };
+function refused(response: NodeResponse): Made {
+  return { accepted: false, status: response.status, reason: reasonOf(response) };
 }

@@ -3,6 +3,7 @@ import { counted } from "../../evidence/text.ts";
 import { transactionInclusion } from "../../expectations/transaction-inclusion.ts";
 import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Plan, PlannedPiece } from "../../model/plan.ts";
+import { namedValues } from "../../model/plan-wallets.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import { figure } from "../../plan/shown.ts";
 import type { JsonObject } from "../../plan/written.ts";
@@ -25,6 +26,9 @@ const RESTART_MS = 20_000;
 /** JavaScript numbers are exact up to 9e15 units. That range is split between stakes and wallets. */
 const MAX_STAKE = 5e15 / UNITS_PER_STAKE;
 const MAX_FUNDS = 3e15 / UNITS_PER_TOKEN;
+
+/** Every node holds the keys of named wallets, so all nodes propose at once when one of their notes wins a slot. */
+const MAX_NAMED_SHARE = 0.01;
 
 /** Finds the parts of a plan that `logos-blockchain-node` doesn't support. */
 export function logosObjections(plan: Plan): readonly Objection[] {
@@ -76,8 +80,15 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
     topology: { nodes },
     wallets,
   } = plan;
+  const named = namedValues(wallets);
   const maxWallets = MAX_NOTES - 2 * nodes.length;
-  if (wallets.count > maxWallets) {
+  if (named.length > 0 && wallets.count + named.length > maxWallets) {
+    const room = Math.max(0, maxWallets - wallets.count);
+    const others =
+      counted(nodes.length, "node") + (wallets.count > 0 ? ` and ${counted(wallets.count, "wallet")}` : "");
+    const message = `the named wallets have ${counted(named.length, "note")}, but a genesis of logos nodes has room for ${room} beside those of ${others}`;
+    yield unsupported("wallets.named", message, "Give them fewer notes, and split those in a step.");
+  } else if (wallets.count > maxWallets) {
     const owners =
       counted(nodes.length, "node") + (wallets.count > 0 ? ` and ${counted(wallets.count, "wallet")}` : "");
     const message = `${owners} need ${2 * nodes.length + wallets.count} genesis notes (two per node and one per wallet), but logos nodes allow at most ${MAX_NOTES}`;
@@ -89,6 +100,12 @@ function* genesisObjections(plan: Plan): Iterable<Objection> {
   if (stake > MAX_STAKE) {
     const message = `the total stake is ${figure(stake)}, but the limit for logos nodes is ${figure(MAX_STAKE)}`;
     yield unsupported("topology.stake", message, "Use smaller stakes: only their ratio matters.");
+  }
+  const units = named.reduce((sum, value) => sum + value, 0);
+  if (units > stake * UNITS_PER_STAKE * MAX_NAMED_SHARE) {
+    const message = `the named wallets hold ${figure(units)} units, which is over ${100 * MAX_NAMED_SHARE} % of the nodes' stake, and all notes of logos nodes enter the lottery`;
+    const hint = `Give them at most ${figure(stake * UNITS_PER_STAKE * MAX_NAMED_SHARE)} units, or raise the nodes' stakes.`;
+    yield unsupported("wallets.named", message, hint);
   }
   if (wallets.totalFunds > MAX_FUNDS) {
     const message = `the wallets hold ${figure(wallets.totalFunds)} tokens in total, but the limit for logos nodes is ${figure(MAX_FUNDS)}`;

@@ -88,6 +88,9 @@ export const LOGOS_ROUTES = {
   channel: get("/channel/{id}", v.object({ tip_message: hex32Schema })),
   /** Returns 404 for a key that isn't in the node's wallet. */
   balance: get("/wallet/{pk}/balance", v.object({ balance: u64Schema })),
+  notes: get("/wallet/{pk}/balance", v.object({ notes: v.record(hex32Schema, u64Schema) })),
+  prices: get("/mantle/gas-prices", v.object({ execution_base_gas_price: u64Schema, storage_gas_price: u64Schema })),
+  sign: post("/wallet/sign/zk", v.object({ sig: v.unknown() })),
   pay: post("/wallet/transactions/transfer-funds", v.object({ hash: hex32Schema })),
   fund: post("/wallet/fund", fundedSchema),
   submit: post("/mempool/add/tx", v.null()),

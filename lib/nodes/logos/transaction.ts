@@ -1,5 +1,6 @@
 import { blake2b256 } from "../../chain/blake2b.ts";
-import type { Hex32, MessageId, TxHash } from "../../chain/types.ts";
+import { Writer } from "../../chain/encoding.ts";
+import type { ChannelId, Hex32, MessageId, NoteId, TxHash } from "../../chain/types.ts";
 import { bytesToHex, concatBytes, hexToBytes } from "../../core/bytes.ts";
 import { encodeInscription, encodeLedgerTx, type Inscription, type JsonLedgerTx } from "../real/transaction.ts";
 
@@ -14,8 +15,18 @@ export interface InscribeOp {
   readonly payload: Inscription<string>;
 }
 
+/** Moves notes into a channel. */
+interface DepositOp {
+  readonly opcode: 18;
+  readonly payload: {
+    readonly channel_id: ChannelId;
+    readonly inputs: readonly NoteId[];
+    readonly metadata: readonly [];
+  };
+}
+
 /** An operation in the node's JSON format. */
-export type LogosOp = TransferOp | InscribeOp;
+export type LogosOp = TransferOp | InscribeOp | DepositOp;
 
 /** Returns the BLAKE2b-256 hash of a domain separator followed by the bytes. */
 export function domainHash(domain: string, ...bytes: readonly Uint8Array[]): Hex32 {
@@ -25,6 +36,11 @@ export function domainHash(domain: string, ...bytes: readonly Uint8Array[]): Hex
 /** Encodes an operation without its opcode. */
 function encodePayload({ opcode, payload }: LogosOp): Uint8Array {
   if (opcode === 0) return encodeLedgerTx(payload);
+  if (opcode === 18) {
+    const out = new Writer().id(payload.channel_id).count(payload.inputs.length, "inputs");
+    for (const input of payload.inputs) out.id(input);
+    return out.u32(payload.metadata.length).finish();
+  }
   return encodeInscription({ ...payload, inscription: hexToBytes(payload.inscription) });
 }
 

@@ -14,6 +14,7 @@ import { checkOptions, knownWorkloads } from "../pieces.ts";
 import { within } from "../problem.ts";
 import { chance, shown } from "../shown.ts";
 import type { CheckContext } from "./context.ts";
+import { checkNamedWallets } from "./named-wallets.ts";
 import { checkFunds, checkNodeCount, checkPatches } from "./network.ts";
 
 /** Checks a resolved plan. Repeats some checks of `build()`, because flags and variables may have changed values. */
@@ -40,6 +41,7 @@ export function checkPlan(context: CheckContext): Objection[] {
     ...(wrong.sound("topology", "nodeKind") ? checkPatches(context) : []),
     ...length,
     ...(wrong.sound("wallets") ? checkFunds(plan.wallets) : []),
+    ...(hasKind && wrong.sound("wallets") ? checkNamedWallets(context) : []),
     ...(network && wrong.sound("wallets") ? checkWorkloads(context, hasBlocks) : []),
   ];
 }

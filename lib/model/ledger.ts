@@ -1,0 +1,50 @@
+import type { ChannelId, MessageId, NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
+
+/** A note to create. Values are in the chain's smallest units. */
+export interface Output {
+  readonly value: number;
+  readonly pk: NotePublicKey;
+}
+
+/** A note that exists. */
+export interface OwnedNote extends Output {
+  readonly id: NoteId;
+}
+
+/** An unsigned transaction. Whatever its inputs hold beyond its outputs is the fee. */
+export interface TxDraft {
+  readonly inputs: readonly OwnedNote[];
+  readonly outputs: readonly Output[];
+  readonly message?: { readonly channel: ChannelId; readonly parent: MessageId; readonly inscription: Uint8Array };
+  /** Moves a whole note into a channel. That note is not among the inputs. */
+  readonly deposit?: { readonly channel: ChannelId; readonly note: OwnedNote };
+}
+
+/** What a transaction costs. */
+export interface Fees {
+  /** The least fee at the present prices. */
+  readonly least: number;
+  /** The least fee after the next epoch has raised the prices. */
+  readonly safe: number;
+}
+
+/** A signed transaction. */
+export interface SealedTx {
+  readonly id: TxHash;
+  /** The id of its message, which is the parent of the channel's next one. */
+  readonly message?: MessageId;
+  /** The transaction in the form of its node kind. */
+  readonly body: unknown;
+}
+
+/** The ledger as one node shows it. Its methods throw as those of the node's client do. */
+export interface LedgerClient {
+  /** Returns the notes of a key at the node's tip. */
+  notes(owner: NotePublicKey, signal: AbortSignal): Promise<readonly OwnedNote[]>;
+  /** Returns a function that prices transactions as the node's tip does. */
+  prices(signal: AbortSignal): Promise<(draft: TxDraft) => Fees>;
+  /** @param author signs if the draft has no inputs */
+  sign(draft: TxDraft, author: NotePublicKey, signal: AbortSignal): Promise<SealedTx>;
+  /** Returns the node's reason if it refuses the transaction, and null if it accepts it. */
+  submit(tx: SealedTx, signal: AbortSignal): Promise<string | null>;
+}

@@ -1,0 +1,132 @@
+import * as v from "valibot";
+import type { NotePublicKey } from "../../chain/types.ts";
+import { channelSigner } from "../../chain/wallet.ts";
+import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
+import { CodedError } from "../../core/errors.ts";
+import type { LedgerClient, OwnedNote, TxDraft } from "../../model/ledger.ts";
+import type { NodeResponse } from "../../model/node-client.ts";
+import type { Caller } from "../client/node-client.ts";
+import { LOGOS_ROUTES } from "./routes.ts";
+import { type InscribeOp, inscriptionId, type LogosOp, transactionHash } from "./transaction.ts";
+import { INPUTS_PER_TRANSFER } from "./wallets.ts";
+
+/** The node proves that it owns the notes before it responds, which takes up to a second. */
+export const WALLET_TIMEOUT_MS = 15_000;
+
+/** The execution gas of each operation, and its size with the opcode and the proof, but without its lists. */
+const TRANSFER = { gas: 590, bytes: 131 };
+const INSCRIPTION = { gas: 56, bytes: 165 };
+const DEPOSIT = { gas: 590, bytes: 198 };
+const INPUT_BYTES = 32;
+const OUTPUT_BYTES = 40;
+/** An epoch raises the price of storage by at most this factor, rounded up. */
+const STORAGE_RISE = 9 / 8;
+
+/**
+ * Builds transactions here and lets the node only sign them. Its own funding would choose and reserve notes where no
+ * other node and no step can see it.
+ */
+export function ledgerOf(caller: Caller): LedgerClient {
+  return {
+    async notes(pk, signal) {
+      // The node answers 404 for a wallet without notes.
+      const wallet = await caller.find(LOGOS_ROUTES.notes, { pk }, { signal });
+      return Object.entries(wallet?.notes ?? {}).map(([id, value]) => ({ id, value, pk }));
+    },
+
+    async prices(signal) {
+      const prices = await caller.find(LOGOS_ROUTES.prices, {}, { signal });
+      if (!prices) {
+        throw new CodedError("NR-NODE-KIND", `${caller.node} doesn't tell its gas prices, so wallets can't pay fees`, {
+          hint: "Use release 0.2.2 or later.",
+        });
+      }
+      return (draft) => {
+        const { gas, bytes } = costOf(draft);
+        const at = (storage: number) => gas * prices.execution_base_gas_price + bytes * storage;
+        return { least: at(prices.storage_gas_price), safe: at(Math.ceil(prices.storage_gas_price * STORAGE_RISE)) };
+      };
+    },
+
+    async sign(draft, author, signal) {
+      const parts = partsOf(draft, author);
+      const ops = parts.map(({ op }) => op);
+      const id = transactionHash(ops);
+      const proofs: object[] = [];
+      for (const { owners } of parts) {
+        if (owners) {
+          const options = { signal, timeoutMs: WALLET_TIMEOUT_MS };
+          proofs.push({ ZkSig: (await caller.call(LOGOS_ROUTES.sign, { tx_hash: id, pks: owners }, options)).sig });
+        } else proofs.push({ Ed25519Sig: bytesToHex(channelSigner().sign(hexToBytes(id))) });
+      }
+      const message = ops.find((op) => op.opcode === 17);
+      const body = { mantle_tx: { ops }, ops_proofs: proofs };
+      return { id, body, ...(message && { message: inscriptionId(message) }) };
+    },
+
+    async submit({ body }, signal) {
+      const answer = await caller.tryCall(LOGOS_ROUTES.submit, body, { signal, timeoutMs: WALLET_TIMEOUT_MS });
+      return "value" in answer ? null : reasonOf(answer.refused);
+    },
+  };
+}
+
+function transferCount({ inputs }: TxDraft): number {
+  return Math.max(1, Math.ceil(inputs.length / INPUTS_PER_TRANSFER));
+}
+
+function costOf(draft: TxDraft): { readonly gas: number; readonly bytes: number } {
+  const { inputs, outputs, message, deposit } = draft;
+  const ops = [
+    ...Array.from({ length: transferCount(draft) }, () => TRANSFER),
+    ...(message ? [INSCRIPTION] : []),
+    ...(deposit ? [DEPOSIT] : []),
+  ];
+  const lists = INPUT_BYTES * inputs.length + OUTPUT_BYTES * outputs.length + (message?.inscription.length ?? 0);
+  return {
+    gas: ops.reduce((sum, { gas }) => sum + gas, 0),
+    // The first byte counts the operations.
+    bytes: ops.reduce((sum, { bytes }) => sum + bytes, 1 + lists),
+  };
+}
+
+/** An operation, and the owner of each of its inputs. The node accepts a proof with fewer keys, but never includes it. */
+interface Part {
+  readonly op: LogosOp;
+  readonly owners?: readonly NotePublicKey[];
+}
+
+function partsOf(draft: TxDraft, author: NotePublicKey): Part[] {
+  const { inputs, outputs, message, deposit } = draft;
+  const ids = (notes: readonly OwnedNote[]) => notes.map(({ id }) => id);
+  const parts: Part[] = [];
+  if (message) parts.push({ op: inscribeOp(message) });
+  if (deposit) {
+    const payload = { channel_id: deposit.channel, inputs: [deposit.note.id], metadata: [] as const };
+    parts.push({ op: { opcode: 18, payload }, owners: [deposit.note.pk] });
+  }
+  // Only the whole transaction must balance, so the last transfer can have all outputs.
+  const count = transferCount(draft);
+  for (let index = 0; index < count; index++) {
+    const spent = inputs.slice(index * INPUTS_PER_TRANSFER, (index + 1) * INPUTS_PER_TRANSFER);
+    parts.push({
+      op: { opcode: 0, payload: { inputs: ids(spent), outputs: index === count - 1 ? outputs : [] } },
+      owners: spent.length > 0 ? spent.map(({ pk }) => pk) : [author],
+    });
+  }
+  return parts;
+}
+
+/** Returns the operation that writes a message with the key of all channels. */
+export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft["message"]>): InscribeOp {
+  const payload = { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: channelSigner().key };
+  return { opcode: 17, payload };
+}
+
+const errorSchema = v.pipe(v.string(), v.parseJson(), v.object({ message: v.string() }));
+
+/** The node sends errors as JSON, or as plain text if it couldn't parse the request. */
+export function reasonOf({ text }: NodeResponse): string {
+  const error = v.safeParse(errorSchema, text);
+  return error.success ? error.output.message : text;
+}

@@ -1,0 +1,99 @@
+import { MAX_COUNT } from "../../chain/encoding.ts";
+import { genesisNotes } from "../../chain/genesis.ts";
+import { outputNotes } from "../../chain/ledger.ts";
+import { messageId, txHash } from "../../chain/suite.ts";
+import type { Block, Genesis, HeaderId, Note, NoteId, NotePublicKey, Op, SignedTx } from "../../chain/types.ts";
+import { channelSigner, signTx, type Wallet, walletOf } from "../../chain/wallet.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import { deriveBytes } from "../../core/random.ts";
+import type { OwnedNote, SealedTx, TxDraft } from "../../model/ledger.ts";
+import type { NamedWallets } from "../../model/node-chain.ts";
+import type { NodeClient } from "../../model/node-client.ts";
+import type { Plan } from "../../model/plan.ts";
+
+function walletNamed(seed: string, name: string): Wallet {
+  return walletOf(deriveBytes(seed, "named-wallet", name));
+}
+
+/** Returns the notes that the named wallets have in the genesis. */
+export function namedNotes({ seed, wallets }: Plan): Note[] {
+  return (wallets.named ?? []).flatMap(({ name, notes }) => {
+    const { pk } = walletNamed(seed, name);
+    return notes.map((value) => ({ pk, value: BigInt(value) }));
+  });
+}
+
+/** The named wallets of the embedded chain. They sign for themselves, and pay no fees. */
+export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): NamedWallets {
+  const byName = new Map((wallets.named ?? []).map(({ name }) => [name, walletNamed(seed, name)]));
+  const byKey = new Map([...byName.values()].map((wallet) => [wallet.pk, wallet]));
+  const history = new NoteHistory(genesis, new Set(byKey.keys()));
+  return {
+    hasFees: false,
+    hasDeposits: false,
+    maxInputs: MAX_COUNT,
+    keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
+    at: (client) => ({
+      notes: async (owner, signal) => (await history.atTip(client, signal)).filter(({ pk }) => pk === owner),
+      prices: async () => () => ({ least: 0, safe: 0 }),
+      sign: async (draft, author) => seal(draft, must(byKey.get(author), `the wallet of ${author}`)),
+      async submit({ body }, signal) {
+        const answer = await client.submit(body as SignedTx, { signal });
+        return answer.accepted ? null : answer.reason;
+      },
+    }),
+  };
+}
+
+function seal({ inputs, outputs, message }: TxDraft, { signer }: Wallet): SealedTx {
+  const op: Op | undefined = message && { type: "inscribe", ...message, signer: channelSigner().key };
+  const ledger = {
+    inputs: inputs.map(({ id }) => id),
+    outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
+  };
+  const body = signTx(op ? [op] : [], channelSigner(), ledger, signer);
+  return { id: txHash(body.tx), body, ...(op && { message: messageId(op) }) };
+}
+
+/** The node has no route that lists notes, so this follows those of some keys through its blocks. */
+class NoteHistory {
+  readonly #owners: ReadonlySet<NotePublicKey>;
+  readonly #after = new Map<HeaderId, readonly OwnedNote[]>();
+
+  constructor(genesis: Genesis, owners: ReadonlySet<NotePublicKey>) {
+    this.#owners = owners;
+    this.#after.set(genesis.id, this.#owned(genesisNotes(genesis)));
+  }
+
+  async atTip(client: NodeClient, signal: AbortSignal): Promise<readonly OwnedNote[]> {
+    const unread: Block[] = [];
+    let { tip: id } = await client.info({ signal });
+    while (!this.#after.has(id)) {
+      const block = await client.block(id, { signal });
+      if (!block) throw new CodedError("NR-NODE-ANSWER", `the node lacks block ${id} of its own chain`);
+      unread.push(block);
+      id = block.header.parent;
+    }
+    let notes = must(this.#after.get(id), `the notes after block ${id}`);
+    for (const block of unread.reverse()) {
+      notes = this.#moved(notes, block);
+      this.#after.set(block.id, notes);
+    }
+    return notes;
+  }
+
+  #moved(notes: readonly OwnedNote[], { txs }: Block): readonly OwnedNote[] {
+    if (txs.length === 0) return notes;
+    const ledgers = txs.map(({ tx }) => tx.ledger);
+    const spent = new Set(ledgers.flatMap(({ inputs }) => inputs));
+    // The id of a note costs a hash, so the transfers of workloads are skipped.
+    const made = ledgers.filter(({ outputs }) => outputs.some(({ pk }) => this.#owners.has(pk))).flatMap(outputNotes);
+    return [...notes, ...this.#owned(made)].filter(({ id }) => !spent.has(id));
+  }
+
+  #owned(notes: readonly { readonly id: NoteId; readonly note: Note }[]): OwnedNote[] {
+    return notes.flatMap(({ id, note: { pk, value } }) =>
+      this.#owners.has(pk) ? { id, pk, value: Number(value) } : [],
+    );
+  }
+}

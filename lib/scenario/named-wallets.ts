@@ -1,0 +1,42 @@
+import { MAX_NAMED_NOTES } from "../plan/bounds.ts";
+import { readName, readWhole } from "../plan/read.ts";
+import { shown } from "../plan/shown.ts";
+import type { Draft } from "./draft.ts";
+import type { Site } from "./part.ts";
+
+/** What a named wallet owns in the genesis. */
+export interface WalletOptions {
+  /** The value of each note, in the chain's smallest units; or a number of equal notes. None by default. */
+  readonly notes?: readonly number[] | { readonly count: number; readonly value: number };
+}
+
+/** Adds a wallet that steps can use. */
+export function addWallet(draft: Draft, name: string, options: WalletOptions, at: Site): void {
+  const { wallets } = draft.document;
+  const named = wallets.named ?? [];
+  const call = `wallet(${shown(name)})`;
+  const part = draft.part(`wallets.named.${named.length}`, at);
+  if (part.take(readName(call, name)) === undefined) return;
+  if (named.some((wallet) => wallet.name === name)) {
+    return part.refuse(`two wallets have the name ${name}`, "Give each wallet its own name.", "NR-PLAN-DUPLICATE");
+  }
+  const { notes = [] } = part.options(call, options, ["notes"]);
+  const values: number[] = [];
+  if (Array.isArray(notes)) {
+    for (const value of notes) {
+      if (part.child("notes").take(readWhole(`${call} notes`, value, 1)) === undefined) return;
+      values.push(value);
+    }
+  } else if (typeof notes === "object" && notes !== null) {
+    const given = part.options(`${call} notes`, notes as { count: number; value: number }, ["count", "value"]);
+    const count = part.child("count").take(readWhole(`${call} notes count`, given.count, 1, MAX_NAMED_NOTES));
+    const value = part.child("value").take(readWhole(`${call} notes value`, given.value, 1));
+    if (count === undefined || value === undefined) return;
+    values.push(...Array.from({ length: count }, () => value));
+  } else {
+    const hint = "Write { notes: [100_000, 100_000] }, or { notes: { count: 2, value: 100_000 } }.";
+    return part.refuse(`${call} needs a list of notes, not ${shown(notes)}`, hint);
+  }
+  draft.part("wallets.named", at).wrote();
+  draft.document.wallets = { ...wallets, named: [...named, { name, notes: values }] };
+}
