@@ -56,3 +56,5 @@ export type {
 export type { WaitOptions } from "./steps/check.ts";
 export type { StepNode } from "./steps/nodes/node.ts";
 export type { Steps } from "./steps/steps.ts";
+export type { StepTransaction } from "./steps/wallets/transaction.ts";
+export type { StepWallet } from "./steps/wallets/wallet.ts";

@@ -13,6 +13,7 @@ import type {
 } from "../chain/types.ts";
 import type { NodeConditions } from "./conditions.ts";
 import type { BlockOutline } from "./feed.ts";
+import type { LedgerClient } from "./ledger.ts";
 
 /** One HTTP exchange with a node. */
 export interface NodeRequest {
@@ -123,6 +124,8 @@ export interface NodeClient {
   metrics(options?: CallOptions): Promise<string>;
   /** The wallet that the node keeps, for kinds whose transactions clients can't sign. */
   readonly wallet?: NodeWallet;
+  /** Lists notes and signs for the wallets of steps, for kinds whose nodes hold their keys. */
+  readonly ledger?: LedgerClient;
   /** Returns the length of slots, and when slot 0 began in ms since 1970. Absent when the node kind can't tell. */
   slots?(options?: CallOptions): Promise<{ readonly slotMs: number; readonly chainStartMs: number }>;
   /** Returns the current slot by the node's own clock. Absent when only its metrics tell. */

@@ -151,7 +151,12 @@ export const PlanSchema = v.object({
     startedBySteps: v.optional(v.literal(true)),
   }),
   /** Wallets of the genesis. The total is split evenly; the first `total % count` wallets get one more. */
-  wallets: v.object({ count, totalFunds: count }),
+  wallets: v.object({
+    count,
+    totalFunds: count,
+    /** Further wallets, for steps, with the value of each note in the chain's smallest units. */
+    named: v.optional(v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne) }))),
+  }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),
   workloads: v.array(piece),

@@ -11,6 +11,7 @@ import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "
 import { shown } from "../plan/shown.ts";
 import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import type { StepsFunction } from "../steps/steps.ts";
+import type { StepWallet } from "../steps/wallets/wallet.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
@@ -22,6 +23,7 @@ import { Draft, type DraftPiece } from "./draft.ts";
 import { ExpectationCalls } from "./expectation-calls.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
+import { addWallet, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
@@ -92,6 +94,18 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
   wallets(users: number): this {
     const at = callSite(this.wallets);
     return this.#wallets(`wallets(${shown(users)})`, users, (count) => DEFAULT_FUNDS_PER_WALLET * count, at);
+  }
+
+  /**
+   * Creates a wallet that steps find under this name.
+   * @example .wallet("alice", { notes: [100_000, 100_000] })
+   */
+  wallet<Name extends string>(
+    name: Name,
+    options: WalletOptions = {},
+  ): ScenarioBuilder<Wallets & Record<Name, StepWallet>> {
+    addWallet(this.draft, name, options, callSite(this.wallet));
+    return this as ScenarioBuilder as ScenarioBuilder<Wallets & Record<Name, StepWallet>>;
   }
 
   /**
@@ -307,7 +321,7 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
     const count = this.draft.part("wallets.count", at).take(readWhole(call, users, 1, MAX_WALLETS));
     if (count === undefined) return this;
     const totalFunds = this.draft.part("wallets.totalFunds", at).take(readWhole(call, funds(count), 0));
-    if (totalFunds !== undefined) this.draft.document.wallets = { count, totalFunds };
+    if (totalFunds !== undefined) this.draft.document.wallets = { ...this.draft.document.wallets, count, totalFunds };
     return this;
   }
 

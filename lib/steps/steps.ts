@@ -8,6 +8,7 @@ import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
 import type { StepHost, StepTools } from "./tools.ts";
+import { namedWallets } from "./wallets/wallet.ts";
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
 
@@ -54,7 +55,7 @@ export class StepRunner {
     this.#journal = journal;
     this.#steps = {
       nodes: nodes as unknown as Steps["nodes"],
-      wallets: {},
+      wallets: namedWallets(tools),
       expect: createExpect(tools),
       faults: stepFaults(tools),
       step: (title, steps) => journal.step({ title: String(title), nodes: [] }, steps, true),

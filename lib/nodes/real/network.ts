@@ -20,12 +20,12 @@ export function quic(host: string, port: number): string {
   return `/ip4/${host}/udp/${port}/quic-v1`;
 }
 
-/** Returns the genesis note of each wallet. */
+/** Returns the wallets' notes in the genesis. @param keys those of the unnamed wallets, then those of the named ones */
 export function walletNotes(wallets: Plan["wallets"], keys: readonly KeyPair[]): JsonNote[] {
-  return walletTokens(wallets).map((tokens, index) => ({
-    value: tokens * UNITS_PER_TOKEN,
-    pk: must(keys[index], `wallet ${index}`).public,
-  }));
+  const unnamed = walletTokens(wallets).map((tokens) => [tokens * UNITS_PER_TOKEN]);
+  return [...unnamed, ...(wallets.named ?? []).map(({ notes }) => notes)].flatMap((values, index) =>
+    values.map((value) => ({ value, pk: must(keys[index], `wallet ${index}`).public })),
+  );
 }
 
 /**

@@ -18,6 +18,7 @@ import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
+import { embeddedWallets, namedNotes } from "./named-wallets.ts";
 import { CONFIG_FILE, checkPatch, type RenderRequest, renderConfig, STATE_FOLDER, withSettings } from "./render.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
@@ -86,8 +87,10 @@ const chain: NodeChain = {
       stake: BigInt(stake),
       leaderKey: leaderKey(plan.seed, name),
     }));
-    return buildGenesis({ nodes, wallets: walletNotes(plan) });
+    return buildGenesis({ nodes, wallets: [...walletNotes(plan), ...namedNotes(plan)] });
   },
+
+  namedWallets: (plan) => embeddedWallets(plan, chain.genesis(plan)),
 
   leaders: (plan) => new Map(plan.topology.nodes.map(({ name }) => [leaderKey(plan.seed, name), name])),
 };

@@ -3,6 +3,8 @@ import { shown } from "../../plan/shown.ts";
 import type { Check } from "../check.ts";
 import { StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
+import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
+import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
@@ -26,12 +28,14 @@ export interface StepNode extends Lifecycle, Identity {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
+  /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
+  readonly wallet: StepWallet;
   /** Returns the node's chain as it last showed it. */
   chain(): NodeChainState;
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits, StartWaits {}
+export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits {}
 
 const made = new WeakSet<object>();
 
@@ -42,6 +46,7 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
     },
+    wallet: feeWallet(tools, name),
     chain: () => chainOf(tools, name),
   });
   made.add(node);
@@ -50,7 +55,12 @@ export function stepNode(tools: StepTools, name: string): StepNode {
 
 export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check): NodeWaits {
   const names = nodes.map(({ name }) => name);
-  return { ...chainWaits(tools, names, check), ...stateWaits(tools, names, check), ...startWaits(tools, names, check) };
+  return {
+    ...chainWaits(tools, names, check),
+    ...stateWaits(tools, names, check),
+    ...startWaits(tools, names, check),
+    ...mempoolWaits(tools, names, check),
+  };
 }
 
 export function isStepNode(value: unknown): value is StepNode {
