@@ -238,6 +238,8 @@ export function brokenLimits(judged: JudgedExpectation): readonly ShownLimit[] {
 
 /** Words a figure and its limit: `p95 latency was 7.67s, limit 6s`. */
 export function limitSentence(shown: ShownLimit): string {
-  const verb = /^(blocks|blobs|transactions|faults)\b/.test(shown.name) ? ":" : " was";
-  return `${shown.name}${verb} ${shown.valueText}, ${shown.side === "at most" ? "limit" : "minimum"} ${shown.limitText}`;
+  const { name, unit, side, limitText } = shown;
+  const limit = `${side === "at most" ? "limit" : "minimum"} ${limitText}`;
+  if (!/^(blocks|blobs|transactions|faults)\b/.test(name)) return `${name} was ${shown.valueText}, ${limit}`;
+  return `${shown.valueText} ${unit === "%" ? "of the " : ""}${name}, ${limit}`;
 }

@@ -54,6 +54,8 @@ export function resultsOf(
     ({ outcome, why }) => outcome === "failed" && errors.every(({ message }) => message !== why),
   );
   const step = stepFailure(events, expectations, trouble);
+  // A step that is written wrongly is an error of the run, which gets the step's code.
+  const stepError = errors.find(({ message }) => message === failedStep(events)?.ended?.failure?.seen);
   const workloads = [
     ...thrown.filter(({ workload }) => !step || workload !== STEPS).map(thrownBy),
     ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
@@ -62,10 +64,10 @@ export function resultsOf(
   const machine = { outcome: "inconclusive", title: "the machine had problems", findings: trouble } as const;
   const failures = [
     ...(verdict === "inconclusive" && trouble.length > 0 ? [machine] : []),
-    ...(step ? [step] : []),
+    ...(step && !stepError ? [step] : []),
     ...workloads.map(({ failure }) => failure),
     ...bad.map((judged) => judgementFailure(judged, trouble)),
-    ...errors.map(errorFailure),
+    ...errors.map((error) => ({ ...errorFailure(error), source: error === stepError ? step?.source : undefined })),
   ];
   const withStep = (row: Row) => (step && row.judged?.kind === STEPS ? { ...row, text: step.title } : row);
   const rank = ({ outcome }: Failure) => (outcome === verdict ? 0 : outcome === "inconclusive" ? 2 : 1);
@@ -107,7 +109,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   // Without findings, only the summary names the nodes.
   const findings = (own.length > 0 ? own : [first]).map((text) => inWords(text, judged));
   const title = `${expectation}: ${headline}`;
-  return { outcome, title, quoted, source, findings: findings.filter((text) => text !== headline) };
+  return { outcome, title, quoted, source, findings: findings.filter((text) => !headline.includes(text)) };
 }
 
 /** Replaces the subjects of thresholds by their names. */
@@ -154,11 +156,12 @@ function stepFailure(
   const judged = expectations.find(({ kind }) => kind === STEPS);
   const { nodes = step.nodes, expected = "", seen = "" } = step.ended?.failure ?? {};
   const { first, quoted } = splitMessage(seen, undefined);
+  // A step that threw an error expects nothing but its title.
+  const hasThrown = expected.endsWith(step.title);
   const facts = [
     [nodes.length === 1 ? "node" : "nodes", few(nodes)],
-    // An error of the user's own code expects nothing but the step's title.
-    ["expected", expected.endsWith(step.title) ? "" : expected],
-    ["last seen", first],
+    ["expected", hasThrown ? "" : expected],
+    [hasThrown ? "error" : "last seen", first],
   ] as const;
   return {
     outcome: judged?.outcome === "inconclusive" ? "inconclusive" : "failed",

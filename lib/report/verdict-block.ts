@@ -1,8 +1,10 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { failedStep } from "../evidence/folds/steps.ts";
 import { counted, names, seconds } from "../evidence/text.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events.ts";
+import { STEPS } from "../model/steps.ts";
 import { nodesText } from "../plan/check-program.ts";
 import { fittedTexts } from "../plan/fit.ts";
 import type { RunReport } from "../run/run-report.ts";
@@ -25,8 +27,8 @@ const FIELD = /\b[a-z]+(?:[A-Z][a-z\d]*)+\b(?!\()/g;
 interface Layout {
   /** About how many lines the details of each failure may fill. */
   readonly room: number;
-  /** Blank lines come between `all` parts, between `most` but not above the verdict, or only `above` the block. */
-  readonly gaps: "all" | "most" | "above";
+  /** True if it needs blank lines between its parts. Otherwise it gets as many as there is room for. */
+  readonly isSpaced: boolean;
   /** True if the expectations that passed share one line. */
   readonly isFolded: boolean;
   /** How many failures are explained. */
@@ -35,15 +37,13 @@ interface Layout {
 
 /** The layouts from the most generous to the tightest. The first that fits is used. */
 const LAYOUTS: readonly Layout[] = [
-  ...[16, 12, 8, 6].map((room) => ({ room, gaps: "all", isFolded: false, most: ALL }) as const),
-  ...[6, 5].map((room) => ({ room, gaps: "most", isFolded: false, most: ALL }) as const),
-  ...[6, 4, 3].map((room) => ({ room, gaps: "above", isFolded: false, most: ALL }) as const),
-  ...[8, 6, 4].map((room) => ({ room, gaps: "all", isFolded: true, most: ALL }) as const),
-  ...[4, 3, 2].map((room) => ({ room, gaps: "above", isFolded: true, most: ALL }) as const),
-  ...[4, 3, 2, 1].map((most) => ({ room: 2, gaps: "above", isFolded: true, most }) as const),
-  { room: 1, gaps: "above", isFolded: true, most: 1 },
+  ...[16, 12, 8, 6, 5, 4, 3].map((room) => ({ room, isSpaced: true, isFolded: false, most: ALL })),
+  { room: 3, isSpaced: false, isFolded: false, most: ALL },
+  ...[8, 6, 5, 4, 3].map((room) => ({ room, isSpaced: true, isFolded: true, most: ALL })),
+  ...[ALL, 4, 3, 2].map((most) => ({ room: 3, isSpaced: false, isFolded: true, most })),
+  ...[3, 2, 1].map((room) => ({ room, isSpaced: false, isFolded: true, most: 1 })),
 ];
-const WHOLE: Layout = { room: ALL, gaps: "all", isFolded: false, most: ALL };
+const WHOLE: Layout = { room: ALL, isSpaced: true, isFolded: false, most: ALL };
 
 /** Returns how a run is shown on a screen. */
 export function viewOf(
@@ -80,9 +80,10 @@ export function verdictBlock(
       factLines(report, header, layout, view),
       verdict,
     ].filter((part) => part.length > 0);
-    const gaps = { all: parts.length, most: parts.length - 1, above: 1 }[layout.gaps];
-    lines = parts.flatMap((part, i) => (i < gaps ? ["", ...part] : part));
-    if (heightOf(lines, view.columns) <= mostRows) break;
+    const spare = view.verbose ? ALL : mostRows - heightOf(parts.flat(), view.columns);
+    lines = parts.flatMap((part, i) => (i < spare ? ["", ...part] : part));
+    // The blank line above the verdict is the first to go, because its colour sets it off.
+    if (spare >= (layout.isSpaced ? parts.length - 1 : 1)) break;
   }
   return `${lines.join("\n")}\n`;
 }
@@ -162,7 +163,10 @@ function verdictLines(report: RunReport, results: Results, events: readonly RunE
 /** Names what decided the verdict. Its details are already on the screen. */
 function reasonOf({ verdict, why, errors }: RunReport, { rows }: Results, events: readonly RunEvent[]): string {
   const [error] = errors;
-  const deciding = rows.filter(({ outcome }) => outcome === verdict).map(({ name }) => name);
+  const step = failedStep(events);
+  const deciding = rows
+    .filter(({ outcome }) => outcome === verdict)
+    .map(({ name, judged }) => (step && judged?.kind === STEPS ? `step ${step.step}` : name));
   const givenUp = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
   if (verdict === "error" && error) return [`${error.code} in ${error.stage}`, ...givenUp].join("; ");
   if (verdict === "passed" || deciding.length === 0) return why;
