@@ -4,7 +4,7 @@ import { systemClock } from "../host/machine/system-clock.ts";
 import type { Binding } from "../model/binding.ts";
 import { httpUrl, readEnvironment } from "../plan/environment.ts";
 import { type Outlet, type RunHeader, SILENT } from "../report/reporter.ts";
-import { notes } from "./notes.ts";
+import { notes, notesTo } from "./notes.ts";
 import type { Output } from "./output.ts";
 import type { RunSettings } from "./run-flags.ts";
 import type { World } from "./world.ts";
@@ -26,8 +26,8 @@ export async function openOutlets(
   if (tracesUrl !== undefined) outlets.push(...(await openTraces(tracesUrl, env)));
   if (metrics) {
     const { serveMetrics } = await import("../report/metrics-server.ts");
-    const server = await serveMetrics(metrics.host, metrics.port, systemClock, (text) => errors.write(`${text}\n`));
-    errors.write(`metrics are at ${server.url}\n`);
+    const server = await serveMetrics(metrics.host, metrics.port, systemClock, (text) => notesTo(errors).info(text));
+    notesTo(errors).info(`metrics are at ${server.url}`);
     outlets.push(server);
   }
   return outlets;

@@ -11,6 +11,7 @@ import type { Plan } from "../model/plan.ts";
 import { type PlanLock, readLock } from "../plan/lock.ts";
 import { alteredError, type RunReport, readReport, readRunFile } from "../run/run-report.ts";
 import { type Unfinished, unfinished } from "../run/unfinished.ts";
+import { notesTo } from "./notes.ts";
 import type { World } from "./world.ts";
 
 /** A run read from its folder, complete and consistent. */
@@ -95,7 +96,7 @@ function isRunning(folder: string): boolean {
  */
 export function revealedPlan({ plan }: Pick<PlanLock, "plan">, { env, errors }: World): Plan {
   const revealed = new Secrets(env).reveal(plan, "the run's plan");
-  if (revealed !== plan) errors.write(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}\n`);
+  if (revealed !== plan) notesTo(errors).info(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}`);
   return revealed;
 }
 

@@ -24,7 +24,7 @@ import { warnOfIdleVariables } from "./idle-variables.ts";
 import { type Interrupts, listenForInterrupts } from "./interrupts.ts";
 import { runAsJob } from "./job.ts";
 import type { OwedRun } from "./last-call.ts";
-import { notes } from "./notes.ts";
+import { notes, notesTo } from "./notes.ts";
 import { openOutlets } from "./outlets.ts";
 import { ownSecrets } from "./own-secrets.ts";
 import { openReporting, type Reporting, together } from "./reporting.ts";
@@ -134,13 +134,13 @@ export async function runAll(
 async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
   const { servePage } = await import("../report/page/server.ts");
   const server = await servePage(registry, systemClock);
-  errors.write(`watch the run at ${server.url}\n`);
+  notesTo(errors).info(`watch the run at ${server.url}`);
   return server;
 }
 
 async function untilSignal(text: string, world: World): Promise<void> {
   const { first, release } = listenForInterrupts(world);
-  world.errors.write(`${text}\n`);
+  notes.info(text);
   await once(first, "abort").finally(release);
 }
 
@@ -188,13 +188,15 @@ async function runRounds(
 }
 
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
-function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, { reporting, outlets, world }: Call): Reporter {
+function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Call): Reporter {
+  const { reporting, outlets, settings, world } = call;
   const { resolved, again } = run;
   const { sources } = resolved;
   const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
   const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandLine(again, world.env) };
-  const reporter = together([reporting, ...outlets].map((each) => each.open(header)));
+  const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
+  const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
   return { ...reporter, end: (report) => reporter.end({ ...report, name: labelled(report.name, fields) }) };
 }
 
@@ -238,7 +240,7 @@ async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
  */
 async function runConcurrently(run: PreparedRun, call: Call): Promise<Ended> {
   const { world } = call;
-  world.errors.write(`started: ${printable(commandLine(run.again, world.env))}\n`);
+  notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
   const begunAt = wallNow();
   const { report, folder } = await runAsJob(run.again, call);
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);

@@ -4,7 +4,7 @@ import { REPORTERS } from "../report/create.ts";
 import type { Keep } from "../run/run.ts";
 import type { Arguments } from "./arguments.ts";
 import { isCi } from "./ci.ts";
-import type { OptionSpec } from "./command.ts";
+import { type OptionSpec, VERBOSE_OPTION } from "./command.ts";
 import { invalidFlag, optionError } from "./refusals.ts";
 import type { ReporterRequest } from "./reporting.ts";
 import { OUT_OPTION, outFolder } from "./run-places.ts";
@@ -20,6 +20,7 @@ export const RUN_OPTIONS: readonly OptionSpec[] = [
     summary: "tty, plain, json, junit or github; by default tty on a terminal, else plain. To a file: junit=report.xml",
     repeatable: true,
   },
+  VERBOSE_OPTION,
   { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
   { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C, except in CI" },
   { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
@@ -33,6 +34,7 @@ export interface RunSettings {
   readonly page: boolean;
   readonly ui: boolean;
   readonly debug: boolean;
+  readonly verbose: boolean;
   /** True if the runner is a Job in the nodes' cluster. */
   readonly inCluster: boolean;
   /** The address to serve this program's metrics on. */
@@ -55,6 +57,7 @@ export function runSettings(args: Arguments, world: World): RunSettings {
     inCluster: args.has("in-cluster"),
     ui: args.has("ui"),
     debug: args.has("debug"),
+    verbose: args.has("verbose"),
     metrics: readMetricsPort(args.value("metrics-port")),
     reporters: readReporters(args.values("reporter"), world),
   };

@@ -233,6 +233,8 @@ export const EVENT_SCHEMAS = {
     workload: v.string(),
     outcome: v.picklist(["done", "failed", "cancelled"]),
     why: v.string(),
+    /** The place in the user's file that threw. Absent if the stack doesn't show it. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
     figures,
   }),
   /** A step began. `step` counts from 1, and `parent` is the step that it is part of. */
@@ -260,6 +262,8 @@ export const EVENT_SCHEMAS = {
     expectation: v.string(),
     kind: v.string(),
     ...judgement,
+    /** The place in the user's file at which the judgement threw. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
   }),
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),

@@ -112,6 +112,7 @@ function examine(
   // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));
+  for (const [path, warning] of written.warnings ?? []) if (!sources.overrideOf(path)) warnings.push(warning);
   const resolved = { ...found.sound, plan, digest: digestOf(plan), warnings, customs, writtenMs, sources };
   return { problems, resolved };
 }

@@ -6,7 +6,7 @@ import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
-import type { RefusedPlan } from "./problem.ts";
+import type { Problem, RefusedPlan } from "./problem.ts";
 import type { Layout } from "./topology.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
@@ -99,6 +99,8 @@ export interface WrittenPlan<Wallets extends object = object> {
   readonly document: WrittenDocument;
   /** The source line (`file:line`) of each part, by dotted path in the plan. The empty path is the scenario itself. */
   readonly sites: ReadonlyMap<string, string>;
+  /** Warnings about the way a value was written, by dotted path in the plan. */
+  readonly warnings?: ReadonlyMap<string, Problem>;
   readonly customs: Customs;
   readonly [REFUSED]?: RefusedPlan;
 }

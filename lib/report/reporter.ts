@@ -1,6 +1,7 @@
 import type { RunEvent } from "../model/events.ts";
 import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
+import type { Forecast } from "../model/workload.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { Comparison } from "./comparison.ts";
 
@@ -19,6 +20,11 @@ export interface RunHeader {
   readonly title?: string | undefined;
   /** The real time at which the command began the run, in ms since 1970. */
   readonly begunAt?: number | undefined;
+  readonly forecast?: Forecast | undefined;
+  /** The folder that the command runs in. Paths within it are shown relative to it. */
+  readonly cwd?: string | undefined;
+  /** True if every event, finding and raw figure is to be shown. */
+  readonly verbose?: boolean | undefined;
   /** The command line that repeats the run. */
   readonly command?: string | undefined;
   /** Returns where an expectation was declared: `file:line`, a flag or a variable; undefined if unknown. */

@@ -10,6 +10,7 @@ import type { CommandDetail } from "../command.ts";
 import { IS_CHILD } from "../idle-variables.ts";
 import { forgetLastSuccess, type OwedRun, readLastFailed } from "../last-call.ts";
 import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../load-plans.ts";
+import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { argumentError, optionError } from "../refusals.ts";
@@ -50,7 +51,7 @@ export const runCommand: CommandDetail = {
     const batch = readBatch(args);
     const calls = args.has("last-failed") ? failedCalls(args, how.out) : [{ args, fields: [] }];
     const [first] = calls;
-    if (!first) return world.errors.write("all runs of the previous command passed, so there is nothing to repeat\n");
+    if (!first) return notes.info("all runs of the previous command passed, so there is nothing to repeat");
     if (first.args.positionals.length === 0) {
       throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
     }

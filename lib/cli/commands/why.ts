@@ -13,6 +13,7 @@ import { evidenceOf } from "../../run/recheck.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { notesTo } from "../notes.ts";
 import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
@@ -48,7 +49,7 @@ export const whyCommand: CommandDetail = {
       }));
       return print({ verdict, why, decidedBy, reasons, culprits }, head + reasonsText(reasons, output.columns()));
     }
-    if (isUnfinished(report)) world.errors.write(`${printable(`warning: ${why}`)}\n`);
+    if (isUnfinished(report)) notesTo(world.errors).warn(printable(why));
     const lives = lookUp(words.join(" "), history);
     if (lives.length === 0) throw notFound(words.join(" "), history);
     print({ lives }, lives.map((life) => lifeText(life, output.columns())).join("\n"));

@@ -4,7 +4,7 @@ import { CodedError } from "../../core/errors.ts";
 import type { EventData } from "../../model/events.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { Workload } from "../../model/workload.ts";
-import { ownErrorText } from "../own-error-text.ts";
+import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
 import type { Network, Run } from "../run.ts";
 import { stepsWorkload } from "../steps.ts";
 import type { Window } from "../window.ts";
@@ -39,9 +39,9 @@ async function driveWorkloads(run: Run, network: Network, window: Window, signal
   let broken: CodedError | undefined;
 
   const running = new Set(workloads.map(({ name }) => name));
-  const end = (workload: string, outcome: EventData<"workload.ended">["outcome"], why: string) => {
+  const end = (workload: string, outcome: EventData<"workload.ended">["outcome"], why: string, place = {}) => {
     // An abandoned workload has already ended for the run, whatever it does later.
-    if (running.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {} });
+    if (running.delete(workload)) recorder.emit("workload.ended", { workload, outcome, why, figures: {}, ...place });
   };
 
   const driveOne = async (workload: Workload) => {
@@ -55,7 +55,7 @@ async function driveWorkloads(run: Run, network: Network, window: Window, signal
       if (driving.aborted && thrown === driving.reason) return end(name, "done", "the drive ended");
       if (!running.has(name)) return;
       if (thrown instanceof CodedError) broken ??= thrown;
-      end(name, "failed", ownErrorText(thrown));
+      end(name, "failed", ownErrorText(thrown), ownErrorPlace(thrown));
       over.abort(driveEnded());
     }
   };

@@ -11,7 +11,8 @@ import { type EventSink, JudgementSchema, type RunEvent } from "../../model/even
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
-import { ownErrorText } from "../own-error-text.ts";
+import type { Place } from "../../plan/call-site.ts";
+import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
 import type { PlannedExpectation } from "../pieces.ts";
 import type { Run } from "../run.ts";
 import type { Window } from "../window.ts";
@@ -20,6 +21,8 @@ import type { Window } from "../window.ts";
 export interface JudgedExpectation extends Judgement {
   readonly expectation: string;
   readonly kind: string;
+  /** The place in the user's file at which the judgement threw. */
+  readonly source?: Place | undefined;
 }
 
 /** Result of the stages up to the judgement. */
@@ -98,7 +101,7 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
     throw new TypeError(`it did not return a judgement: ${v.getDotPath(issue) ?? "it"}: ${issue.message}`);
   } catch (thrown) {
     const summary = `the judgement itself failed: ${ownErrorText(thrown)}`;
-    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [] };
+    return { outcome: "inconclusive", summary, figures: {}, limits: {}, findings: [], ...ownErrorPlace(thrown) };
   }
 }
 
