@@ -65,7 +65,9 @@ export function shownFailure(
     tally && tallyText(tally, history)[0],
   ];
   // What a workload threw has no findings, and the run's extremes don't explain it.
-  const lines = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
+  const causes = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
+  // The verdict's sentence has only the first clauses of a long title.
+  const lines = causes.length === 0 && first.title.length > SENTENCE ? [shortIds(first.title)] : causes;
   return {
     title: tally ? `${COUNTED[tally.topic]}, by cause` : step ? "The step that failed" : "What went wrong",
     counts: tally?.culprits.map((culprit) => [causeText(culprit, history), culprit.count] as const) ?? [],

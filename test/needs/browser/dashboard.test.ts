@@ -9,7 +9,7 @@ import { ask } from "../../support/ask.ts";
 import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
 import { drawingMs, launch, open, pageOf, part, rowsOf } from "./page.ts";
 
-const LOAD = `.topologyWith((t) => t.networkStar().validators(4)).wallets(40).transactionsWith((txs) => txs.rate(4))`;
+const LOAD = `.topologyWith((t) => t.networkStar().validators(4).securityParam(16)).wallets(40).transactionsWith((txs) => txs.rate(4))`;
 const OUTAGE = `${LOAD}.enableNodeControl().chaosWith((c) => c.kill({ at: "10s", for: "14s", targets: "validator-0" }))
   .expect("transaction-inclusion", { p90: "5s" }).withRunDuration("70s")`;
 const HEALTHY = `${LOAD}.expect("transaction-inclusion", { p50: "5s" }).withRunDuration("40s")`;
@@ -53,8 +53,8 @@ async function assertFirstScreen(page: Page, verdict: string): Promise<void> {
   assert.ok((await boxOf(chart.locator("canvas"))).height >= 150);
   assert.ok((await page.locator(".tile").count()) >= 4);
   assert.equal(await page.evaluate("scrollY"), 0);
-  const words = await page.locator("header, .tiles, .explanation").allInnerTexts();
-  assert.doesNotMatch(words.join("\n").replace(/^await .*/m, ""), /[a-z][A-Z]|[\da-f]{13}/);
+  const words = await page.locator("header, .tiles, .explanation > section").allInnerTexts();
+  assert.doesNotMatch(words.join("\n"), /[a-z][A-Z]|[\da-f]{13}/);
 }
 
 /** Returns the time at which the logs are open, in ms. */
@@ -145,7 +145,8 @@ test("the report's first screen explains a run", async (t) => {
   await t.test("an inconclusive run says what is missing", async (own) => {
     const page = await show(own, pageOf(await simulated(own, HEALTHY.replace("p50", "p99"))));
     await assertFirstScreen(page, "inconclusive");
-    assert.match(await page.locator(".sentence").innerText(), /^transaction-inclusion: .*p99/);
+    assert.match(await page.locator(".sentence").innerText(), /too few transactions/);
+    assert.match(await page.locator(".causes").innerText(), /p99 .* of \d+ samples/);
   });
 
   await t.test("a run of 100 nodes shows its failed step and the node that was behind", async (own) => {
