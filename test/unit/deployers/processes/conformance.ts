@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { CodedError } from "../../../../lib/core/errors.ts";
+import { CodedError, must } from "../../../../lib/core/errors.ts";
 import { waitFor } from "../../../../lib/core/wait.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import type { Cluster, Node, NodeEnd, RunningNode } from "../../../../lib/model/cluster.ts";
@@ -136,6 +136,36 @@ function contract(backend: BackendUnderTest): void {
     assert.deepEqual(starts.sort(), ["1 validator-0 by run", "1 validator-1 by run", "2 validator-1 by fault"]);
     assert.deepEqual(await run.left(), []);
     assert.ok(run.created() >= 3, "each start is a separate item");
+  });
+
+  it("starts a node with chosen files and arguments from then on, and keeps its state", async () => {
+    await using run = await backend.start(standInPlan(1));
+    const { cluster } = run;
+    const starts = must(cluster.starts, "the choice of starts");
+    const ends: NodeEnd[] = [];
+    cluster.onEnd((end) => ends.push(end));
+    await startsSaid(cluster, "validator-0");
+    await cluster.control.stop("validator-0");
+
+    starts.choose("validator-0", { args: ["--unknown"] });
+    const forbidExit = starts.allowExit("validator-0");
+    await cluster.control.start("validator-0");
+    const { expected, code } = await nextEnd(ends, 2);
+    assert.deepEqual({ expected, code }, { expected: true, code: 2 });
+    forbidExit();
+
+    starts.choose("validator-0", { peers: ["hub"], args: ["two words", "$HOME"] });
+    await cluster.control.start("validator-0");
+    assert.equal(await startsSaid(cluster, "validator-0"), 2);
+    await cluster.control.restart("validator-0");
+    assert.equal(await startsSaid(cluster, "validator-0"), 3);
+
+    assert.deepEqual([await run.sweep(), await run.left()], [[], []]);
+    const log = await readFile(join(run.folder, "logs", "validator-0.log"), "utf8");
+    assert.deepEqual(
+      log.split("\n").filter((line) => /^(start|unknown)/.test(line)),
+      ["start 1", "unknown argument", "start 2 hub two words $HOME", "start 3 hub two words $HOME"],
+    );
   });
 
   it("stops and restarts a node, and refuses actions that its state doesn't allow", async () => {

@@ -7,6 +7,7 @@ import type { NodeClient, Transport } from "../../../../../lib/model/node-client
 import type { NodeKind } from "../../../../../lib/model/node-kind.ts";
 import type { RenderedNode } from "../../../../../lib/model/node-program.ts";
 import type { Plan, PlannedNode } from "../../../../../lib/model/plan.ts";
+import type { StartSettings } from "../../../../../lib/model/start-settings.ts";
 
 /** The node's program, delivered as a file because not every backend can read this machine's disk. */
 const PROGRAM = "node.mjs";
@@ -31,12 +32,16 @@ export const standInKind: NodeKind = {
     attach: () => ({ connect }),
     prepare: async () => ({
       executableOf: () => ({ path: process.execPath }),
-      bind: async (binding) => ({ binding, connect, render: (node) => render(binding, node) }),
+      bind: async (binding) => ({
+        binding,
+        connect,
+        render: (node, _conditions, settings) => render(binding, node, settings),
+      }),
     }),
   },
 };
 
-function render(binding: Binding, node: PlannedNode): RenderedNode {
+function render(binding: Binding, node: PlannedNode, settings: StartSettings = {}): RenderedNode {
   const bound = binding.nodes.find(({ name }) => name === node.name);
   if (!bound) throw new CodedError("NR-CORE-INTERNAL", `${node.name} is not bound`);
   const { apiPort, testingPort, peerPort } = bound;
@@ -51,11 +56,12 @@ function render(binding: Binding, node: PlannedNode): RenderedNode {
           host,
           ports: [apiPort, testingPort, peerPort],
           stubborn: patch.stubborn ?? false,
+          peers: settings.peers,
         }),
       },
     ],
     program: { path: process.execPath },
-    args: [PROGRAM, "config/node.json"],
+    args: [PROGRAM, "config/node.json", ...(settings.args ?? [])],
     env: {},
     state: ["starts"],
   };

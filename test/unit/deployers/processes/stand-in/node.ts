@@ -1,7 +1,8 @@
 /**
  * The smallest program that a backend can run as a node: `node node.ts CONFIG`. It listens on three ports, answers GET
  * with the number of its starts, and ends on SIGTERM unless the configuration says `stubborn`. A POST makes it use more
- * and more memory, and `/bulk` returns a long answer.
+ * and more memory, and `/bulk` returns a long answer. It logs its peers and further arguments, and refuses the
+ * argument `--unknown`.
  */
 import { appendFileSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -10,11 +11,17 @@ import process from "node:process";
 /** This is more than a bandwidth-limited connection can transfer during a test. */
 const BULK_BYTES = 20_000_000;
 
-const { host, ports, stubborn } = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as {
+const { host, ports, stubborn, peers } = JSON.parse(readFileSync(process.argv[2] ?? "", "utf8")) as {
   host: string;
   ports: number[];
   stubborn: boolean;
+  peers?: string[];
 };
+const args = process.argv.slice(3);
+if (args.includes("--unknown")) {
+  console.log("unknown argument");
+  process.exit(2);
+}
 const hoard: Buffer[] = [];
 appendFileSync("starts", "x");
 const starts = readFileSync("starts", "utf8").length;
@@ -34,4 +41,4 @@ for (const port of ports) {
     })
     .listen(port, host);
 }
-console.log(`start ${starts}`);
+console.log([`start ${starts}`, ...(peers ?? []), ...args].join(" "));
