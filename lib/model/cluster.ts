@@ -157,3 +157,9 @@ export interface ProcessObservation {
   /** Identifies the process, and changes with every start. */
   readonly identity: string | null;
 }
+
+/** Returns true if one of two neighbours in the layout dials the other. Both do, unless steps chose other peers. */
+export function isLinked({ starts }: Cluster, a: string, b: string): boolean {
+  const dials = (node: string, peer: string) => starts?.settingsOf(node).peers?.includes(peer) ?? true;
+  return dials(a, b) || dials(b, a);
+}

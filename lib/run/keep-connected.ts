@@ -1,7 +1,7 @@
 import type { Clock } from "../core/clock.ts";
 import { CodedError } from "../core/errors.ts";
 import { pause } from "../core/wait.ts";
-import type { Cluster, RunningNode } from "../model/cluster.ts";
+import { type Cluster, isLinked, type RunningNode } from "../model/cluster.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 
 const LOOK_MS = 500;
@@ -37,8 +37,7 @@ export async function keepConnected(
       const node = cluster.node(from);
       const isLost = peers.get(from)?.has(there.id) === false && peers.get(to)?.has(back.id) === false;
       const isCut = cuts.has(key) || cuts.has(`${to}>${from}`);
-      const isWanted = dials(cluster, from, to) || dials(cluster, to, from);
-      if (!isLost || !isWanted || isCut || dialling.has(key) || node.state === "stopped") continue;
+      if (!isLost || !isLinked(cluster, from, to) || isCut || dialling.has(key) || node.state === "stopped") continue;
       const dialled = orNothing(node.client.dial?.(there.address, { timeoutMs: DIAL_TIMEOUT_MS, signal }), signal);
       dialling.set(
         key,
@@ -47,11 +46,6 @@ export async function keepConnected(
     }
   }
   await Promise.all(dialling.values());
-}
-
-/** Returns true unless steps have chosen other peers for a node than this neighbour. */
-function dials({ starts }: Cluster, node: string, neighbour: string): boolean {
-  return starts?.settingsOf(node).peers?.includes(neighbour) ?? true;
 }
 
 /** Returns the ids of the peers of each node that answers. */

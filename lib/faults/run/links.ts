@@ -1,6 +1,6 @@
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { Look } from "../../core/wait.ts";
-import type { Cluster, LinkCondition } from "../../model/cluster.ts";
+import { type Cluster, isLinked, type LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Act, LinkEffect } from "../kind.ts";
 import { combined, linkConditions } from "../links.ts";
@@ -34,10 +34,12 @@ export function linksAct<Options>(
   };
 }
 
-/** Keeps only the links that exist in the layout and have both ends running. */
+/** Keeps only the links that exist and have both ends running. */
 export function linksInUse(cluster: Cluster, conditions: readonly LinkCondition[]): readonly LinkCondition[] {
   const running = new Map(cluster.running().map(({ planned }) => [planned.name, planned.neighbours]));
-  return conditions.filter(({ from, to }) => running.has(to) && running.get(from)?.includes(to));
+  return conditions.filter(
+    ({ from, to }) => running.has(to) && running.get(from)?.includes(to) && isLinked(cluster, from, to),
+  );
 }
 
 const books = new WeakMap<Cluster, LinkBook>();

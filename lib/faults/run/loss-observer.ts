@@ -1,5 +1,5 @@
 import type { Look } from "../../core/wait.ts";
-import type { LinkCondition } from "../../model/cluster.ts";
+import { isLinked, type LinkCondition } from "../../model/cluster.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import { byPair, type Pairs } from "../links.ts";
 import { type LinkBook, type LinkObserver, linksInUse } from "./links.ts";
@@ -80,7 +80,9 @@ async function lookForCut(ctx: RunContext, conditions: readonly LinkCondition[])
   const cut = peersOf(conditions);
   const running = new Map(ctx.cluster.running().map((node) => [node.planned.name, node]));
   const cutOff = [...running.values()].flatMap((node) => {
-    const present = node.planned.neighbours.filter((peer) => running.has(peer));
+    const present = node.planned.neighbours.filter(
+      (peer) => running.has(peer) && isLinked(ctx.cluster, node.planned.name, peer),
+    );
     const reachable = present.filter((peer) => !cut.get(node.planned.name)?.has(peer)).length;
     return reachable < present.length ? [{ node, reachable }] : [];
   });

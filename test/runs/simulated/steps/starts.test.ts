@@ -1,34 +1,22 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { createSharedMemo } from "../../../../lib/devnet/machine/shared-memo.ts";
 import { scenario } from "../../../../lib/scenario/scenario.ts";
 import type { StepsFunction } from "../../../../lib/steps/steps.ts";
-import { type SimulatedRun, simulate } from "../../../support/simulate.ts";
-
-const memo = createSharedMemo();
+import type { SimulatedRun } from "../../../support/simulate.ts";
+import { assertPassed, failureIn, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 function run(steps: StepsFunction, layout: "startedBySteps" | "networkStar" = "startedBySteps") {
-  const written = scenario("starts")
-    .topologyWith((t) => t.validators(3).securityParam(50)[layout]())
-    .steps(steps)
-    .build();
-  return simulate(written, { seed: "starts", memo });
+  const network = scenario("starts").topologyWith((t) => t.validators(3).securityParam(50)[layout]());
+  return simulateSteps(steps, network, "starts");
 }
 
 async function passed(...given: Parameters<typeof run>): Promise<SimulatedRun> {
   const result = await run(...given);
-  assert.equal(result.report.verdict, "passed", result.report.why);
+  assertPassed(result);
   return result;
 }
 
-/** Returns the failure of the step that ended a run. */
-async function failure(steps: StepsFunction) {
-  const { events, report } = await run(steps);
-  assert.equal(report.verdict, "failed", report.why);
-  const ended = events.filter((event) => event.type === "step.ended").at(-1);
-  assert.ok(ended?.failure, report.why);
-  return { ...ended.failure, ms: ended.ms };
-}
+const failure = async (steps: StepsFunction) => failureIn(await run(steps));
 
 /** Returns each record of links as `1>0,2`, with a `+` in place of `>` if it adds to the earlier ones. */
 function dialled({ events }: SimulatedRun): readonly string[] {
@@ -181,9 +169,7 @@ test("a wrong use ends the run with an error that names it", async () => {
     ["the layout star has no link between validator-1 and", ({ nodes: [, b, c] }) => b.connect(c), "networkStar"],
   ];
   for (const [text, steps, layout] of cases) {
-    const { report } = await run(steps, layout);
-    assert.equal(report.verdict, "error", text);
-    assert.equal(report.errors[0]?.code, "NR-STEP-USE", text);
-    assert.ok(report.why.includes(text), report.why);
+    const { message } = wrongUseIn(await run(steps, layout));
+    assert.ok(message.includes(text), message);
   }
 });
