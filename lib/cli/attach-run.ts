@@ -51,6 +51,10 @@ export function checkSameNetwork(plan: Plan, { lock, runId }: UpRun): void {
     ["Security parameter", ({ consensus }) => String(consensus.k)],
     ["Active slot coefficient", ({ consensus }) => String(consensus.f)],
     ["Wallets", ({ wallets }) => `${wallets.count} with total funds of ${wallets.totalFunds}`],
+    [
+      "Named wallets",
+      ({ wallets }) => wallets.named?.map(({ name, notes }) => `${name} (${notes.join(", ")})`).join(", ") ?? "none",
+    ],
   ];
   const differences = parts.flatMap(([what, of]) =>
     of(plan) === of(lock.plan) ? [] : [`${what}: ${of(lock.plan)} in the run, but ${of(plan)} in the plan`],

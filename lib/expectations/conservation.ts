@@ -2,6 +2,7 @@ import { foldValue, type ReplayedLedger, type ValueEvidence } from "../evidence/
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { counted } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { namedValues } from "../model/plan-wallets.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -22,12 +23,12 @@ export const conservation: BuiltInExpectation<typeof noOptions> = {
 
   figures: () => ["wallets", "nodes", "wrongBalances", "violations", "pending"],
 
-  describe: (_options, plan) => [
-    `the ${counted(plan.wallets.count, "wallet")} keep ${plan.wallets.totalFunds} tokens in total; on every validator, each balance matches the transfers; mempools become empty`,
+  describe: (_options, { wallets }) => [
+    `the ${counted(wallets.count + (wallets.named?.length ?? 0), "wallet")} keep ${namedValues(wallets).reduce((sum, value) => sum + value, wallets.totalFunds)} tokens in total; on every validator, each balance matches the transfers; mempools become empty`,
   ],
 
   object(_options, { wallets }) {
-    if (wallets.count > 0) return [];
+    if (wallets.count + namedValues(wallets).length > 0) return [];
     const message = "conservation has nothing to judge: the plan has no wallets";
     return [
       { code: "NR-PLAN-EXPECTATION", path: "options", message, hint: "Add wallets, or remove expectConservation." },
@@ -52,20 +53,22 @@ function judge({ events }: Evidence): Judgement {
   const start = funded.reduce((sum, one) => sum + BigInt(one.value), 0n);
   const totals = ledgers.map(({ ledger }) => ledger?.total ?? 0n);
   const violations = [...new Set(ledgers.flatMap(({ ledger }) => ledger?.violations ?? []))];
-  const wrong = balances.flatMap((read) => wrongBalances(read, funded, value.ledgerAt(read.tip)));
+  // A named wallet has an entry for each of its notes.
+  const owners = [...new Map(funded.map((one) => [one.wallet, one])).values()];
+  const wrong = balances.flatMap((read) => wrongBalances(read, owners, value.ledgerAt(read.tip)));
   const invalid = foldTransactions(events).filter((life) => life.invalid && life.acceptances.length > 0).length;
   const full = mempools.flatMap(({ node, pending }) =>
     pending > invalid ? [{ node, pending: pending - invalid }] : [],
   );
   const unanswered = balances.flatMap((read) => Object.values(read.balances)).filter((one) => one === null).length;
   const end = totals.find((total) => total !== start) ?? start;
-  const facts = `${funded.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${funded.length * balances.length} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
+  const facts = `${owners.length} wallets had ${start} tokens and have ${end}; ${counted(wrong.length, "balance")} of ${owners.length * balances.length} wrong, ${counted(violations.length, "invalid transfer")}, ${counted(full.length, "mempool")} not empty`;
   const failed = violations.length + wrong.length + full.length > 0 || end !== start;
   const doubt = unanswered > 0 ? `${counted(unanswered, "balance")} missing from the nodes' answers` : null;
   return {
     ...conclude(failed, doubt, facts),
     figures: {
-      wallets: funded.length,
+      wallets: owners.length,
       nodes: balances.length,
       startTokens: String(start),
       endTokens: String(end),

@@ -32,6 +32,8 @@ export interface NamedWallets {
   readonly hasFees: boolean;
   /** True if notes can be deposited in channels. */
   readonly hasDeposits: boolean;
+  /** True if a node's pending transactions survive its restart. */
+  readonly keepsMempool: boolean;
   /** The most notes that one transaction can spend. */
   readonly maxInputs: number;
   keyOf(wallet: string): NotePublicKey;

@@ -15,7 +15,7 @@ export function addWallet(draft: Draft, name: string, options: WalletOptions, at
   const { wallets } = draft.document;
   const named = wallets.named ?? [];
   const call = `wallet(${shown(name)})`;
-  const part = draft.part(`wallets.named.${named.length}`, at);
+  const part = draft.part("wallets.named", at).child(name);
   if (part.take(readName(call, name)) === undefined) return;
   if (named.some((wallet) => wallet.name === name)) {
     return part.refuse(`two wallets have the name ${name}`, "Give each wallet its own name.", "NR-PLAN-DUPLICATE");

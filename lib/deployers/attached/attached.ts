@@ -152,5 +152,8 @@ function attachedClient(client: NodeClient, node: string, allowWrites: boolean):
     submit: refuse("a transaction"),
     disperse: refuse("a blob"),
     ...(client.wallet && { wallet: { pay: refuse("a transfer"), inscribe: refuse("an inscription") } }),
+    ...(client.ledger && {
+      ledger: { ...client.ledger, sign: refuse("a request to sign"), submit: refuse("a transaction") },
+    }),
   };
 }

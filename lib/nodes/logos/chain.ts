@@ -28,6 +28,7 @@ export const logosChain: NodeChain = {
   namedWallets: ({ seed }) => ({
     hasFees: true,
     hasDeposits: true,
+    keepsMempool: true,
     // A transaction has at most 255 operations, and one may be a message or a deposit.
     maxInputs: 254 * INPUTS_PER_TRANSFER,
     keyOf: (name) => namedKey(seed, name).public,

@@ -31,6 +31,7 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
   return {
     hasFees: false,
     hasDeposits: false,
+    keepsMempool: false,
     maxInputs: MAX_COUNT,
     keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
     at: (client) => ({

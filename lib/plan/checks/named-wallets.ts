@@ -11,7 +11,7 @@ export function checkNamedWallets({ plan: { wallets, nodeKind: kind }, nodeKind 
   if (!nodeKind.chain?.namedWallets) {
     const message = `the plan names the wallet ${first.name}, but steps can't use wallets on ${kind} nodes`;
     const hint = "Use embedded or logos nodes, or remove the calls to wallet(...).";
-    return [{ code: "NR-PLAN-NODE-KIND", path: "wallets.named.0", message, hint }];
+    return [{ code: "NR-PLAN-NODE-KIND", path: `wallets.named.${first.name}`, message, hint }];
   }
   const values = namedValues(wallets);
   const objection = (message: string, hint: string): Objection[] => [

@@ -1,5 +1,5 @@
 import { readNotNegative, readWhole } from "../../plan/read.ts";
-import { figure, shown } from "../../plan/shown.ts";
+import { shown } from "../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
@@ -44,7 +44,7 @@ export function readFee(tools: StepTools, fee: Fee | undefined): Fee | undefined
     argument(readWhole("shortBy", fee.shortBy, 1));
   }
   if (fee === 0 || walletChain(tools).hasFees) return fee;
-  const what = typeof fee === "number" ? `a fee of ${figure(fee)}` : "a fee that is too low (shortBy)";
+  const what = typeof fee === "number" ? `a fee of ${amountOf(fee)}` : "a fee that is too low (shortBy)";
   throw wrongUse(`${what} needs a chain with fees, but embedded nodes charge none`, NEEDS_LOGOS);
 }
 
@@ -65,7 +65,7 @@ export function readQuantity(
   const has = (found: number) => found >= min && found <= max;
   if (min === max) return { text: amountOf(min, noun), has };
   if (atMost === undefined) return { text: `at least ${amountOf(min, noun)}`, has };
-  return { text: `${atLeast === undefined ? "at most" : `${figure(min)} to`} ${amountOf(max, noun)}`, has };
+  return { text: `${atLeast === undefined ? "at most" : `${grouped(min)} to`} ${amountOf(max, noun)}`, has };
 }
 
 function range(call: string, wanted: Exclude<Quantity, number>): Exclude<Quantity, number> {
@@ -75,5 +75,9 @@ function range(call: string, wanted: Exclude<Quantity, number>): Exclude<Quantit
 
 /** Writes an exact amount, as in `14,000 units`. */
 export function amountOf(count: number, noun = "unit"): string {
-  return `${String(count).replace(/\B(?=(\d{3})+$)/g, ",")} ${noun}${count === 1 ? "" : "s"}`;
+  return `${grouped(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
+
+function grouped(count: number): string {
+  return String(count).replace(/\B(?=(\d{3})+$)/g, ",");
 }

@@ -3,7 +3,7 @@ import { getOrMake } from "../../core/get-or-make.ts";
 import { viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { blocksFrom, blocksWith, NotYet } from "./reading.ts";
-import type { Issued } from "./transaction.ts";
+import { hasOutlivedNodes, type Issued } from "./transaction.ts";
 
 /**
  * Remembers which notes and which places in channels the steps' transactions use, so that no two conflict. A claim
@@ -11,7 +11,7 @@ import type { Issued } from "./transaction.ts";
  */
 export class Claims {
   readonly #tools: StepTools;
-  readonly #notes = new Map<NoteId, Issued>();
+  readonly #notes = new Map<NoteId, readonly Issued[]>();
   #transactions: Issued[] = [];
   readonly #turns = new Map<string, Promise<unknown>>();
 
@@ -21,13 +21,12 @@ export class Claims {
 
   /** Returns the transaction that spends a note. */
   holderOf(note: NoteId): Issued | undefined {
-    const holder = this.#notes.get(note);
-    return holder && !isVoid(holder) ? holder : undefined;
+    return this.#notes.get(note)?.findLast((tx) => !isVoid(tx));
   }
 
   add(tx: Issued): void {
     this.#transactions.push(tx);
-    for (const id of spentBy(tx)) this.#notes.set(id, tx);
+    for (const id of spentBy(tx)) this.#notes.set(id, [...(this.#notes.get(id) ?? []), tx]);
   }
 
   /** Runs `work` after all earlier work that shares a wallet or a channel with it. */
@@ -57,9 +56,7 @@ export class Claims {
   async dropForgotten(): Promise<void> {
     const tools = this.#tools;
     const running = tools.ctx.cluster.running();
-    let lost = this.#transactions.filter(
-      ({ sentDuring }) => sentDuring && running.every(({ planned, start }) => sentDuring.get(planned.name) !== start),
-    );
+    let lost = this.#transactions.filter((tx) => hasOutlivedNodes(tools, tx));
     for (const { planned, client } of running) {
       const view = viewOf(tools, planned.name);
       if (lost.length === 0 || "holds" in view) return;
@@ -80,7 +77,8 @@ export class Claims {
       lost = lost.filter((_, index) => statuses[index]?.type === "unknown");
     }
     this.#transactions = this.#transactions.filter((tx) => !lost.includes(tx));
-    for (const tx of lost) for (const id of spentBy(tx)) if (this.#notes.get(id) === tx) this.#notes.delete(id);
+    for (const id of lost.flatMap(spentBy))
+      this.#notes.set(id, this.#notes.get(id)?.filter((tx) => !lost.includes(tx)) ?? []);
   }
 }
 

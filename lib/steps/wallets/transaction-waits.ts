@@ -6,9 +6,17 @@ import { countsAsFailure, wrongUse } from "../failure.ts";
 import { askEach } from "../nodes/state-waits.ts";
 import { finalHeight, nodesText, runningNode, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
-import { amountOf, type NodeRef, type Quantity, readQuantity, runningNames, someNodes } from "./arguments.ts";
-import { blocksToInclude, blocksWith } from "./reading.ts";
-import { type Issued, issuedOf, offer, type StepTransaction } from "./transaction.ts";
+import {
+  amountOf,
+  NEEDS_LOGOS,
+  type NodeRef,
+  type Quantity,
+  readQuantity,
+  runningNames,
+  someNodes,
+} from "./arguments.ts";
+import { blocksToInclude, blocksWith, walletChain } from "./reading.ts";
+import { hasOutlivedNodes, type Issued, issuedOf, offer, type StepTransaction } from "./transaction.ts";
 
 export interface OnOptions extends WaitOptions {
   /** The nodes whose own chains and mempools count; by default all that run. */
@@ -67,7 +75,11 @@ export function transactionWaits(
   const toInclude = () => blocksToInclude(tools) + Math.floor(txs.length / TXS_PER_BLOCK);
   const wait = (state: "pending" | "included" | "final", blocks: number, options: OnOptions | undefined) => {
     const nodes = watchedNodes(tools, options);
-    const look = async () => (await Promise.all(nodes.map((node) => lookOn(tools, node, txs, state)))).flat();
+    const look = async () => {
+      const sights = (await Promise.all(nodes.map((node) => lookOn(tools, node, txs, state)))).flat();
+      if (state === "pending" && isWanted && sights.every(({ holds }) => holds === false)) checkKept(tools, txs);
+      return sights;
+    };
     const verb = `be ${state} on ${nodesText(nodes)}`;
     return check({ subject, verb, nodes, blocks, options, ownOptions: ["on"], look });
   };
@@ -97,6 +109,12 @@ export function transactionWaits(
       return check({ subject, verb: `be refused by ${nodesText(nodes)}${why}`, nodes, blocks: 0, options: {}, look });
     },
   };
+}
+
+/** Refuses to blame nodes for a mempool that they were never meant to keep. */
+function checkKept(tools: StepTools, txs: readonly Issued[]): void {
+  if (walletChain(tools).keepsMempool || !txs.every((tx) => hasOutlivedNodes(tools, tx))) return;
+  throw wrongUse("embedded nodes keep their mempools only in memory, and all have restarted", NEEDS_LOGOS);
 }
 
 async function lookOn(

@@ -71,6 +71,15 @@ export function issuedOf(transaction: StepTransaction): Issued {
   return issued.get(transaction) as Issued;
 }
 
+/** Returns true if a transaction was sent, and every node that ran then has started again since. */
+export function hasOutlivedNodes({ ctx: { cluster } }: StepTools, { sentDuring }: Issued): boolean {
+  const isRestarted = ([name, start]: readonly [string, number]) => {
+    const node = cluster.node(name);
+    return node.state === "running" && node.start !== start;
+  };
+  return sentDuring !== undefined && [...sentDuring].every(isRestarted);
+}
+
 /** Sends a transaction once. Returns the node's reason if it refuses it. */
 export async function offer(tools: StepTools, tx: Issued, node: string): Promise<string | null> {
   const { cluster, signal } = tools.ctx;

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { LOGOS_NODE } from "../../support/logos-node.ts";
+import { nomosRun } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+
+const SCENARIO = `import { scenario } from "nomos-run";
+export default scenario("fees")
+  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(100))
+  .wallet("many", { notes: { count: 40, value: 1_000 } })
+  .wallet("alice", { notes: [10_000] })
+  .wallet("miser", { notes: [10_000] })
+  .wallet("bob")
+  .steps(async ({ nodes: [node], wallets: { many, alice, miser, bob }, expect }) => {
+    const short = await miser.pay(bob, 1, { fee: { shortBy: 1 } });
+    const joined = await many.join({ fee: "exact" });
+    const paid = await alice.pay(bob, 10, { feePayer: node.wallet, fee: "exact" });
+    const written = await node.wallet.inscribe("text", { fee: "exact" });
+    await expect([joined, paid, written]).toBeIncluded();
+    await expect(many).toHaveNotes([40_000 - joined.fee]);
+    await expect(alice).toHaveBalance(9_990);
+    await expect(node.wallet).toHaveBalance(2e9 - paid.fee - written.fee);
+    await expect(short).not.toBePending();
+    await expect(bob).toHaveNotes([10]);
+  })
+  .build();
+`;
+
+test("logos nodes include the transactions of wallets for the exact fee, and not for less", (t) =>
+  undisturbed(t, async (cwd) => {
+    writeFileSync(join(cwd, "fees.scenario.ts"), SCENARIO);
+    const { code, stdout, stderr } = await nomosRun(t, ["fees.scenario.ts", "--node-bin", LOGOS_NODE], { cwd });
+    assert.equal(code, 0, stdout + stderr);
+  }));
