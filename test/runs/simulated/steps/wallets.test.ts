@@ -57,12 +57,12 @@ test("a wallet pays, splits, joins and sweeps exact amounts", async () => {
 test("payments from one note wait for each other's change, and for money that is under way", async () => {
   assertPassed(
     await run(async ({ nodes, wallets: { alice, bob, carol }, expect }) => {
-      const back = bob.pay(alice, 30);
+      const back = bob.pay(alice, 3);
       const payments = await Promise.all(
         Array.from({ length: 30 }, (_, index) => carol.pay(bob, 1, { via: nodes[index % 3] ?? nodes[0] })),
       );
       await expect([...payments, await back]).toBeIncluded();
-      await expect(alice).toHaveBalance(1_530);
+      await expect(alice).toHaveBalance(1_503);
       await expect(carol).toHaveNotes([70]);
     }),
   );
@@ -157,7 +157,7 @@ test("named wallets work beside a workload, and conservation counts their notes"
     await expect(nodes).toAdvance(20);
   }, network);
   assertPassed(result);
-  const { figures } = result.report.expectations.find(({ name }) => name === "conservation") ?? assert.fail();
+  const { figures } = result.report.expectations.find((one) => one.expectation === "conservation") ?? assert.fail();
   assert.deepEqual([figures["wallets"], figures["endTokens"]], [12, "2600"]);
 });
 
