@@ -6,6 +6,7 @@ import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
+import { namedFunds } from "./named-funds.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */
@@ -23,13 +24,15 @@ const PATIENCE_BLOCKS = 8;
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
   const wallets = ctx.wallets.map(({ label, pk, note, value }) => ({ wallet: label, pk, note, value: String(value) }));
+  wallets.push(...namedFunds(ctx));
   ctx.events.emit("wallets.funded", { wallets });
+  const owners = [...new Map(wallets.map(({ wallet, pk }) => [wallet, { label: wallet, pk }])).values()];
   const nodes = ctx.cluster.running();
   const tips = await Promise.all(
     nodes.map(async (node) => {
       ctx.events.emit("node.mempool", { node: node.planned.name, pending: await emptied(ctx, node) });
       if (node.planned.role !== "validator") return null;
-      const read = await balancesOf(ctx, node);
+      const read = await balancesOf(ctx, node, owners);
       ctx.events.emit("node.balances", read);
       return read.tip;
     }),
@@ -53,12 +56,16 @@ async function emptied({ clock, nodeKind, plan, signal }: RunContext, { client }
  * Reads all balances at one tip.
  * @throws CodedError NR-RUN-FEED when the tip keeps changing
  */
-async function balancesOf(ctx: RunContext, { client, planned }: RunningNode): Promise<EventData<"node.balances">> {
+async function balancesOf(
+  ctx: RunContext,
+  { client, planned }: RunningNode,
+  owners: readonly { label: string; pk: string }[],
+): Promise<EventData<"node.balances">> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal };
   for (let i = 0; i < MAX_ATTEMPTS; i++) {
     const { tip } = await client.info(options);
     const balances: Record<string, string | null> = {};
-    const left = [...ctx.wallets];
+    const left = [...owners];
     const reader = async () => {
       for (let wallet = left.pop(); wallet; wallet = left.pop()) {
         const balance = await client.balance(wallet.pk, options);

@@ -1,4 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
+import { counted } from "../../evidence/text.ts";
 import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
@@ -97,6 +98,7 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
     entries.push(["consensus", [texts.join(", ")]]);
   }
   if (plan.wallets.count > 0) entries.push(["wallets", [wallets(plan.wallets), ...walletCost(plan.wallets.count)]]);
+  if (plan.wallets.named) entries.push(["named wallets", plan.wallets.named.map(namedWallet)]);
   for (const [key, url] of Object.entries(plan.observability ?? {})) entries.push([key, [String(url)]]);
   return entries;
 }
@@ -123,6 +125,11 @@ function stakes(nodes: readonly PlannedNode[]): string {
   const most = [...nodes].sort((a, b) => b.stake - a.stake).slice(0, STAKES_LISTED);
   const listed = most.map((node) => `${node.name} ${figure((100 * node.stake) / total)} %`).join(", ");
   return nodes.length > most.length ? `${listed}, and ${nodes.length - most.length} with less` : listed;
+}
+
+function namedWallet({ name, notes }: { name: string; notes: readonly number[] }): string {
+  const units = notes.reduce((sum, value) => sum + value, 0);
+  return `${name}: ${notes.length === 0 ? "empty" : `${counted(units, "unit")} in ${counted(notes.length, "note")}`}`;
 }
 
 function wallets({ count, totalFunds }: { count: number; totalFunds: number }): string {
