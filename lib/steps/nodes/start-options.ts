@@ -5,7 +5,8 @@ import { readJsonObject } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
-import { nodeNames, type StepNode } from "./node.ts";
+import { nodeNames } from "./known.ts";
+import type { StepNode } from "./node.ts";
 
 /** How a node starts. It keeps each option for its later starts, until one of them replaces it. */
 export interface StartOptions {
