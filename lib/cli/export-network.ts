@@ -8,6 +8,7 @@ import { chartFiles, manifestFiles } from "../deployers/kubernetes/export.ts";
 import { writeNodeFiles } from "../deployers/managed/node-files.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
+import { providersOf } from "../model/chain-definition.ts";
 import { genesisOf } from "../model/node-kind.ts";
 import { withCustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readEnvironment } from "../plan/environment.ts";
@@ -49,7 +50,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
-  if (deployer === "k8s" && nodeKind.program.genesisHasAddresses) {
+  if (deployer === "k8s" && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
     throw optionError(
       `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
       "Use nomos-run up with --deployer k8s.",

@@ -32,10 +32,19 @@ export interface NodeResponse {
   readonly text: string;
 }
 
+/** A response whose body is still arriving. */
+export interface OpenResponse {
+  readonly status: number;
+  /** The body as text. It must be read to its end, or the request's signal must abort. */
+  readonly chunks: AsyncIterable<string>;
+}
+
 /** Carries requests to one node: through sockets to processes and containers, through function calls in simulations. */
 export interface Transport {
   /** @throws CodedError NR-NODE-UNREACHABLE or NR-NODE-TIMEOUT when there is no answer. */
   request(request: NodeRequest): Promise<NodeResponse>;
+  /** Like `request`, but resolves once the response begins, and only that has a time limit. */
+  open?(request: NodeRequest): Promise<OpenResponse>;
   close(): Promise<void>;
 }
 
@@ -67,6 +76,25 @@ export interface DaMembership {
   readonly assignations: Readonly<Record<string, readonly string[]>>;
 }
 
+/** A provider's declaration of a service in the ledger. */
+export interface Declaration {
+  readonly id: string;
+  /** `BN` for Blend. */
+  readonly service: string;
+  /** The key with which the provider signs. */
+  readonly providerId: string;
+  /** The key that gets its rewards. */
+  readonly zkId: string;
+  /** The multiaddresses at which it serves. */
+  readonly locators: readonly string[];
+  readonly createdEpoch: number;
+  /** The last epoch for which it counts as active. */
+  readonly activeEpoch: number;
+  /** The epoch in which its withdrawal takes effect; null if it hasn't withdrawn. */
+  readonly withdrawnEpoch: number | null;
+  readonly nonce: number;
+}
+
 /** The result of asking a node to build and submit a transaction. */
 export type Made = { readonly accepted: true; readonly tx: TxHash } | Rejection;
 
@@ -95,6 +123,8 @@ export interface NodeWallet {
  * (NR-NODE-ANSWER) apart.
  */
 export interface NodeClient {
+  /** Carries requests to routes that have no method here. */
+  readonly transport: Transport;
   info(options?: CallOptions): Promise<ChainInfo>;
   /** Returns up to 512 header ids, newest first, including both ends. The range defaults to tip through LIB. */
   headers(range?: { from?: HeaderId; to?: HeaderId }, options?: CallOptions): Promise<readonly HeaderId[]>;
@@ -127,6 +157,10 @@ export interface NodeClient {
   slots?(options?: CallOptions): Promise<{ readonly slotMs: number; readonly chainStartMs: number }>;
   /** Returns the current slot by the node's own clock. Absent when only its metrics tell. */
   currentSlot?(options?: CallOptions): Promise<number>;
+  /** Returns whether the node says that it waits for the genesis. Absent or null when the node can't tell. */
+  awaitsGenesis?(options?: CallOptions): Promise<boolean | null>;
+  /** Returns the declarations of services, ordered by their ids. Absent when the node kind can't use Blend. */
+  declarations?(options?: CallOptions): Promise<readonly Declaration[]>;
   /** Returns the ids of the connected peers. Absent when the node kind can't tell. */
   peerIds?(options?: CallOptions): Promise<readonly string[]>;
   /** Makes the node connect to an address, and waits until it has. Absent when the node kind can't be asked to. */

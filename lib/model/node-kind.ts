@@ -1,5 +1,6 @@
 import { NO_GENESIS } from "../chain/genesis.ts";
 import type { Genesis } from "../chain/types.ts";
+import { blendDelaySlots } from "./chain-definition.ts";
 import type { RunningNode } from "./cluster.ts";
 import type { NodeChain } from "./node-chain.ts";
 import type { NodeProgram } from "./node-program.ts";
@@ -24,6 +25,10 @@ interface NamedProgram {
 /** A kind of node that makes a blockchain. */
 export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
+  /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
+  readonly chainSettings?: readonly ("blend" | "epoch" | "deploymentPatch")[];
+  /** Returns the public key that gets a node's rewards for Blend. Absent if the nodes can't use Blend. */
+  blendKey?(plan: Plan, node: string): string;
   readonly service?: undefined;
 }
 
@@ -51,5 +56,10 @@ export function genesisOf({ chain }: NodeKind, plan: Plan): Genesis {
 
 /** Returns the chance that a slot extends the chain, as a function of the stakes that are alive and the total stake. */
 export function lotteryOf({ chain }: NodeKind, plan: Plan): (alive: readonly number[], total: number) => number {
-  return (alive, total) => chain?.occupancy(plan.consensus, alive, total) ?? 0;
+  const delay = blendDelaySlots(plan);
+  return (alive, total) => {
+    const won = chain?.occupancy(plan.consensus, alive, total) ?? 0;
+    // While Blend holds a block back, other leaders only make rivals of it.
+    return won / (1 + won * delay);
+  };
 }

@@ -3,6 +3,7 @@ import { errorText } from "../core/errors.ts";
 import { orAbort, withDeadline } from "../core/wait.ts";
 import { ATTACHED } from "../deployers/attached/attached.ts";
 import { slownessMs } from "../faults/slowness.ts";
+import { genesisDelayMs } from "../model/chain-definition.ts";
 import type { EventSink } from "../model/events.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
@@ -137,7 +138,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     reserve: 30_000 + 20 * slot + 2 * podsMs + recentMs,
     deploy: podsMs + 60_000 + nodes * 500 + genesisMs,
     ready: 60_000 + nodes * 500 + genesisMs,
-    baseline: 30_000 + nextBlockMs,
+    baseline: 30_000 + genesisDelayMs(plan) + nextBlockMs,
     drive: plan.durationMs + 60_000,
     heal: podsMs + 60_000 + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,

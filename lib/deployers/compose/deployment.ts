@@ -82,7 +82,7 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
     const nodes = (await relays?.open(reserved.nodes, gatewayOf(reserved.subnets.peers), signal)) ?? [
       ...reserved.nodes,
     ];
-    const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS + nodes.length * START_MS, nodeKind);
+    const chainStartMs = chainStartAfter(CHAIN_START_AFTER_MS + nodes.length * START_MS, nodeKind, plan);
     return { runId, chainStartMs, nodes };
   };
 

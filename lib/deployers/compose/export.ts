@@ -15,7 +15,7 @@ export async function composeFiles(network: Exported): Promise<readonly Rendered
   const runId = `export-${plan.name}`;
   const imageOf = nodeImages(await connectEngine(engineAddress(env), clock), clock, runId);
   const { nodes: bound, ...subnets } = draftAddresses(runId, plan);
-  const binding = { runId, chainStartMs: chainStartAfter(0, nodeKind), nodes: [...bound] };
+  const binding = { runId, chainStartMs: chainStartAfter(0, nodeKind, plan), nodes: [...bound] };
   const { render } = await prepared.bind(binding, {
     genesis,
     gateway: gatewayOf(subnets.peers),

@@ -114,7 +114,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         return isInside ? bound : { ...bound, reach: await forwards.open(`${metadata?.name}-0`) };
       };
       const bound = await withProgress(() => "creating Services", mapConcurrently(plan.topology.nodes, reserveOne));
-      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind), nodes: bound };
+      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, nodeKind, plan), nodes: bound };
     },
 
     async deploy(access, signal) {

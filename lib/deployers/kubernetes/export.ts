@@ -52,7 +52,7 @@ export async function chartFiles(network: Exported): Promise<readonly RenderedFi
 async function manifestOf({ plan, nodeKind, prepared, genesis, clock }: Exported, release: Release): Promise<string> {
   const { nodes } = plan.topology;
   const bound = nodes.map(({ name, index }) => boundToService(name, `240.0.${index >> 8}.${index & 255}`));
-  const binding = { runId: "export", chainStartMs: chainStartAfter(0, nodeKind), nodes: bound };
+  const binding = { runId: "export", chainStartMs: chainStartAfter(0, nodeKind, plan), nodes: bound };
   const placeholders = Object.fromEntries(bound.map(({ host, name }) => [host, name]));
   const { render } = await prepared.bind(binding, { genesis, gateway: "127.0.0.1", needs: [], ...IN_PODS });
   const programOf = podPrograms(release.settings, clock);

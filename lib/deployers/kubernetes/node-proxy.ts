@@ -6,7 +6,7 @@ import { API_BACK_MS, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
 import type { ApiRequest, ApiResponse } from "../../host/kubernetes/request.ts";
 import { proxyPath } from "../../host/kubernetes/resources.ts";
-import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
 
 /** Limits concurrent requests: each GET needs its own TLS connection, and a run may poll a thousand nodes. */
@@ -53,23 +53,28 @@ export class NodeProxy {
   }
 
   transport(node: string, pod: string): Transport {
-    const exchange = async (asked: NodeRequest, signal: AbortSignal): Promise<NodeResponse> => {
+    const begin = async (asked: NodeRequest, signal: AbortSignal): Promise<OpenResponse> => {
       const { server, method, path, body } = asked;
       const answer = await this.send(pod, POD_PORTS[`${server}Port`], { method, path, body, signal });
+      return { status: answer.status, chunks: answer.body.setEncoding("utf8") };
+    };
+    const exchange = async (asked: NodeRequest, signal: AbortSignal): Promise<NodeResponse> => {
+      const { path } = asked;
+      const answer = await begin(asked, signal);
       let text = "";
-      for await (const chunk of answer.body.setEncoding("utf8")) {
+      for await (const chunk of answer.chunks) {
         text += chunk;
         if (text.length > MAX_BYTES)
           throw new CodedError("NR-NODE-ANSWER", `the response from ${node} to ${path} exceeds 64 MiB`);
       }
       return { status: answer.status, text };
     };
-    const request = async (asked: NodeRequest) => {
+    const inTime = async <T>(asked: NodeRequest, work: (signal: AbortSignal) => Promise<T>) => {
       const { method, path, timeoutMs, signal } = asked;
       const what = `${method} ${path} to ${node}`;
       const limit = { clock: this.#api.clock, what, timeoutMs, ...(signal && { signal }) };
       try {
-        return await withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, (inner) => exchange(asked, inner));
+        return await withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, work);
       } catch (cause) {
         signal?.throwIfAborted();
         if (systemCode(cause)?.startsWith("NR-NODE")) throw cause;
@@ -78,7 +83,12 @@ export class NodeProxy {
         throw new CodedError("NR-NODE-UNREACHABLE", message, { hint, cause });
       }
     };
-    return { request, close: async () => undefined };
+    const open = (asked: NodeRequest) => inTime(asked, (signal) => begin(asked, signal));
+    return {
+      request: (asked) => inTime(asked, (signal) => exchange(asked, signal)),
+      open,
+      close: async () => undefined,
+    };
   }
 
   async #inTurn(request: ApiRequest): Promise<ApiResponse> {

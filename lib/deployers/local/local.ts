@@ -62,7 +62,7 @@ function openLocal(context: DeployContext, options: LocalDeployerOptions): Deplo
         inventory.add({ kind: "socket", id: `tcp ${host}:${port}`, name: LOCK_NAME, by: "run" }, isGone);
       }
       const nodes = (await relays?.open(reservation.nodes, "127.0.0.1", signal)) ?? [...reservation.nodes];
-      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind), nodes };
+      return { runId, chainStartMs: chainStartAfter(CHAIN_START_AFTER_MS, context.nodeKind, context.plan), nodes };
     },
 
     async deploy(bound, signal) {

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
-import type { Dispatch } from "../../devnet/io/http/dispatch.ts";
+import type { ApiAnswer, Dispatch } from "../../devnet/io/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
@@ -25,7 +25,7 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
     for (let paused = servers.paused(); paused; paused = servers.paused()) await call.wait(paused);
   }
 
-  async function serve({ server, method, path, body }: NodeRequest, call: Call): Promise<NodeResponse> {
+  async function begin({ server, method, path, body }: NodeRequest, call: Call): Promise<ApiAnswer> {
     await call.travel();
     await awake(call);
     const dispatch = servers.dispatch(server);
@@ -38,6 +38,11 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
     const text = typeof body === "object" ? decoder.decode(body) : (body ?? "");
     const answer = await call.wait(dispatch.answer({ method, target: path, contentType, body: text }));
     servers.onAnswered(answer.status);
+    return answer;
+  }
+
+  async function serve(request: NodeRequest, call: Call): Promise<NodeResponse> {
+    const answer = await begin(request, call);
     if (typeof answer.body === "string") return { status: answer.status, text: answer.body };
     const lines: string[] = [];
     await call.wait(answer.body((line) => lines.push(`${line}\n`), servers.died));
@@ -50,8 +55,37 @@ export function createCallTransport(node: string, servers: SimulatedServers, clo
       const call = new Call(clock, signal ? [signal, servers.died] : [servers.died]);
       return call.run(`${method} to ${node}${path}`, timeoutMs, () => serve(request, call));
     },
+    async open(request) {
+      const { method, path, timeoutMs, signal } = request;
+      const signals = signal ? [signal, servers.died] : [servers.died];
+      const call = new Call(clock, signals);
+      const { status, body } = await call.run(`${method} to ${node}${path}`, timeoutMs, () => begin(request, call));
+      return { status, chunks: chunksOf(body, AbortSignal.any(signals), clock) };
+    },
     close: async () => undefined,
   };
+}
+
+/** Yields the lines of a response as the node sends them. Like a socket, it breaks when the signal aborts. */
+async function* chunksOf(body: ApiAnswer["body"], signal: AbortSignal, clock: VirtualClock): AsyncGenerator<string> {
+  if (typeof body === "string") return yield body;
+  const lines: string[] = [];
+  let changed = Promise.withResolvers<void>();
+  let isOver = false;
+  const send = (line: string) => {
+    lines.push(`${line}\n`);
+    clock.wake();
+    changed.resolve();
+  };
+  const sending = body(send, signal).finally(() => {
+    isOver = true;
+    changed.resolve();
+  });
+  while (!isOver || lines.length > 0) {
+    if (lines.length > 0) yield lines.splice(0).join("");
+    else await Promise.race([(changed = Promise.withResolvers<void>()).promise, sending]);
+  }
+  signal.throwIfAborted();
 }
 
 const decoder = new TextDecoder();

@@ -21,6 +21,7 @@ const QUOTED = 300;
 export function createNodeClient(node: string, transport: Transport, isForeign = false): NodeClient {
   const caller = new Caller(node, transport);
   return {
+    transport,
     info: (options) => caller.call(ROUTES.chainInfo, null, options),
     headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
     block: (id, options) => caller.block(ROUTES.block, id, options),

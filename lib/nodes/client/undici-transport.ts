@@ -3,8 +3,9 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { Interruptions } from "../../core/interruptions.ts";
+import { withDeadline } from "../../core/wait.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
 import { Deadlines, Exchange, type ExchangeOwner } from "./exchange.ts";
 
 /** The maximum number of sockets per node port. Further requests are queued. */
@@ -30,6 +31,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   /** The prefix of each path, if a proxy serves the node below a path. */
   readonly #prefixes: Readonly<Record<NodeRequest["server"], string>>;
   readonly #pools: Readonly<Record<NodeRequest["server"], Pool>>;
+  readonly #streams: Partial<Record<NodeRequest["server"], Pool>> = {};
   /** The latest response, which error messages mention. */
   #last: { status: number; method: string; path: string; at: number } | null = null;
 
@@ -61,6 +63,22 @@ class UndiciTransport implements Transport, ExchangeOwner {
     return exchange.result.promise;
   }
 
+  async open(request: NodeRequest): Promise<OpenResponse> {
+    const { server, method, body = null, timeoutMs, signal } = request;
+    const path = this.#prefixes[server] + request.path;
+    const what = `${method} to ${this.#address(request)}`;
+    const limit = { clock: this.#clock, what, timeoutMs, code: "NR-NODE-TIMEOUT", ...(signal && { signal }) } as const;
+    // Streams have a pool without a limit, so that they can't use up the connections of other requests.
+    const pool = (this.#streams[server] ??= new Pool(this.#origins[server], { headersTimeout: 0, bodyTimeout: 0 }));
+    const headers = body === null ? null : JSON_BODY;
+    try {
+      const answer = await withDeadline(limit, (inner) => pool.request({ method, path, body, headers, signal: inner }));
+      return { status: answer.statusCode, chunks: textOf(answer.body) };
+    } catch (thrown) {
+      throw this.#errorFor(request, thrown);
+    }
+  }
+
   answered(exchange: Exchange, response: NodeResponse): void {
     const { method, path } = exchange.request;
     this.#last = { status: response.status, method, path, at: this.#clock.now() };
@@ -86,7 +104,7 @@ class UndiciTransport implements Transport, ExchangeOwner {
   }
 
   async close(): Promise<void> {
-    await Promise.all([this.#pools.api.destroy(), this.#pools.testing.destroy()]);
+    await Promise.all([...Object.values(this.#pools), ...Object.values(this.#streams)].map((pool) => pool.destroy()));
     this.#deadlines.stop();
   }
 
@@ -129,4 +147,10 @@ class UndiciTransport implements Transport, ExchangeOwner {
     const { status, method, path, at } = this.#last;
     return `${status} to ${method} ${path}, ${Math.round(this.#clock.now() - at)} ms earlier`;
   }
+}
+
+/** Decodes a body whose chunks may end in the middle of a character. */
+async function* textOf(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
+  const decoder = new TextDecoder();
+  for await (const chunk of body) yield decoder.decode(chunk, { stream: true });
 }

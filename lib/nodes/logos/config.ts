@@ -28,8 +28,9 @@ export function userConfig(
   wallets: readonly KeyPair[],
 ): object {
   const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
-  const owned = [keys.stake, keys.fees, ...wallets];
-  const stored = [keys.blendSigning, keys.blend, ...owned];
+  // The rewards of a Blend provider go to its Blend key.
+  const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
+  const stored = [keys.blendSigning, ...owned];
   return {
     network: {
       backend: {

@@ -1,5 +1,8 @@
+import { type BlendSettings, DEFAULT_BLEND } from "../../model/chain-definition.ts";
 import type { Consensus } from "../../model/node-chain.ts";
-import { EPOCH_CONFIG } from "../real/network.ts";
+import type { Json } from "../../model/plan.ts";
+import { isObject, merge } from "../merge.ts";
+import { epochConfig, type NetworkPlan } from "../real/network.ts";
 import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
@@ -10,7 +13,8 @@ import type { GenesisBlock } from "./genesis.ts";
  */
 const UNCLE_WINDOW = 1;
 
-const BLEND_SCHEDULER = { cover: { message_frequency_per_round: 1 }, delayer: { maximum_release_delay_in_rounds: 1 } };
+/** Keeps the nodes on plain gossip, even if some declare themselves as providers. */
+const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
 const BLEND_WORK = {
   base_difficulty: 19,
   target_transactions_per_block: 512,
@@ -39,12 +43,21 @@ const NO_REWARD = {
  * first, but diverge later.
  * @param chain the chain's name, which also separates its messages from those of other networks
  */
-export function deploymentFile(dialect: Dialect, consensus: Consensus, chain: string, genesis: GenesisBlock): object {
-  const blend = blendOf(dialect);
-  const cryptarchia = consensusOf(dialect, consensus);
-  const time = { slot_duration: slotOf(dialect, consensus) };
+export function deploymentFile(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: GenesisBlock): object {
+  const file = merge(unpatched(dialect, plan, chain, genesis) as Json, plan.chain?.deploymentPatch);
+  const eras = isObject(file) ? (file["eras"] ?? null) : null;
+  if (!isObject(eras)) return file as object;
+  // The keys of eras are numbers, which JSON can't express.
+  const numbered = Object.entries(eras).map(([key, era]) => [/^\d+$/.test(key) ? Number(key) : key, era] as const);
+  return { ...(file as object), eras: new Map(numbered) };
+}
+
+function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: GenesisBlock): object {
+  const blend = blendOf(dialect, plan.chain?.blend ?? NO_BLEND);
+  const cryptarchia = consensusOf(dialect, plan);
+  const time = { slot_duration: slotOf(dialect, plan.consensus) };
   if (dialect.deployment === "eras") {
-    return { eras: new Map([[0, { blend, cryptarchia, time }]]), genesis_block: genesis.document };
+    return { eras: { 0: { blend, cryptarchia, time } }, genesis_block: genesis.document };
   }
   const protocol = (name: string) => `/${chain}/${name}/1.0.0`;
   return {
@@ -62,9 +75,13 @@ export function deploymentFile(dialect: Dialect, consensus: Consensus, chain: st
 
 const hasRewards = ({ deployment }: Dialect) => deployment === "rewards" || deployment === "eras";
 
-function blendOf(dialect: Dialect): { readonly common: object; readonly core: object } {
-  const common = { num_blend_layers: 1, minimum_network_size: BLEND_FROM };
-  const core = { scheduler: BLEND_SCHEDULER, activity_threshold_sensitivity: 1 };
+function blendOf(dialect: Dialect, settings: BlendSettings): { readonly common: object; readonly core: object } {
+  const common = { num_blend_layers: settings.layers, minimum_network_size: settings.minProviders };
+  const scheduler = {
+    cover: { message_frequency_per_round: 1 },
+    delayer: { maximum_release_delay_in_rounds: settings.maxDelaySlots },
+  };
+  const core = { scheduler, activity_threshold_sensitivity: 1 };
   if (!hasRewards(dialect)) {
     return {
       common: { ...common, data_replication_factor: 0 },
@@ -83,11 +100,16 @@ function blendOf(dialect: Dialect): { readonly common: object; readonly core: ob
   };
 }
 
-function consensusOf(dialect: Dialect, { k, f }: Consensus): object {
+function consensusOf(dialect: Dialect, { consensus: { k, f }, chain }: NetworkPlan): object {
+  const { inactivityEpochs } = chain?.blend ?? NO_BLEND;
   const { deployment } = dialect;
-  const service = { inactivity_period: 2, ...(deployment === "retention" && { retention_period: 1 }), epoch: 0 };
+  const service = {
+    inactivity_period: inactivityEpochs,
+    ...(deployment === "retention" && { retention_period: 1 }),
+    epoch: 0,
+  };
   return {
-    epoch_config: EPOCH_CONFIG,
+    epoch_config: epochConfig(chain?.epoch),
     security_param: k,
     slot_activation_coeff: fraction(f),
     learning_rate: 0.5,

@@ -8,6 +8,8 @@ export interface GenesisForm {
   readonly root: "block_root" | "body_root";
   /** True if the header has a version field, which is part of its id. */
   readonly isVersioned: boolean;
+  /** The field in which a declaration names the note that it locks. */
+  readonly noteField: "locked_note_id" | "service_note_id";
 }
 
 /** The configuration format that a node release expects. */
@@ -26,10 +28,16 @@ export interface Dialect {
   readonly funds: boolean;
 }
 
-const V0_2_0: GenesisForm = { lengthBytes: 8, timeBytes: 8, root: "block_root", isVersioned: true };
+const V0_2_0: GenesisForm = {
+  lengthBytes: 8,
+  timeBytes: 8,
+  root: "block_root",
+  isVersioned: true,
+  noteField: "locked_note_id",
+};
 const V0_2_1: GenesisForm = { ...V0_2_0, timeBytes: 4 };
-const V0_3_0: GenesisForm = { lengthBytes: 1, timeBytes: 4, root: "body_root", isVersioned: true };
-const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false };
+const V0_3_0: GenesisForm = { ...V0_2_1, lengthBytes: 1, root: "body_root" };
+const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service_note_id" };
 
 const PLAIN: Dialect = {
   genesis: V0_2_1,

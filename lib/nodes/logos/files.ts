@@ -1,11 +1,13 @@
 import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
+import { providersOf } from "../../model/chain-definition.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
 import { userConfig } from "./config.ts";
+import { declarationId } from "./declarations.ts";
 import type { Dialect } from "./dialect.ts";
 import { networkOf } from "./network.ts";
 import { walletKeys } from "./wallets.ts";
@@ -29,7 +31,8 @@ export function filesOf(
     `the keys of ${name}`,
   );
   const others = nodes.filter((node) => node !== own);
-  const config = merge(userConfig(dialect, own, others, walletKeys(plan)) as Json, patch) as object;
+  const declared = providersOf(plan).includes(name) ? { sdp: { declaration_id: declarationId(own) } } : undefined;
+  const config = merge(merge(userConfig(dialect, own, others, walletKeys(plan)) as Json, declared), patch) as object;
   return [
     { path: USER_FILE, content: toYaml(config) },
     { path: DEPLOYMENT_FILE, content: deployment },

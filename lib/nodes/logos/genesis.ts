@@ -1,10 +1,15 @@
 import { Writer } from "../../chain/encoding.ts";
 import { type HeaderId, type Hex32, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import type { JsonNote } from "../real/transaction.ts";
+import { must } from "../../core/errors.ts";
+import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
+import { FIELD, poseidon2 } from "../real/poseidon2.ts";
+import { encodeInscription, encodeLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
+import type { KeyedNode } from "./config.ts";
+import { DECLARE_OPCODE, declarationOf, encodeDeclaration } from "./declarations.ts";
 import type { GenesisForm } from "./dialect.ts";
-import { domainHash, type LogosOp, transactionHash } from "./transaction.ts";
+import { domainHash } from "./transaction.ts";
 
 export interface GenesisBlock {
   readonly id: HeaderId;
@@ -16,25 +21,46 @@ export interface GenesisBlock {
 }
 
 const zeros = (bytes: number) => "00".repeat(bytes);
+const noProof = () => ({ pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) });
 
 /**
  * Creates the genesis block. Nodes don't verify its proofs.
  * @param chain the chain's name, which stops nodes of other networks from joining
  * @param startS the time of slot 0, in seconds since 1970
  * @param notes at most 255, including the nodes' stakes
+ * @param providers the nodes to declare for Blend. Each locks the note at its own position, which is its stake.
  */
 export function genesisBlock(
   form: GenesisForm,
   chain: string,
   startS: number,
   notes: readonly JsonNote[],
+  providers: readonly KeyedNode[] = [],
 ): GenesisBlock {
-  const inscription = bytesToHex(parametersOf(form, chain, startS));
-  const ops: LogosOp[] = [
-    { opcode: 0, payload: { inputs: [], outputs: notes } },
-    { opcode: 17, payload: { channel_id: ZERO_ID, inscription, parent: ZERO_ID, signer: ZERO_ID } },
+  const transfer = { inputs: [], outputs: notes };
+  const message = {
+    channel_id: ZERO_ID,
+    inscription: parametersOf(form, chain, startS),
+    parent: ZERO_ID,
+    signer: ZERO_ID,
+  };
+  const declared = providers.map((node, index) => ({ node, note: noteId(notes, index) }));
+  const ops = [
+    { opcode: 0, payload: transfer },
+    { opcode: 17, payload: { ...message, inscription: bytesToHex(message.inscription) } },
+    ...declared.map(({ node, note }) => ({
+      opcode: DECLARE_OPCODE,
+      payload: { ...declarationOf(node), [form.noteField]: note },
+    })),
   ];
-  const tx = transactionHash(ops);
+  const encoded = new Writer()
+    .u8(ops.length)
+    .u8(0)
+    .bytes(encodeLedgerTx(transfer))
+    .u8(17)
+    .bytes(encodeInscription(message));
+  for (const { node, note } of declared) encoded.bytes(encodeDeclaration(node, note));
+  const tx = domainHash("MANTLE_TXHASH_V1", encoded.finish());
   const isList = form.root === "body_root";
   const root = isList ? domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx)) : tx;
   return {
@@ -60,8 +86,9 @@ export function genesisBlock(
         {
           mantle_tx: { ops },
           ops_proofs: [
-            tagged("ZkSig", { pi_a: zeros(32), pi_b: zeros(64), pi_c: zeros(32) }),
+            tagged("ZkSig", noProof()),
             tagged("Ed25519Sig", zeros(64)),
+            ...declared.map(() => tagged("ZkAndEd25519Sigs", { zk_sig: noProof(), ed25519_sig: zeros(64) })),
           ],
         },
       ],
@@ -75,6 +102,15 @@ export function genesisId({ isVersioned }: Pick<GenesisForm, "isVersioned">, roo
   const parentAndSlot = new Uint8Array(32 + 8);
   const leadership = new Uint8Array(32 + 32 + 128 + 32);
   return domainHash("BLOCK_ID_V1", version, parentAndSlot, hexToBytes(root), leadership);
+}
+
+/** Returns the id of one of the genesis's notes. */
+function noteId(notes: readonly JsonNote[], index: number): Hex32 {
+  const { value, pk } = must(notes[index], `note ${index} of the genesis`);
+  const operation = elementFromHex(domainHash("OPERATION_ID_V1", encodeLedgerTx({ inputs: [], outputs: notes })));
+  return elementHex(
+    poseidon2([elementOf("NOTE_ID_V1"), operation % FIELD, BigInt(index), BigInt(value), elementFromHex(pk)]),
+  );
 }
 
 function parametersOf({ lengthBytes, timeBytes }: GenesisForm, chain: string, startS: number): Uint8Array {

@@ -1,6 +1,7 @@
 import { must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
+import { providersOf } from "../../model/chain-definition.ts";
 import { type NetworkPlan, walletNotes } from "../real/network.ts";
 import { UNITS_PER_STAKE } from "../real/restrictions.ts";
 import type { JsonNote } from "../real/transaction.ts";
@@ -30,8 +31,10 @@ export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect)
       bound: boundNode(binding, name),
       keys: nodeKeys(plan.seed, name),
     }));
-    const genesis = genesisBlock(dialect.genesis, binding.runId, binding.chainStartMs / 1_000, notesOf(plan, nodes));
-    return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan.consensus, binding.runId, genesis)) };
+    const providers = nodes.slice(0, providersOf(plan).length);
+    const startS = binding.chainStartMs / 1_000;
+    const genesis = genesisBlock(dialect.genesis, binding.runId, startS, notesOf(plan, nodes), providers);
+    return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan, binding.runId, genesis)) };
   });
 }
 

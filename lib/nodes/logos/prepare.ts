@@ -6,7 +6,7 @@ import { askProgram, type Variables } from "../real/ask-program.ts";
 import { programSource } from "../real/source.ts";
 import { tracingOf } from "../real/tracing.ts";
 import { bindLogos } from "./bind.ts";
-import { logosPatchObjections } from "./patches.ts";
+import { logosChainObjections, logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
 import { releaseLimits } from "./release-limits.ts";
 
@@ -33,10 +33,11 @@ export async function prepareLogos(
   const executable = { path: program.path, ...(program.image !== undefined && { image: program.image }) };
   const ask = askProgram(program.path, image, env);
   const patches = await logosPatchObjections(plan.topology.nodes, { program, ask, tracing });
+  const chain = await logosChainObjections(plan, { program, ask });
   const limits = releaseLimits(plan, program, tracing);
   return {
     found: { program: program.image ?? program.path, version: program.version },
-    objections: [...limits.objections, ...patches],
+    objections: [...limits.objections, ...patches, ...chain],
     warnings: limits.warnings,
     executableOf: () => executable,
     bind: (binding, context) => bindLogos({ plan, program, executable, tracing }, binding, context),

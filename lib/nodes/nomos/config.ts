@@ -1,8 +1,9 @@
 import type { BoundNode } from "../../model/binding.ts";
+import type { EpochPhases } from "../../model/chain-definition.ts";
 import type { Consensus } from "../../model/node-chain.ts";
 import type { Json, Role } from "../../model/plan.ts";
 import { peerId } from "../real/keys.ts";
-import { EPOCH_CONFIG, quic } from "../real/network.ts";
+import { epochConfig, quic } from "../real/network.ts";
 import { BLEND_FROM } from "../real/restrictions.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
@@ -25,6 +26,7 @@ export interface KeyedNode {
 /** The settings that all nodes of a network have in common. */
 export interface Chain {
   readonly consensus: Pick<Consensus, "slotMs" | "k" | "f">;
+  readonly epoch?: EpochPhases | undefined;
   /** Time of slot 0, in ms since 1970. */
   readonly startMs: number;
   /** The genesis transaction with its proofs. */
@@ -183,7 +185,7 @@ function timeOf(ms: number): readonly number[] {
   return [year, day, ...clock, 0, 0, 0];
 }
 
-function deployment({ consensus: { slotMs, k, f } }: Chain): object {
+function deployment({ consensus: { slotMs, k, f }, epoch }: Chain): object {
   const service = {
     lock_period: 10,
     inactivity_period: 20,
@@ -220,7 +222,7 @@ function deployment({ consensus: { slotMs, k, f } }: Chain): object {
       identify_protocol_name: "/integration/nomos/identify/1.0.0",
     },
     cryptarchia: {
-      epoch_config: EPOCH_CONFIG,
+      epoch_config: epochConfig(epoch),
       consensus_config: { security_param: k, active_slot_coeff: f },
       sdp_config: {
         service_params: { BN: service, DA: service },

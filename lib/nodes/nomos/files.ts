@@ -31,7 +31,13 @@ export function filesOf(plan: NetworkPlan, binding: Binding, options: FileOption
   const node = must(nodes.get(name), `the keys of ${name}`);
   const peers = node.neighbours.map((peer) => must(nodes.get(peer), `the keys of ${peer}`));
   const genesisTx = genesisDocument(genesis, proofs);
-  const chain = { consensus: plan.consensus, startMs: binding.chainStartMs, genesisTx, kzgFile };
+  const chain = {
+    consensus: plan.consensus,
+    epoch: plan.chain?.epoch,
+    startMs: binding.chainStartMs,
+    genesisTx,
+    kzgFile,
+  };
   const config = merge(nodeConfig(node, peers, chain, isLate) as Json, patch) as object;
   return [
     { path: CONFIG_FILE, content: toYaml(config) },

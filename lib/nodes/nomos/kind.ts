@@ -15,6 +15,7 @@ export function createNomosKind(env: Variables, path?: string): ChainKind {
   return {
     name: "nomos",
     chain: nomosChain,
+    chainSettings: ["epoch"],
     objections: nomosObjections,
     suggestions: nomosSuggestions,
     program: {

@@ -31,6 +31,7 @@ export function baseClient(caller: Caller, kind: string): Omit<NodeClient, "outl
     });
   };
   return {
+    transport: caller.transport,
     info: (options) => caller.call(ROUTES.chainInfo, null, options),
     headers: (range = {}, options) => caller.call(ROUTES.headers, range, options),
     networkInfo: (options) => caller.call(ROUTES.networkInfo, null, options),

@@ -1,5 +1,6 @@
 import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
+import { DEFAULT_EPOCH, type EpochPhases } from "../../model/chain-definition.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import type { KeyPair } from "./keys.ts";
@@ -7,13 +8,16 @@ import { UNITS_PER_TOKEN } from "./restrictions.ts";
 import type { JsonNote } from "./transaction.ts";
 
 /** The parts of a plan that the configuration files of real nodes depend on. */
-export type NetworkPlan = Pick<Plan, "seed" | "consensus" | "topology" | "wallets">;
+export type NetworkPlan = Pick<Plan, "seed" | "consensus" | "chain" | "topology" | "wallets">;
 
-export const EPOCH_CONFIG = {
-  epoch_stake_distribution_stabilization: 3,
-  epoch_period_nonce_buffer: 3,
-  epoch_period_nonce_stabilization: 4,
-};
+/** Returns the phases of an epoch as the nodes' files name them. */
+export function epochConfig(phases: EpochPhases = DEFAULT_EPOCH): object {
+  return {
+    epoch_stake_distribution_stabilization: phases.stakeStabilization,
+    epoch_period_nonce_buffer: phases.nonceBuffer,
+    epoch_period_nonce_stabilization: phases.nonceStabilization,
+  };
+}
 
 /** Returns the libp2p address of a UDP port. */
 export function quic(host: string, port: number): string {

@@ -45,7 +45,8 @@ export async function patchObjections(
   return objections;
 }
 
-async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> {
+/** Returns what the program has against a patch, with the key that causes it; null if it accepts the patch. */
+export async function defectOf(patch: Json, trial: PatchTrial): Promise<string | null> {
   const complain: Complain = (tried) => complaintOf(tried, trial);
   const complaint = await complain(patch);
   // A complaint that also appears without the patch isn't the patch's fault.

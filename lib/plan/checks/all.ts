@@ -7,6 +7,7 @@ import {
   ingestWithoutEffect,
   limitsWithoutEffect,
 } from "./capabilities.ts";
+import { blendWithoutEffect, checkChain } from "./chain.ts";
 import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
@@ -26,7 +27,7 @@ export interface Findings {
 }
 
 /** The parts of the plan that the forecast depends on. */
-const FORECAST_READS = ["profile", "nodeKind", "consensus", "topology", "durationMs"];
+const FORECAST_READS = ["profile", "nodeKind", "consensus", "chain", "topology", "durationMs"];
 
 /** Runs every check whose inputs are valid, and adds the invalid parts that it finds to `context.wrong`. */
 export function checkAll(
@@ -41,6 +42,7 @@ export function checkAll(
     for (const { path } of found) wrong.add(path);
   };
   find(checkPlan(context));
+  find(checkChain(context));
   find(checkNoChain(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
   find(checkSetup(context));
@@ -56,6 +58,7 @@ export function checkAll(
   const warnings = [
     ...planWarnings(context, forecast, writtenMs),
     ...tooManyHops(context, forecast),
+    ...blendWithoutEffect(context),
     ...ingestWithoutEffect(context),
     ...limitsWithoutEffect(context),
   ];

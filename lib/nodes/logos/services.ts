@@ -1,0 +1,47 @@
+import * as v from "valibot";
+import { hex32Schema, u64Schema } from "../../chain/json.ts";
+import type { Declaration, NodeClient } from "../../model/node-client.ts";
+import type { Caller } from "../client/node-client.ts";
+import { get } from "../real/client.ts";
+
+const declarationSchema = v.object({
+  service_type: v.string(),
+  provider_id: hex32Schema,
+  zk_id: hex32Schema,
+  locators: v.array(v.string()),
+  created: u64Schema,
+  active: u64Schema,
+  withdraw_at: v.nullish(u64Schema, null),
+  nonce: u64Schema,
+});
+const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, declarationSchema));
+/** Older releases name no phase. */
+const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
+
+/** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
+export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations" | "awaitsGenesis"> {
+  return {
+    async declarations(options) {
+      const found = Object.entries(await caller.call(DECLARATIONS, {}, options));
+      const all = found.map(
+        ([id, one]): Declaration => ({
+          id,
+          service: one.service_type,
+          providerId: one.provider_id,
+          zkId: one.zk_id,
+          locators: one.locators,
+          createdEpoch: one.created,
+          activeEpoch: one.active,
+          withdrawnEpoch: one.withdraw_at,
+          nonce: one.nonce,
+        }),
+      );
+      return all.sort((a, b) => (a.id < b.id ? -1 : 1));
+    },
+
+    async awaitsGenesis(options) {
+      const { phase } = await caller.call(PHASE, {}, options);
+      return phase === undefined ? null : phase === "AwaitingGenesisTime";
+    },
+  };
+}

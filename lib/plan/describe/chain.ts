@@ -1,0 +1,33 @@
+import { leavesOf } from "../../core/canonical-json.ts";
+import { formatDuration } from "../../core/duration.ts";
+import { counted } from "../../evidence/text.ts";
+import { type BlendSettings, blendDelaySlots, epochSlots, providersOf } from "../../model/chain-definition.ts";
+import type { Plan } from "../../model/plan.ts";
+
+/** Describes the settings of `chainWith`, each as a label and its lines. */
+export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
+  const { blend, epoch, genesisInMs, deploymentPatch } = plan.chain ?? {};
+  const entries: [string, string[]][] = [];
+  if (genesisInMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisInMs)} after the start`]]);
+  if (epoch || blend) {
+    const slots = epochSlots(plan);
+    entries.push(["epoch", [`${counted(slots, "slot")}, ${formatDuration(slots * plan.consensus.slotMs)}`]]);
+  }
+  if (blend) entries.push(["Blend", blendTexts(plan, blend)]);
+  if (deploymentPatch !== undefined) {
+    const paths = [...leavesOf(deploymentPatch)].map(([path]) => path);
+    entries.push(["deployment", [`patched (${paths.join(", ")})`]]);
+  }
+  return entries;
+}
+
+function blendTexts(plan: Plan, { layers, minProviders, inactivityEpochs }: BlendSettings): string[] {
+  const providers = providersOf(plan);
+  const range = providers.length > 1 ? `${providers[0]} to ${providers.at(-1)}` : providers[0];
+  const declared = `${counted(providers.length, "provider")}${range ? ` (${range})` : ""} in the genesis`;
+  const dropped = `a provider is dropped after ${inactivityEpochs} epochs without activity`;
+  const delayMs = blendDelaySlots(plan) * plan.consensus.slotMs;
+  if (delayMs === 0) return [`${declared}; blocks spread by plain gossip until there are ${minProviders}`, dropped];
+  const edges = counted(plan.topology.nodes.length - providers.length, "edge node");
+  return [`${declared}, ${edges}; ${counted(layers, "layer")}, up to ${formatDuration(delayMs)} of delay`, dropped];
+}

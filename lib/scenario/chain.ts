@@ -1,0 +1,94 @@
+import { type Duration, formatDuration } from "../core/duration.ts";
+import {
+  type ChainDefinition,
+  DEFAULT_BLEND,
+  DEFAULT_EPOCH,
+  LATEST_GENESIS_MS,
+  LEAST_INACTIVITY,
+  LEAST_PROVIDERS,
+} from "../model/chain-definition.ts";
+import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../plan/read.ts";
+import type { JsonObject } from "../plan/written.ts";
+import type { Draft } from "./draft.ts";
+import type { Part, Site } from "./part.ts";
+
+/** Settings of Blend, the network that hides which node proposed a block. */
+export interface BlendOptions {
+  /** The number of nodes, from the first on, that the genesis declares; all by default. The others are edge nodes. */
+  readonly providers?: number;
+  /** The number of providers that a message passes; 1 by default. */
+  readonly layers?: number;
+  /** The longest time for which a provider holds a message back, in slots; 1 by default. */
+  readonly maxDelaySlots?: number;
+  /** With fewer providers than this, nodes fall back to plain gossip; 2 by default, which is also the least. */
+  readonly minProviders?: number;
+  /** A provider that proves no activity for this many epochs is dropped; 2 by default, which is also the least. */
+  readonly inactivityEpochs?: number;
+}
+
+/** The lengths of an epoch's three phases, each in units of k / f slots. */
+export interface EpochOptions {
+  /** 3 by default. */
+  readonly stakeStabilization?: number;
+  /** 3 by default. */
+  readonly nonceBuffer?: number;
+  /** 4 by default. */
+  readonly nonceStabilization?: number;
+}
+
+/** The settings that all nodes of a chain share, besides those of consensus. */
+export interface ChainOptions {
+  /** Sends blocks through Blend. With `{}`, every node is a provider. */
+  readonly blend?: BlendOptions;
+  readonly epoch?: EpochOptions;
+  /** The time from the start of the nodes to slot 0; about a second by default. No profile scales it. */
+  readonly genesisIn?: Duration;
+  /** Is merged into the nodes' deployment file. Their program checks the result before anything starts. */
+  readonly deploymentPatch?: JsonObject;
+}
+
+const CALL = "chainWith";
+const LEAST: Readonly<Record<string, number>> = {
+  providers: 0,
+  minProviders: LEAST_PROVIDERS,
+  inactivityEpochs: LEAST_INACTIVITY,
+};
+
+/** Adds the options of a `chainWith` call to the draft. Each one replaces that of an earlier call. */
+export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
+  const part = draft.part("chain", at);
+  const { blend, epoch, genesisIn, deploymentPatch } = part.options(CALL, options, [
+    "blend",
+    "epoch",
+    "genesisIn",
+    "deploymentPatch",
+  ]);
+  const chain: ChainDefinition = { ...draft.document.chain };
+  if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
+  if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
+  if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis(genesisIn));
+  if (deploymentPatch !== undefined) {
+    part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));
+  }
+  if (Object.keys(chain).length > 0) draft.document.chain = chain;
+}
+
+/** Reads an option that holds whole numbers, and fills in the defaults. */
+function numbers<Settings extends object>(chain: Part, option: string, options: object, defaults: Settings): Settings {
+  const part = chain.child(option);
+  const keys = Object.keys(defaults);
+  const given = part.options(`${CALL} ${option}`, options as Record<string, unknown>, keys);
+  const settings: Record<string, unknown> = {};
+  part.wrote();
+  for (const key of keys.filter((each) => given[each] !== undefined)) {
+    part.set(settings, key, readWhole(`${CALL} ${option}.${key}`, given[key], LEAST[key] ?? 1));
+  }
+  return { ...defaults, ...settings };
+}
+
+function readGenesis(time: unknown): Read<number> {
+  const read = readDuration(`${CALL} genesisIn`, time);
+  if ("refusal" in read || read.value <= LATEST_GENESIS_MS) return read;
+  const latest = formatDuration(LATEST_GENESIS_MS);
+  return refusal(`${CALL} genesisIn: ${formatDuration(read.value)} is more than ${latest}`, `Use at most ${latest}.`);
+}
