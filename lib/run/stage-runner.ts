@@ -140,7 +140,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     ready: 60_000 + nodes * 500 + genesisMs,
     baseline: 30_000 + genesisDelayMs(plan) + nextBlockMs,
     drive: plan.durationMs + 60_000,
-    heal: podsMs + 60_000 + nextBlockMs + slownessMs(plan, nodeKind),
+    heal: podsMs + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,
     judge: 60_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,

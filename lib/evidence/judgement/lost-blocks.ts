@@ -1,4 +1,5 @@
 import { binomialAtLeast } from "../../core/statistics/binomial.ts";
+import { blendDelaySlots } from "../../model/chain-definition.ts";
 import type { Evidence } from "../../model/expectation.ts";
 import type { Arrival } from "../folds/arrivals.ts";
 import type { BlockFate } from "../folds/block-fates.ts";
@@ -72,7 +73,9 @@ export function judgeLostBlocks(
   };
   const tooMany = (lost: number, kept: number) =>
     binomialAtLeast(lost + kept, maxLostPercent / 100, lost) <= falseAlarm / nodes.length;
-  const apartMs = ({ slot, loss }: Lost) => Math.abs(loss.rival.slot - slot) * window.slotMs;
+  // No leader can know of a block while Blend holds it back, so that time doesn't count.
+  const apartMs = ({ slot, loss }: Lost) =>
+    Math.max(0, Math.abs(loss.rival.slot - slot) - blendDelaySlots(plan)) * window.slotMs;
   // If the smaller id wins ties, such a block had time to win until somebody built on its rival.
   const unheardMs = (one: Lost) => {
     const { rival, successor } = one.loss;
