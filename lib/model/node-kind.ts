@@ -27,8 +27,6 @@ export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
   /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
   readonly chainSettings?: readonly ("blend" | "epoch" | "deploymentPatch")[];
-  /** Returns the public key that gets a node's rewards for Blend. Absent if the nodes can't use Blend. */
-  blendKey?(plan: Plan, node: string): string;
   readonly service?: undefined;
 }
 

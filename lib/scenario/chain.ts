@@ -1,4 +1,4 @@
-import { type Duration, formatDuration } from "../core/duration.ts";
+import type { Duration } from "../core/duration.ts";
 import {
   type ChainDefinition,
   DEFAULT_BLEND,
@@ -8,6 +8,7 @@ import {
   LEAST_PROVIDERS,
 } from "../model/chain-definition.ts";
 import { type Read, readDuration, readJsonObject, readWhole, refusal } from "../plan/read.ts";
+import { shown } from "../plan/shown.ts";
 import type { JsonObject } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import type { Part, Site } from "./part.ts";
@@ -89,6 +90,5 @@ function numbers<Settings extends object>(chain: Part, option: string, options: 
 function readGenesis(time: unknown): Read<number> {
   const read = readDuration(`${CALL} genesisIn`, time);
   if ("refusal" in read || read.value <= LATEST_GENESIS_MS) return read;
-  const latest = formatDuration(LATEST_GENESIS_MS);
-  return refusal(`${CALL} genesisIn: ${formatDuration(read.value)} is more than ${latest}`, `Use at most ${latest}.`);
+  return refusal(`${CALL} genesisIn: ${shown(time)} is more than a day`, 'Use at most "24h".');
 }

@@ -12,7 +12,7 @@ import type {
   Step,
 } from "../machine/types.ts";
 import { Alarm } from "./alarm.ts";
-import type { FinalBlock } from "./final-blocks.ts";
+import { type FinalBlock, finalSince } from "./final-blocks.ts";
 import type { Log } from "./log.ts";
 import type { Store } from "./store.ts";
 
@@ -121,18 +121,8 @@ export class MachineLoop {
   #announceFinal(records: readonly PersistRecord[]): void {
     const lib = records.findLast((record) => record.type === "tip")?.lib;
     if (lib === undefined || lib === this.#final.id) return;
-    const blocks = this.#chainSince(this.#final.id, lib).map((id, i) => ({ id, height: this.#final.height + 1 + i }));
+    const blocks = finalSince(this.#options.machine, this.#final, lib);
     this.#final = blocks.at(-1) ?? this.#final;
     this.#options.onFinal(blocks);
-  }
-
-  /** Returns the ids after `old` up to `lib`, oldest first. */
-  #chainSince(old: HeaderId, lib: HeaderId): HeaderId[] {
-    const ids: HeaderId[] = [];
-    for (let id: HeaderId | undefined = lib; id !== undefined && id !== old; ) {
-      ids.push(id);
-      id = this.#options.machine.block(id)?.header.parent;
-    }
-    return ids.reverse();
   }
 }

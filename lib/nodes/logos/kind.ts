@@ -3,7 +3,6 @@ import type { Variables } from "../real/ask-program.ts";
 import { logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
-import { nodeKeys } from "./keys.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosSource, logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
@@ -18,7 +17,6 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     name: "logos",
     chain: logosChain,
     chainSettings: ["blend", "epoch", "deploymentPatch"],
-    blendKey: ({ seed }, node) => nodeKeys(seed, node).blend.public,
     objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
     program: {

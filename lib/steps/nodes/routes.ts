@@ -104,7 +104,9 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
           throw wrongUse(`the backend ${tools.ctx.plan.deployer} can't stream answers`, "Use getLines or get.");
         });
         if (isSuccess(status)) return followStream(tools, name, request.path, chunks, closing);
-        throw refused(request, { status, text: (await Array.fromAsync(chunks)).join("") });
+        let text = "";
+        for await (const chunk of chunks) if ((text += chunk).length > QUOTED) break;
+        throw refused(request, { status, text });
       });
     },
   };

@@ -12,7 +12,7 @@ export interface ServiceReads {
 }
 
 export function serviceReads(tools: StepTools, name: string): ServiceReads {
-  const { ctx } = tools;
+  const { bound, ctx } = tools;
   const { signal, nodeKind } = ctx;
   const lacking = (call: string) =>
     wrongUse(
@@ -26,10 +26,11 @@ export function serviceReads(tools: StepTools, name: string): ServiceReads {
       return await client.declarations({ signal });
     },
     async blendBalance() {
-      const key = nodeKind.chain && nodeKind.blendKey?.(ctx.plan, name);
-      if (!key) throw lacking("blendBalance");
+      const { client } = runningNode(tools, name);
+      const key = bound.identityOf?.(name).keys.blend;
+      if (!key || !client.declarations) throw lacking("blendBalance");
       // A node doesn't tell an empty key from one that it doesn't know.
-      return (await runningNode(tools, name).client.balance(key, { signal })) ?? 0n;
+      return (await client.balance(key, { signal })) ?? 0n;
     },
   };
 }

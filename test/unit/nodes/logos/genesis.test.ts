@@ -12,7 +12,13 @@ import type { JsonNote } from "../../../../lib/nodes/real/transaction.ts";
 import { toYaml } from "../../../../lib/nodes/real/yaml.ts";
 
 /** The genesis format of release 0.3.0. */
-const FORM = { lengthBytes: 1, timeBytes: 4, root: "body_root", isVersioned: true } as const;
+const FORM = {
+  lengthBytes: 1,
+  timeBytes: 4,
+  root: "body_root",
+  isVersioned: true,
+  noteField: "locked_note_id",
+} as const;
 const SECRET = fromLittleEndian(Buffer.from("6c645cd4636d9c4c36a37a9aeabcaa33", "hex"));
 
 test("nomos-run derives the same public keys as the real node", () => {

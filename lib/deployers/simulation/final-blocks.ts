@@ -1,0 +1,31 @@
+import type { HeaderId } from "../../chain/types.ts";
+import { type FinalBlock, FinalBlocks, finalSince } from "../../devnet/io/final-blocks.ts";
+import type { Machine } from "../../devnet/machine/types.ts";
+
+/** The final blocks of a simulated node. They are only tracked once somebody follows them, because that is rare. */
+export class SimulatedFinalBlocks extends FinalBlocks {
+  readonly #machine: () => Machine;
+  #last: FinalBlock | undefined;
+
+  constructor(machine: () => Machine) {
+    super();
+    this.#machine = machine;
+  }
+
+  override follow(listener: (block: FinalBlock) => void, signal: AbortSignal): Promise<void> {
+    const machine = this.#machine();
+    const { lib } = machine.info();
+    let height = 0;
+    for (let block = machine.block(lib); block; block = machine.block(block.header.parent)) height++;
+    this.#last ??= { id: lib, height };
+    return super.follow(listener, signal);
+  }
+
+  /** Publishes the blocks up to the node's new last final one. */
+  advance(lib: HeaderId): void {
+    if (!this.#last) return;
+    const blocks = finalSince(this.#machine(), this.#last, lib);
+    this.#last = blocks.at(-1) ?? this.#last;
+    this.publish(blocks);
+  }
+}

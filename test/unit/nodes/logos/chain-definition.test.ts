@@ -1,0 +1,142 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { parse } from "yaml";
+import { must } from "../../../../lib/core/errors.ts";
+import { lotteryOf } from "../../../../lib/model/node-kind.ts";
+import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
+import { filesOf } from "../../../../lib/nodes/logos/files.ts";
+import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
+import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
+import { RefusedPlan } from "../../../../lib/plan/problem.ts";
+import type { ChainOptions } from "../../../../lib/scenario/chain.ts";
+import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { declarationId, noteIds } from "../../../stand-in/chain/hashes.ts";
+import { simulate } from "../../../support/simulate.ts";
+import { plannedForRealNodes, warningsForRealNodes } from "./planned.ts";
+
+const written = (options: ChainOptions) =>
+  scenario("chain")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .chainWith(options)
+    .withRunDuration("3m")
+    .build();
+const planned = (options: ChainOptions) => plannedForRealNodes(written(options));
+
+/** Returns the parsed files of a node. */
+function filesFor(options: ChainOptions, name = "validator-0", release = "0.0.0") {
+  const plan = planned(options);
+  const ports = { apiPort: 18_080, testingPort: 18_081, peerPort: 18_082 };
+  const nodes = plan.topology.nodes.map((node) => ({ name: node.name, host: `10.0.0.${node.index + 1}`, ...ports }));
+  const binding = { runId: "chain", chainStartMs: 1_800_000_000_000, nodes };
+  const texts = filesOf(plan, binding, must(dialectsOf(release)?.[0], release), name).map(
+    ({ content }) => `${content}`,
+  );
+  const [user, deployment] = texts.map((text) => parse(text, { logLevel: "silent" }));
+  return { user, deployment, deploymentText: texts[1] ?? "" };
+}
+
+async function refusals(work: () => unknown): Promise<string[]> {
+  try {
+    await work();
+  } catch (error) {
+    if (error instanceof RefusedPlan) return error.problems.map(({ message }) => message);
+    throw error;
+  }
+  return [];
+}
+
+test("the genesis declares the first nodes, and each of them knows the id of its declaration", () => {
+  const options = { blend: { providers: 2 } };
+  const [transfer, , ...declared] =
+    filesFor(options).deployment.cryptarchia.genesis_block.transactions[0].mantle_tx.ops;
+  assert.equal(declared.length, 2);
+  for (const [i, op] of declared.entries()) {
+    const { user } = filesFor(options, `validator-${i}`);
+    assert.deepEqual(op.payload, {
+      service_type: "BN",
+      locators: [user.blend.core.backend.listening_address],
+      provider_id: user.blend.non_ephemeral_signing_key_id,
+      zk_id: user.blend.core.zk.secret_key_kms_id,
+      locked_note_id: noteIds(transfer)[i],
+    });
+    assert.equal(user.sdp.declaration_id, declarationId(op));
+    assert.ok(op.payload.zk_id in user.wallet.known_keys);
+  }
+  assert.equal(filesFor(options, "validator-2").user.sdp.declaration_id, undefined);
+});
+
+test("the settings of Blend and epochs, and the patch, reach the deployment file", () => {
+  const { blend, cryptarchia } = filesFor({
+    blend: { layers: 3, maxDelaySlots: 4, minProviders: 3, inactivityEpochs: 5 },
+    epoch: { stakeStabilization: 1, nonceBuffer: 2 },
+    deploymentPatch: { cryptarchia: { learning_rate: 0.1 } },
+  }).deployment;
+  assert.equal(blend.common.num_blend_layers, 3);
+  assert.equal(blend.common.minimum_network_size, 3);
+  assert.equal(blend.core.scheduler.delayer.maximum_release_delay_in_rounds, 4);
+  assert.equal(cryptarchia.sdp_config.service_params.BN.inactivity_period, 5);
+  assert.deepEqual(Object.values(cryptarchia.epoch_config), [1, 2, 4]);
+  assert.deepEqual([cryptarchia.learning_rate, cryptarchia.security_param], [0.1, 10]);
+});
+
+test("a patch for an era keeps the era's number and its other settings", () => {
+  const deploymentPatch = { eras: { 0: { cryptarchia: { learning_rate: 0.1 } } } };
+  const { deployment, deploymentText } = filesFor({ deploymentPatch }, "validator-0", "0.3.1");
+  const { learning_rate, security_param } = deployment.eras[0].cryptarchia;
+  assert.deepEqual([learning_rate, security_param], [0.1, 10]);
+  assert.match(deploymentText, /^ {2}0:$/m);
+});
+
+test("a plan without settings for its chain has no such field, so it keeps its digest", () => {
+  assert.ok(!("chain" in planned({})));
+});
+
+test("Blend's delay lowers the expected pace, unless the providers are too few", () => {
+  const pace = (options: ChainOptions) => lotteryOf(createLogosKind({}), planned(options))([1], 1);
+  const plain = pace({});
+  assert.equal(pace({ blend: { providers: 1 } }), plain);
+  assert.ok(Math.abs(1 / pace({ blend: { layers: 3, maxDelaySlots: 3 } }) - (1 / plain + 10)) < 1e-9);
+  assert.match(warningsForRealNodes(written({ blend: { providers: 1 } })).join(), /Blend needs 2 providers/);
+});
+
+test("plan describes the chain", () => {
+  const options = { blend: { providers: 2, layers: 2 }, genesisIn: "30s", deploymentPatch: { a: { b: 1 } } } as const;
+  assert.deepEqual(
+    chainEntries(planned(options)).map(([label, [first]]) => `${label}: ${first}`),
+    [
+      "genesis: 30s after the start",
+      "epoch: 500 slots, 500s",
+      "Blend: 2 providers (validator-0 to validator-1) in the genesis, 1 edge node; 2 layers, up to 3s of delay",
+      "deployment: patched (a.b)",
+    ],
+  );
+});
+
+const REFUSED: readonly (readonly [unknown, string])[] = [
+  [{ blend: { providers: 4 } }, "Blend is to have 4 providers, but the network has 3 nodes"],
+  [{ blend: { layers: 0 } }, "chainWith blend.layers: 0 is not a whole number of at least 1"],
+  [{ blend: { minProviders: 1 } }, "chainWith blend.minProviders: 1 is not a whole number of at least 2"],
+  [{ blend: true }, "chainWith blend needs an options object, not true"],
+  [{ epoch: { length: 5 } }, 'chainWith epoch has no option "length"'],
+  [{ genesisIn: "soon" }, 'chainWith genesisIn: "soon" is not a duration'],
+  [{ genesisIn: "25h" }, 'chainWith genesisIn: "25h" is more than a day'],
+  [{ deploymentPatch: 5 }, "chainWith deploymentPatch: 5 is not an object"],
+  [
+    { deploymentPatch: { cryptarchia: { security_param: 3 } } },
+    "deploymentPatch changes security_param, but the run is judged by the plan's value",
+  ],
+];
+for (const [options, message] of REFUSED) {
+  test(`a plan is refused with: ${message}`, async () => {
+    assert.deepEqual(await refusals(() => planned(options as ChainOptions)), [message]);
+  });
+}
+
+test("embedded nodes refuse each setting that they lack by its name", async () => {
+  const plan = written({ blend: {}, epoch: {}, genesisIn: "5s", deploymentPatch: {} });
+  assert.deepEqual(await refusals(() => simulate(plan, { seed: "1" })), [
+    "chainWith sets blend, but reference nodes can't use Blend",
+    "chainWith sets epoch, but reference nodes have no epochs",
+    "chainWith sets deploymentPatch, but reference nodes have no deployment file",
+  ]);
+});
