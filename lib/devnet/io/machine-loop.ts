@@ -1,4 +1,4 @@
-import type { HeaderId, SignedTx } from "../../chain/types.ts";
+import type { SignedTx } from "../../chain/types.ts";
 import type { Clock } from "../../core/clock.ts";
 import type {
   Dispersed,
