@@ -3,7 +3,7 @@ import { wrongUse } from "../failure.ts";
 
 /** The answer of a route that only the user knows. A type argument makes it stricter. */
 // biome-ignore lint/suspicious/noExplicitAny: with `unknown`, every access to a field would need a cast
-export type Loose = any;
+export type Loose = any; // oxlint-disable-line typescript/no-explicit-any
 
 /** TypeScript's declarations lack the access to the source text of JSON. */
 const EXACT = JSON as unknown as {
