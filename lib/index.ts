@@ -55,6 +55,8 @@ export type {
 } from "./scenario/transactions.ts";
 export type { WaitOptions } from "./steps/check.ts";
 export type { StepNode } from "./steps/nodes/node.ts";
+export type { Query } from "./steps/nodes/routes.ts";
+export type { NodeStream } from "./steps/nodes/stream.ts";
 export type { Steps } from "./steps/steps.ts";
 export type { StepTransaction } from "./steps/wallets/transaction.ts";
 export type { StepWallet } from "./steps/wallets/wallet.ts";

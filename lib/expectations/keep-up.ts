@@ -8,6 +8,7 @@ import { slotAt, slotsOf, type Window } from "../evidence/folds/window.ts";
 import { LATE_SLOTS } from "../evidence/judgement/natural-conflict.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
 import { slownessMs } from "../faults/slowness.ts";
+import { blendDelaySlots } from "../model/chain-definition.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
@@ -57,7 +58,7 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
 
   defaults(plan, nodeKind) {
     const { slotMs } = plan.consensus;
-    const withinMs = BUSY_MS + LAG_SLOTS * slotMs + (nodeKind.chain?.unheardMs ?? 0);
+    const withinMs = BUSY_MS + (LAG_SLOTS + blendDelaySlots(plan)) * slotMs + (nodeKind.chain?.unheardMs ?? 0);
     const afterFaultMs = BUSY_MS + RECOVERY_SLOTS * slotMs + slownessMs(plan, nodeKind);
     // The plan's own checks report a chain that makes no sense.
     return nodeKind.chain && slotMs > 0 && Number.isFinite(afterFaultMs) ? { withinMs, afterFaultMs } : {};

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CAPABILITIES } from "./capability.ts";
+import { ChainDefinitionSchema } from "./chain-definition.ts";
 import { KubernetesSchema } from "./kubernetes.ts";
 
 export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
@@ -141,6 +142,8 @@ export const PlanSchema = v.object({
   /** Factor that the scenario's durations were multiplied by: 1, or slot length / 2 s with the profile `fast`. */
   timeScale: v.pipe(v.number(), v.gtValue(0)),
   consensus,
+  /** The settings of `chainWith`. */
+  chain: v.optional(ChainDefinitionSchema),
   topology: v.object({
     layout: v.picklist(LAYOUTS),
     nodes: v.pipe(v.array(plannedNode), v.minLength(1)),

@@ -167,6 +167,7 @@ function clientOf(custom: CustomNodeKind, node: BoundNode, transport: Transport)
   const client = custom.connect(node, transport);
   return {
     own: { kind: custom.name, client },
+    transport,
     info: refuse,
     headers: refuse,
     block: refuse,

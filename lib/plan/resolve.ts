@@ -179,6 +179,7 @@ function draftPlan(
     durationMs: settings.durationMs ?? asWritten * (isLimit ? 1 : timeScale),
     timeScale,
     consensus: { ...consensus },
+    ...(document.chain && { chain: document.chain }),
     topology: {
       layout,
       nodes,

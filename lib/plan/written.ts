@@ -1,4 +1,5 @@
 import type { Capability } from "../model/capability.ts";
+import type { ChainDefinition } from "../model/chain-definition.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-chain.ts";
@@ -72,6 +73,7 @@ export interface WrittenDocument {
     readonly startedBySteps?: true;
   };
   readonly consensus: Readonly<Partial<Consensus>>;
+  readonly chain?: ChainDefinition;
   readonly wallets: Plan["wallets"];
   readonly nodeControl: boolean;
   readonly allowed?: readonly Capability[];

@@ -15,6 +15,7 @@ import type { StepWallet } from "../steps/wallets/wallet.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
+import { type ChainOptions, takeChain } from "./chain.ts";
 import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
 import { checkDocument } from "./check-document.ts";
 import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-pieces.ts";
@@ -78,6 +79,15 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
   /** Changes the network. The same as `topologyWith`, for scenarios that extend others. */
   mapTopology(change: (topology: TopologyBuilder) => TopologyBuilder | ScenarioBuilder | void): this {
     this.draft.part("topology", callSite(this.mapTopology)).configure("mapTopology", this.#topology, change);
+    return this;
+  }
+
+  /**
+   * Defines the chain: Blend, the length of epochs, the time of genesis, and a patch for the deployment file.
+   * @example .chainWith({ blend: { providers: 2 }, genesisIn: "60s" })
+   */
+  chainWith(options: ChainOptions): this {
+    takeChain(this.draft, callSite(this.chainWith), options);
     return this;
   }
 

@@ -3,7 +3,6 @@ import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { genesisOfConfig, machineConfig, type NodeConfig } from "../../devnet/io/config.ts";
 import { DaTraffic } from "../../devnet/io/da-traffic.ts";
-import { FinalBlocks } from "../../devnet/io/final-blocks.ts";
 import { Dispatch } from "../../devnet/io/http/dispatch.ts";
 import { createHandlers } from "../../devnet/io/http/handlers.ts";
 import { createLog, type Log } from "../../devnet/io/log.ts";
@@ -16,6 +15,7 @@ import { observationOf } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
 import { createCallTransport } from "./call-transport.ts";
 import type { SimulatedConfig } from "./deploy.ts";
+import { SimulatedFinalBlocks } from "./final-blocks.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { VirtualNetwork } from "./virtual-network.ts";
 
@@ -44,6 +44,7 @@ interface Life {
   readonly died: AbortController;
   readonly dispatches: Map<NodeRequest["server"], Dispatch>;
   readonly answered: Map<number, number>;
+  readonly finalBlocks: SimulatedFinalBlocks;
 }
 
 /** One node of a simulated network. */
@@ -78,6 +79,7 @@ export class SimulatedNode extends BackendNode<Life> {
   /** Writes log output from the node's state machine to the node's log. */
   onOutput(output: Output): void {
     if (output.type === "log") this.#log(output.level, output.target, output.text);
+    if (output.type === "persist" && output.record.type === "tip") this.life?.finalBlocks.advance(output.record.lib);
   }
 
   /** Ends the node, for whatever reason; does nothing if it isn't running. */
@@ -143,7 +145,8 @@ export class SimulatedNode extends BackendNode<Life> {
       clock,
     );
     const client = this.#options.connect(transport);
-    const life: Life = { start, handle, client, died, dispatches: new Map(), answered };
+    const finalBlocks = new SimulatedFinalBlocks(() => network.machine(this.#name));
+    const life: Life = { start, handle, client, died, dispatches: new Map(), answered, finalBlocks };
     this.life = life;
     this.why = undefined;
     events.emit("node.started", { node: this.#name, start, handle, by });
@@ -217,7 +220,7 @@ export class SimulatedNode extends BackendNode<Life> {
         submit: async (tx) => network.submit(name, tx),
         disperse: (request) => network.disperse(name, request),
       },
-      finalBlocks: new FinalBlocks(),
+      finalBlocks: life.finalBlocks,
       da: new DaTraffic(),
       connections: () => {
         const peers = machine.peers().length;

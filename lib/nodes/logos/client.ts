@@ -7,6 +7,7 @@ import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
 import { inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
+import { definitionCalls } from "./services.ts";
 import { transactionHash } from "./transaction.ts";
 
 /** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
@@ -26,6 +27,7 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   const caller = new Caller(node, transport);
   return {
     ...baseClient(caller, "logos"),
+    ...definitionCalls(caller),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
     wallet: walletOf(caller),
     ledger: ledgerOf(caller),

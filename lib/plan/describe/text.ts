@@ -13,6 +13,7 @@ import type { ResolvedPlan } from "../resolve.ts";
 import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, figure, wrapped } from "../shown.ts";
 import { stakeOf } from "../topology.ts";
+import { chainEntries } from "./chain.ts";
 
 /** Longest line of a described plan, in characters. */
 const COLUMNS = 110;
@@ -95,7 +96,7 @@ function networkEntries(resolved: ResolvedPlan): Entry[] {
       tieBreak: `ties by ${tieBreak}`,
     };
     const texts = Object.entries(parts).map(([key, text]) => `${text}${by(`consensus.${key}`)}`);
-    entries.push(["consensus", [texts.join(", ")]]);
+    entries.push(["consensus", [texts.join(", ")]], ...chainEntries(plan));
   }
   if (plan.wallets.count > 0) entries.push(["wallets", [wallets(plan.wallets), ...walletCost(plan.wallets.count)]]);
   if (plan.wallets.named) entries.push(["named wallets", plan.wallets.named.map(namedWallet)]);

@@ -9,7 +9,10 @@ import { type ChainWaits, chainWaits } from "./chain-waits.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
 import { type StartWaits, startWaits } from "./refusal.ts";
+import { type NodeRoutes, nodeRoutes } from "./routes.ts";
+import { type ServiceReads, serviceReads } from "./services.ts";
 import { type StateWaits, stateWaits } from "./state-waits.ts";
+import { type NodeTime, nodeTime, type TimeWaits, timeWaits } from "./time.ts";
 import { finalHeight, viewOf } from "./views.ts";
 
 /** A node's chain at one moment. */
@@ -24,7 +27,7 @@ export interface NodeChainState {
 }
 
 /** A node of the network, whether it runs or not. */
-export interface StepNode extends Lifecycle, Identity {
+export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, ServiceReads {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
@@ -35,13 +38,16 @@ export interface StepNode extends Lifecycle, Identity {
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits {}
+export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits {}
 
 const made = new WeakSet<object>();
 
 export function stepNode(tools: StepTools, name: string): StepNode {
   const node: StepNode = withIdentity(tools, {
     ...lifecycle(tools, name),
+    ...nodeRoutes(tools, name),
+    ...nodeTime(tools, name),
+    ...serviceReads(tools, name),
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
@@ -60,6 +66,7 @@ export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: C
     ...stateWaits(tools, names, check),
     ...startWaits(tools, names, check),
     ...mempoolWaits(tools, names, check),
+    ...timeWaits(tools, names, check),
   };
 }
 
