@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../core/errors.ts";
@@ -5,7 +6,7 @@ import { hiddenVariables, Secrets } from "../core/secrets.ts";
 import { counted } from "../evidence/text.ts";
 import { listRuns } from "../host/processes/runs.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
-import { type RecordedStream, readEventFile, readEventsSoFar } from "../host/run-folder/event-file.ts";
+import { isSealed, type RecordedStream, readEventFile, readEventsSoFar } from "../host/run-folder/event-file.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import { type PlanLock, readLock } from "../plan/lock.ts";
@@ -28,6 +29,8 @@ export function readRecordedRun(folder: string): RecordedRun {
   return checked(folder, readRunDocuments(folder), readEventFile(join(folder, "events.ndjson")));
 }
 
+const NOT_COPIED = "the events show that the run finished, so its folder was probably copied without this file";
+
 /** A run to look at. It may have been cut off, or still be in progress. */
 export interface ViewedRun extends Omit<RecordedRun, "report"> {
   readonly runId: string;
@@ -46,9 +49,15 @@ export function readRunSoFar(folder: string): ViewedRun {
   if (started && started.plan !== lock.digest) throw otherPlanError(folder, lock, started.plan);
   const soFar = unfinished(!report && isRunning(folder) ? "running" : "cut off", events);
   const runId = started?.runId ?? basename(folder);
-  if (!report) return { lock, events, runId, report: soFar };
+  if (!report) {
+    const why = ended && soFar.verdict !== "running" ? `run.json is missing: ${NOT_COPIED}` : soFar.why;
+    return { lock, events, runId, report: { ...soFar, why } };
+  }
   // The disk was full, or the folder was copied incompletely. The report's errors tell which.
-  const why = `events.ndjson ends after ${counted(events.length, "event")}, so the verdict in run.json can't be checked`;
+  const state = existsSync(join(folder, "events.ndjson"))
+    ? `ends after ${counted(events.length, "event")}`
+    : "is missing";
+  const why = `events.ndjson ${state}, so the verdict in run.json can't be checked`;
   return { lock, events, runId, report: { ...soFar, why, errors: report.errors } };
 }
 
@@ -131,6 +140,10 @@ export function readRunDocuments(folder: string): Pick<RecordedRun, "lock" | "re
   if (isRunning(folder)) {
     const hint = `Wait for it to finish; nomos-run logs ${name} -f follows its nodes' logs.`;
     throw new CodedError("NR-EVIDENCE-CUT", "there is no such file: the run hasn't finished yet", { at, hint });
+  }
+  if (isSealed(join(folder, "events.ndjson"))) {
+    const hint = `Copy the whole folder again. nomos-run why ${name} shows what the events say.`;
+    throw new CodedError("NR-EVIDENCE-CUT", `run.json is missing: ${NOT_COPIED}`, { at, hint });
   }
   throw new CodedError("NR-EVIDENCE-CUT", "there is no such file: the run was cut off, so it has no verdict", {
     at,

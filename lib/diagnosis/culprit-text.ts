@@ -1,4 +1,4 @@
-import { counted, duration } from "../evidence/text.ts";
+import { atTime, counted, duration } from "../evidence/text.ts";
 import { hopelessText } from "../expectations/healthy-latency.ts";
 import type { Topic } from "../model/verdict.ts";
 import { faultsOf } from "./blame.ts";
@@ -62,7 +62,7 @@ const took =
 const was = (count: number) => (count === 1 ? "was" : "were");
 const lostBlocks: Headline = (count) => `${counted(count, "block")} didn't reach the chain`;
 
-/** Null where the judgement's own findings say it all. */
+/** Null where there is nothing to count. */
 const HEADLINES: Readonly<Record<Topic, Headline | null>> = {
   "slow-transactions": took("transaction"),
   "slow-blobs": took("blob"),
@@ -87,6 +87,11 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
   const { topic, margin, healthyMs, culprits } = tally;
   const headline = HEADLINES[topic];
   const [first] = culprits;
+  if (topic === "stalls" && first) {
+    const who = few(culprits.map(({ subject }) => subject));
+    const since = Math.min(...culprits.map(({ firstAt }) => firstAt));
+    return [`${who} stopped following the chain ${atTime(since)}, and no fault explains that`];
+  }
   if (!headline || !first) return [];
   if (margin && healthyMs !== null) return [hopelessText(margin.figure, margin.limit, history.slotMs, healthyMs)];
   const sum = (some: typeof culprits) => some.reduce((total, { count }) => total + count, 0);

@@ -27,9 +27,9 @@ export function foldFaultHistories(events: readonly RunEvent[], plan: Plan, end:
     const ended = own.find((event) => event.type === "fault.ended");
     const over = healedAt ?? (state === "ineffective" ? own.at(-1)?.t : undefined) ?? end;
     const targets = started?.targets ?? [];
-    const links = changes
-      .filter(({ seq }) => started && seq > started.seq && (!ended || seq < ended.seq))
-      .flatMap(({ conditions }) => conditions);
+    const from = started ? changes.findIndex(({ seq }) => seq > started.seq) : -1;
+    const active = from < 0 ? [] : changes.slice(from).filter(({ seq }) => !ended || seq < ended.seq);
+    const links = [changes[from - 1], ...active].map((change) => change?.conditions ?? []);
     return {
       name,
       kind,
@@ -67,30 +67,52 @@ const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
   bandwidth: "bandwidth",
 };
 
-/** How much of each effect a link has. The events list the links of all faults together, so this tells them apart. */
-const AMOUNTS: Readonly<Partial<Record<Harm["effect"], (link: Link) => number>>> = {
+/** How much of an effect a link has gained. The events list the links of all faults together, so this tells them apart. */
+const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
   cut: ({ loss }) => Math.floor(loss),
-  loss: ({ loss }) => loss,
-  delay: ({ delayMs, jitterMs }) => delayMs + jitterMs,
-  bandwidth: ({ bandwidthKbit }) => bandwidthKbit ?? 0,
+  loss: ({ loss }, before) => (before?.loss === 1 ? 0 : 1 - (1 - loss) / (1 - (before?.loss ?? 0))),
+  delay: ({ delayMs, jitterMs }, before) => delayMs + jitterMs - (before ? before.delayMs + before.jitterMs : 0),
+  bandwidth: ({ bandwidthKbit = 0 }, before) => (bandwidthKbit === before?.bandwidthKbit ? 0 : bandwidthKbit),
 };
+
+/** Returns the links of the targets that gained an effect in the first change that has any, as `from>to`. */
+function gained(
+  states: readonly (readonly Link[])[],
+  targets: readonly string[],
+  gainOf: (link: Link, before: Link | undefined) => number,
+): ReadonlyMap<string, number> {
+  const nameOf = ({ from, to }: Link) => `${from}>${to}`;
+  for (const [i, state] of states.slice(1).entries()) {
+    const before = new Map(states[i]?.map((link) => [nameOf(link), link]));
+    const gains = state
+      .filter(({ from, to }) => targets.includes(from) || targets.includes(to))
+      .map((link) => [nameOf(link), gainOf(link, before.get(nameOf(link)))] as const)
+      .filter(([, gain]) => gain > 0);
+    if (gains.length > 0) return new Map(gains);
+  }
+  return new Map();
+}
 
 /** Links with at least this bandwidth, in kbit/s, carry a full block within a fraction of a second. */
 const AMPLE_KBIT = 10_000;
 
-/** @param links the conditions of all links while the fault was active */
-function harmOf(kind: string, targets: readonly string[], links: readonly Link[], plan: Plan): Omit<Harm, "until"> {
+/** @param links the conditions of all links before the fault, and after each change while it was active */
+function harmOf(
+  kind: string,
+  targets: readonly string[],
+  links: readonly (readonly Link[])[],
+  plan: Plan,
+): Omit<Harm, "until"> {
   const { nodes } = plan.topology;
   const effect = Object.hasOwn(EFFECTS, kind) ? EFFECTS[kind as FaultName] : "down";
-  const amountOf = AMOUNTS[effect];
-  if (!amountOf) {
+  const gainOf = GAINS[effect];
+  if (!gainOf) {
     const up = nodes.filter(({ name }) => !targets.includes(name));
     return { effect, nodes: [...targets, ...apart(up, new Set())], severity: 1, delayMs: null };
   }
-  const own = links.filter((link) => amountOf(link) > 0 && (targets.includes(link.from) || targets.includes(link.to)));
-  const cutOff = apart(nodes, new Set(own.map(({ from, to }) => `${from}>${to}`)));
-  // Other faults on the same links only add to the amount.
-  const amount = own.reduce((least, link) => Math.min(least, amountOf(link)), Number.POSITIVE_INFINITY);
+  const own = gained(links, targets, gainOf);
+  const cutOff = apart(nodes, new Set(own.keys()));
+  const [amount = 0] = own.values();
   const harm = { effect, nodes: cutOff, delayMs: null };
   if (cutOff.length === 0) return { ...harm, severity: 0 };
   if (effect === "delay") {

@@ -1,3 +1,4 @@
+import { overlap } from "../evidence/folds/away.ts";
 import type { Topic } from "../model/verdict.ts";
 import { blame, blameFault, blameForLoss, faultBehind, faultBehindLag, instant, stallOf, troubleOf } from "./blame.ts";
 import { blobDelays, type Delay, txDelays, whyUndispersed } from "./delays.ts";
@@ -53,12 +54,7 @@ export const VICTIMS: Readonly<Record<Topic, (history: History, above: number | 
   "unheard-nodes": (history) => lostBlocks(history).filter(({ cause }) => cause === "unheard"),
   exits: (history) => offenders(history, "exited"),
   contradictions: (history) => [...offenders(history, "contradicted"), ...equivocations(history)],
-  "unhealed-faults": ({ faults }) =>
-    faults.flatMap((fault) =>
-      fault.inForce && (fault.state === "unhealed" || fault.state === "effective")
-        ? [{ ...blameFault(fault, fault.inForce), subject: fault.name, size: 0 }]
-        : [],
-    ),
+  "unhealed-faults": unhealed,
 };
 
 export function valid({ transactions }: History): readonly TxHistory[] {
@@ -154,6 +150,17 @@ function lostBlocks(history: History): readonly Victim[] {
   return history.blocks
     .filter(({ isCanonical, height, slot }) => !isCanonical && (winners.get(height) ?? slot) !== slot)
     .map((block) => ({ ...blameForLoss(block, history), subject: shortId(block.id), size: 0 }));
+}
+
+/** A fault can't heal while a node has stalled. If the fault didn't cause that, it is innocent. */
+function unhealed(history: History): readonly Victim[] {
+  const stalls = history.nodes.flatMap((node) => stallOf(node, history) ?? []);
+  return history.faults.flatMap((fault) => {
+    const { name, inForce, state, harm } = fault;
+    if (!inForce || (state !== "unhealed" && state !== "effective")) return [];
+    if (stalls.some((stall) => overlap(stall, { from: harm.until, to: inForce.to }))) return [];
+    return [{ ...blameFault(fault, inForce), subject: name, size: 0 }];
+  });
 }
 
 function equivocations({ blocks }: History): readonly Victim[] {

@@ -5,7 +5,9 @@ import { stepText } from "../diagnosis/failed-step.ts";
 import type { History } from "../diagnosis/history.ts";
 import type { Life } from "../diagnosis/lives.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
-import { shortIds } from "../diagnosis/words.ts";
+import type { Warning } from "../diagnosis/warnings.ts";
+import { few, shortIds } from "../diagnosis/words.ts";
+import { counted } from "../evidence/text.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { isUnfinished } from "../run/unfinished.ts";
@@ -34,8 +36,6 @@ export function reasonsFor(
   const judged = ["failed", "inconclusive", ...(hasFailed ? [] : ["passed"])]
     .flatMap((wanted) => report.expectations.filter(({ outcome }) => outcome === wanted))
     .filter(({ kind }) => step === null || kind !== "steps");
-  const mentioned = new Set<string>();
-  const isNew = (text: string) => !mentioned.has(text) && mentioned.add(text).size > 0;
   const reasons = [
     ...(step ? [{ title: step.title, culprits: step.lines }] : []),
     ...report.errors.map(({ code, stage, message, hint }) => ({
@@ -43,16 +43,19 @@ export function reasonsFor(
       culprits: [message, ...(hint === null ? [] : [hint])],
     })),
     ...(trouble.length > 0 ? [{ title: "the host machine had problems", culprits: trouble }] : []),
-    ...judged.flatMap((one) => reasonOf(one, history)),
-  ].map(({ title, culprits }) => ({ title, culprits: culprits.filter(isNew) }));
-  const extremes = hasFailed ? [] : extremesOf(history, !isUnfinished(report)).filter(isNew);
+    ...judged.flatMap((one) => reasonOf(one, trouble, history)),
+  ];
+  const mentioned = new Set(reasons.flatMap(({ culprits }) => culprits));
+  const extremes = hasFailed
+    ? []
+    : [...new Set(extremesOf(history, !isUnfinished(report)))].filter((text) => !mentioned.has(text));
   return extremes.length === 0 ? reasons : [...reasons, { title: "extremes of this run", culprits: extremes }];
 }
 
 /** Beside counted causes, this many findings of a judgement are enough as examples. */
 const EXAMPLES = 2;
 
-function reasonOf(judged: JudgedExpectation, history: History): readonly Reason[] {
+function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history: History): readonly Reason[] {
   const { expectation, outcome, summary, findings } = judged;
   const margins = tight(marginsIn(judged));
   if (outcome === "passed" && margins.length === 0) return [];
@@ -60,11 +63,19 @@ function reasonOf(judged: JudgedExpectation, history: History): readonly Reason[
   const detail = outcome === "passed" ? margins.map(marginText).join("; ") : summary;
   // Passed expectations, and runs recorded by older versions, have no counted causes among their findings.
   const tallies = talliesOf(judged, () => history);
-  const counted = tallies.flatMap((tally) => tallyText(tally, history));
-  const own = findings.filter((text) => !counted.includes(text) && !detail.includes(text));
-  // The tally of a limit has its own example.
-  const most = tallies.some(({ margin }) => margin) ? 0 : counted.length > 0 ? EXAMPLES : own.length;
-  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...counted, ...own.slice(0, most).map(shortIds)] }];
+  const causes = tallies.flatMap((tally) => tallyText(tally, history));
+  const own = findings.filter((text) => ![...causes, ...trouble].includes(text) && !detail.includes(text));
+  // Lost blocks say why nodes disagree, but not on what. Other counted causes replace the findings.
+  const most = causes.length === 0 ? own.length : tallies.some(({ topic }) => topic === "lost-blocks") ? EXAMPLES : 0;
+  return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...own.slice(0, most).map(shortIds)] }];
+}
+
+/** Quotes the most frequent warnings about the culprits. */
+export function warningReasons(warnings: readonly Warning[]): readonly Reason[] {
+  return warnings.map(({ about, text, count, by }) => ({
+    title: `the most frequent warning about ${about}`,
+    culprits: [`"${text}", ${counted(count, "time")} in the ${by.length === 1 ? "log" : "logs"} of ${few(by)}`],
+  }));
 }
 
 export function reasonsText(reasons: readonly Reason[], columns: number): string {

@@ -6,13 +6,14 @@ import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
+import { lifeText, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { culpritWarnings } from "../culprit-warnings.ts";
 import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
@@ -30,23 +31,26 @@ export const whyCommand: CommandDetail = {
   async run(args, world) {
     const { output } = world;
     const [run = "", ...words] = args.positionals;
-    const { lock, report, events, runId } = readRunSoFar(findRunFolder(run, args, world));
+    const folder = findRunFolder(run, args, world);
+    const { lock, report, events, runId } = readRunSoFar(folder);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const { verdict, why } = report;
     const print = (document: object, text: string) =>
       output.write(args.has("json") ? `${printableJson({ v: 1, runId, ...document }, 2)}\n` : text);
     if (words.length === 0) {
-      const reasons = reasonsFor(report, foldMachineTrouble(events), history);
-      const title = printable(`${verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
-      // The reasons already cover failed expectations, so `why` is printed only when it says something else.
+      const found = runCulprits(report.expectations, history);
+      const warnings = culpritWarnings(folder, found, history, events);
+      const reasons = [...reasonsFor(report, foldMachineTrouble(events), history), ...warningReasons(warnings)];
+      const isCopy = verdict === "cut off" && events.at(-1)?.type === "run.ended";
+      const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
-      const isRepeated = decidedBy.length > 0 && !hasOtherReasons(verdict, events);
-      const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
-      const culprits = runCulprits(report.expectations, history).map((one) => ({
-        ...one,
-        faults: one.fault === null ? [] : [one.fault],
-      }));
-      return print({ verdict, why, decidedBy, reasons, culprits }, head + reasonsText(reasons, output.columns()));
+      const others = decidedBy.length > 0 ? otherReasons(verdict, events, history) : why;
+      const head = others === "" ? `${title}\n` : `${title}\n${wrap(printable(others), output.columns(), "  ")}\n`;
+      const culprits = found.map((one) => ({ ...one, faults: one.fault === null ? [] : [one.fault] }));
+      return print(
+        { verdict, why, decidedBy, reasons, culprits, warnings },
+        head + reasonsText(reasons, output.columns()),
+      );
     }
     if (isUnfinished(report)) world.errors.write(`${printable(`warning: ${why}`)}\n`);
     const lives = lookUp(words.join(" "), history);
@@ -55,12 +59,13 @@ export const whyCommand: CommandDetail = {
   },
 };
 
-/** Returns true if something besides the expectations, such as a workload, a stage or the host, has a share in the verdict. */
-function hasOtherReasons(verdict: string, events: readonly RunEvent[]): boolean {
-  if (events.some((event) => event.type === "warning" && event.gaveUp)) return true;
-  return (
-    verdictOf([], events).verdict === verdict || (verdict === "inconclusive" && foldMachineTrouble(events).length > 0)
-  );
+/** Describes what has a share in the verdict besides the expectations, such as a workload or a stage that gave up. */
+function otherReasons(verdict: string, events: readonly RunEvent[], { failedStep }: History): string {
+  // The failed step comes first, and the rest follows from it.
+  if (failedStep) return "";
+  const others = verdictOf([], events);
+  if (others.verdict === verdict) return others.why;
+  return events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : [])).join("; ");
 }
 
 function notFound(wanted: string, { nodes, faults }: History): CodedError {

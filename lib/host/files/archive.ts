@@ -1,13 +1,17 @@
+import { closeSync, mkdirSync, openSync, readSync, statSync } from "node:fs";
 import { lstat } from "node:fs/promises";
 import { join } from "node:path";
 import { create, extract } from "tar";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { orWriteError, type Writer, writeError } from "./disk-errors.ts";
+import { extractZip } from "./zip.ts";
 
 /** Limits on what an archive may hold: a small archive could otherwise fill the disk. */
 const MAX_BYTES = 64 * 2 ** 30;
 const MAX_ENTRIES = 1_000_000;
-const ALLOWED_TYPES = ["File", "OldFile", "ContiguousFile", "Directory", "SymbolicLink", "Link"];
+const GZIP = 0x1f8b;
+const FILE_TYPES = ["File", "OldFile", "ContiguousFile"];
+const ALLOWED_TYPES = [...FILE_TYPES, "Directory", "SymbolicLink", "Link"];
 /** Errors that are caused by the target disk, not by the archive. */
 const DISK_ERRORS = ["ENOSPC", "EDQUOT", "EROFS", "EACCES", "EPERM"];
 
@@ -57,6 +61,52 @@ export async function unpackTar(
   }
   if (problem !== null) throw refused(path, problem);
   if (entries === 0) throw refused(path, "it is empty or not a tar archive");
+}
+
+/** Tells the format of an archive from its first bytes; null for anything else. */
+export function archiveFormat(path: string): "zip" | "tar" | null {
+  if (!statSync(path).isFile()) return null;
+  const head = Buffer.alloc(512);
+  const file = openSync(path, "r");
+  try {
+    readSync(file, head);
+  } finally {
+    closeSync(file);
+  }
+  if (head.toString("latin1", 0, 2) === "PK") return "zip";
+  return head.readUInt16BE(0) === GZIP || head.toString("latin1", 257, 262) === "ustar" ? "tar" : null;
+}
+
+/**
+ * Unpacks only the regular files of a zip or tar archive, and does so synchronously. The limits of {@link unpackTar}
+ * apply.
+ * @throws CodedError NR-HOST-ARCHIVE, NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export function unpackFiles(path: string, folder: string): void {
+  let entries = 0;
+  let bytes = 0;
+  const admit = (size: number) => {
+    entries += 1;
+    bytes += size;
+    if (entries > MAX_ENTRIES) throw new Error(`it has more than ${MAX_ENTRIES} entries`);
+    if (bytes > MAX_BYTES) throw new Error(`it unpacks to more than ${MAX_BYTES} bytes`);
+    return true;
+  };
+  try {
+    mkdirSync(folder, { recursive: true });
+    if (archiveFormat(path) === "zip") return extractZip(path, folder, admit);
+    extract({
+      file: path,
+      cwd: folder,
+      sync: true,
+      strict: true,
+      preserveOwner: false,
+      filter: (_name, entry) => "type" in entry && FILE_TYPES.includes(entry.type) && admit(entry.size),
+    });
+  } catch (error) {
+    if (DISK_ERRORS.includes(systemCode(error) ?? "")) throw writeError(folder, error);
+    throw refused(path, errorText(error).replace(/^TAR_\w+: /, ""), error);
+  }
 }
 
 /**

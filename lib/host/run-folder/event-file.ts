@@ -4,11 +4,13 @@ import { StringDecoder } from "node:string_decoder";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { EventReader, RESTORE } from "../../evidence/stream/event-reader.ts";
 import type { EventOf, RunEvent } from "../../model/events.ts";
+import { attempt, jsonOrNull } from "../files/attempt.ts";
+import { quoteWord } from "../programs/command-words.ts";
 import { withRegular } from "./regular-file.ts";
 
 /** Larger chunks use more memory but are not faster (measured from 1 to 16 MiB). */
 const CHUNK_BYTES = 1 << 20;
-/** Enough bytes to contain the last line of any event stream. */
+/** Enough bytes to contain the first or the last line of any event stream. */
 const TAIL_BYTES = 4_096;
 const NEWLINE = 10;
 
@@ -36,6 +38,16 @@ export function readEventFile(path: string): RecordedStream {
   }
 }
 
+/** Returns true if a stream ends with its seal, so that its run has finished. Checks nothing else. */
+export function isSealed(path: string): boolean {
+  const lastLine = (file: number) => {
+    const buffer = Buffer.alloc(TAIL_BYTES);
+    return buffer.toString("utf8", 0, readSync(file, buffer, 0, buffer.length, lastLineStart(file)));
+  };
+  const last = jsonOrNull(attempt(() => withRegular(path, lastLine), ["ENOENT"]) ?? "");
+  return (last as { type?: unknown } | null)?.type === "run.ended";
+}
+
 /**
  * Like {@link readEventFile}, but also reads a stream that is missing or was cut off. It then has no `ended`, and lacks
  * an unfinished last line.
@@ -54,6 +66,7 @@ export function readEventsSoFar(path: string): Pick<RecordedStream, "events"> & 
 }
 
 function readEvents(file: number, path: string, reader: EventReader): RecordedStream {
+  refuseConverted(file, path);
   const sealed = lastLineStart(file);
   const digest = createHash("sha256");
   const decoder = new StringDecoder("utf8");
@@ -70,6 +83,20 @@ function readEvents(file: number, path: string, reader: EventReader): RecordedSt
   const stream = reader.end(rest + decoder.end());
   checkSeal(stream, digest.digest("hex"), path);
   return stream;
+}
+
+/** Names the changes that copying a text file can make. The checksum would only show that something has changed. */
+function refuseConverted(file: number, at: string): void {
+  const buffer = Buffer.alloc(TAIL_BYTES);
+  const head = buffer.toString("latin1", 0, readSync(file, buffer, 0, buffer.length, 0));
+  if (/^(\xef\xbb\xbf|\xff\xfe)/.test(head)) {
+    const message = "the file begins with a byte order mark, so an editor or a shell has saved it again";
+    throw new CodedError("NR-EVIDENCE-ALTERED", message, { at, hint: "Copy the run again, as an archive." });
+  }
+  if (!head.includes("\r\n")) return;
+  const message = "the file's line endings were changed to CRLF, as Git and other tools do on Windows";
+  const hint = `Copy the run again as an archive, or change them back: perl -pi -e 's/\\r$//' ${quoteWord(at)}`;
+  throw new CodedError("NR-EVIDENCE-ALTERED", message, { at, hint });
 }
 
 /** Returns the offset of the last line, which contains the checksum of everything before it. */

@@ -22,7 +22,9 @@ function copyWith(t: TestContext, stream: string | null, { hasReport = false } =
 async function assertCutOff(command: ReturnType<typeof copyWith>, stream: string): Promise<void> {
   const why = await command("why");
   assert.deepEqual([why.code, why.stderr], [0, ""]);
-  assert.match(why.stdout, /^CUT OFF {2}additions, run \S+\n {2}\S/);
+  // With all its events, the run lacks only run.json.
+  const state = stream === STREAM ? "INCOMPLETE" : "CUT OFF";
+  assert.match(why.stdout, new RegExp(`^${state} {2}additions, run \\S+\\n {2}\\S`));
   assert.doesNotMatch(why.stdout, /passed|never reached the chain/i);
   assert.equal(JSON.parse((await command("why", "--json")).stdout).verdict, "cut off");
 

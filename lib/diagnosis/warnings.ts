@@ -1,0 +1,118 @@
+import type { Span } from "../evidence/folds/away.ts";
+import { shortIds } from "./words.ts";
+
+/** A line of a node's log. `t` is on the run's clock. */
+export interface Logged {
+  readonly node: string;
+  readonly t: number;
+  readonly text: string;
+}
+
+/** A node whose warnings are wanted. */
+export interface Suspect {
+  readonly node: string;
+  /** Other words by which logs name it, such as its address. */
+  readonly aliases: readonly string[];
+  /** Only lines of this time count; null if all do. */
+  readonly during: Span | null;
+}
+
+/** The most frequent warning about a node. */
+export interface Warning {
+  /** The node that it concerns. */
+  readonly about: string;
+  /** The message, without the numbers and ids that differ between its lines. */
+  readonly text: string;
+  readonly count: number;
+  /** The nodes that logged it. */
+  readonly by: readonly string[];
+}
+
+/** The level, and the module that may follow it. */
+const LEVEL = /\b(?:WARN(?:ING)?|ERROR|FATAL)\b\]?:?\s+(?:[\w:]+:\s+)?/;
+/** Messages can quote a level, so it must be near the start of the line. */
+const LEVEL_WITHIN = 60;
+/** A list of bytes, or a word with a digit. The group makes `split` keep them. */
+const VARIABLE = /(\[[\d, ]+\]|(?<![\w.-])[\w.-]*\d[\w.-]*)/;
+const MAX_LENGTH = 200;
+/** Logs in which every line differs must not fill the memory. */
+const MAX_KINDS = 10_000;
+/** A node's own warning is about its trouble only if it logs it this many times as often as the others do. */
+const UNUSUAL = 3;
+
+/** Lines that differ only in numbers and ids. */
+interface Kind {
+  /** The message in pieces. Those that differ between lines are empty. */
+  readonly pieces: string[];
+  readonly counts: Map<string, number>;
+}
+
+/**
+ * Finds each suspect's most frequent warning or error: one of another node that names it, or one of its own that the
+ * other nodes don't log as often.
+ * @param nodes the number of nodes
+ */
+export function commonestWarnings(
+  lines: Iterable<Logged>,
+  suspects: readonly Suspect[],
+  nodes: number,
+): readonly Warning[] {
+  const all = suspects.map((suspect) => ({
+    ...suspect,
+    named: new Map<string, Kind>(),
+    own: new Map<string, Kind>(),
+    others: new Map<string, Kind>(),
+  }));
+  for (const { node, t, text } of lines) {
+    const level = LEVEL.exec(text);
+    if (!level || level.index > LEVEL_WITHIN) continue;
+    const message = text
+      .slice(level.index + level[0].length)
+      .slice(0, 5 * MAX_LENGTH)
+      .trim();
+    const pieces = message.split(VARIABLE);
+    const key = pieces.filter((_, i) => i % 2 === 0).join("#");
+    for (const { node: name, aliases, during, named, own, others } of all) {
+      if (during && (t < during.from || t > during.to)) continue;
+      if (node === name) note(own, key, pieces, node);
+      else note([name, ...aliases].some((word) => mentions(message, word)) ? named : others, key, pieces, node);
+    }
+  }
+  return all.flatMap(({ node, named, own, others }) => {
+    const usual = (key: string) => total(others.get(key)) / Math.max(1, nodes - 1);
+    const unusual = [...own].filter(([key, kind]) => total(kind) > UNUSUAL * usual(key));
+    // Of equally frequent warnings, the later one is more likely about the trouble than about the node's start.
+    const [first] = [...unusual, ...named]
+      .map(([, kind]) => kind)
+      .toReversed()
+      .sort((a, b) => total(b) - total(a));
+    return first ? [{ about: node, text: quoted(first), count: total(first), by: [...first.counts.keys()] }] : [];
+  });
+}
+
+/** Returns true if the text has this word, and not only a longer one: `validator-10` doesn't name `validator-1`. */
+function mentions(text: string, word: string): boolean {
+  for (let at = text.indexOf(word); at >= 0; at = text.indexOf(word, at + 1)) {
+    if (!/\w/.test((text[at - 1] ?? "") + (text[at + word.length] ?? ""))) return true;
+  }
+  return false;
+}
+
+function note(kinds: Map<string, Kind>, key: string, pieces: readonly string[], node: string): void {
+  const kind = kinds.get(key) ?? { pieces: [...pieces], counts: new Map<string, number>() };
+  if (kinds.size < MAX_KINDS) kinds.set(key, kind);
+  for (const [i, piece] of pieces.entries()) if (kind.pieces[i] !== piece) kind.pieces[i] = "";
+  kind.counts.set(node, (kind.counts.get(node) ?? 0) + 1);
+}
+
+function total(kind: Kind | undefined): number {
+  return [...(kind?.counts.values() ?? [])].reduce((sum, count) => sum + count, 0);
+}
+
+function quoted({ pieces }: Kind): string {
+  const text = shortIds(pieces.join(""))
+    .replaceAll(/ {2,}/g, " ")
+    .replaceAll(/ (?=[:,] )/g, "")
+    .trim();
+  return text.length > MAX_LENGTH ? `${text.slice(0, MAX_LENGTH)}...` : text;
+}
