@@ -61,25 +61,29 @@ export function faultBehindLag({ name, lag }: NodeHistory, known: Known): FaultH
 
 /** Returns the time in which a node stayed behind without a fault; null if it never did. */
 export function stallOf(node: NodeHistory, known: Known): Span | null {
-  const { lag } = node;
-  if (!lag || lag.to - lag.from < STALLED_SLOTS * known.slotMs || faultBehindLag(node, known)) return null;
+  const { lag, absences } = node;
+  const hadNotJoined = absences.some(({ from, to }) => from === 0 && lag && to > lag.from);
+  if (!lag || hadNotJoined || lag.to - lag.from < STALLED_SLOTS * known.slotMs || faultBehindLag(node, known))
+    return null;
   return lag;
 }
 
 /**
- * Finds what kept one of these nodes from working in a span: its own stall, a fault, or an absence without a fault.
+ * Finds what kept one of these nodes from working in a span: a late start, its own stall, a fault, or another absence.
  * @param lateMs as for {@link faultBehind}
  */
 export function troubleOf(span: Span, names: readonly string[], known: Known, lateMs?: number): Blame | undefined {
   const nodes = known.nodes.filter(({ name }) => names.includes(name));
   const meets = (other: Span | null) => other !== null && other.from <= span.to && other.to > span.from;
+  const early = nodes.find(({ absences }) => absences.some((one) => one.from === 0 && meets(one)));
+  if (early) return blame("not-joined", span.from, early.name);
   const away = nodes.find(({ absences }) => absences.some(meets));
   // A node that had stalled already would have done no better without the fault.
   const stalled = nodes.find((node) => meets(stallOf(node, known)));
   if (stalled) return blame(stalled === away ? "away" : "behind", span.from, stalled.name);
   const fault = faultBehind(span, names, known, lateMs);
   if (fault) return blameFault(fault, span);
-  return away && blame("away", span.from, away.name);
+  return away && blame(away.absences.find(meets)?.cause === "clock" ? "ahead" : "away", span.from, away.name);
 }
 
 /** Finds why a block is not in the chain. */

@@ -10,6 +10,8 @@ import { few } from "./words.ts";
 
 const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>> = {
   away: (node) => `while ${node} was down or silent`,
+  "not-joined": (node) => `before ${node} had joined`,
+  ahead: (node) => `while ${node} was still ahead after its clock had been corrected`,
   behind: (node) => `while ${node} had stopped following the chain`,
   dropped: (node) => `because ${node} didn't pass them on`,
   refused: (node) => `because ${node} refused transactions`,
@@ -31,8 +33,8 @@ const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>
 
 const EFFECTS: Readonly<Record<Harm["effect"], (nodes: string, was: string) => string>> = {
   down: (nodes, was) => `while ${nodes} ${was} down`,
-  wiped: (nodes) => `by the wipe of ${nodes}`,
-  absent: (nodes) => `before ${nodes} had joined`,
+  wiped: (nodes) => `after ${nodes} had been wiped`,
+  joining: (nodes, was) => `while ${nodes} ${was} joining`,
   paused: (nodes, was) => `while ${nodes} ${was} paused`,
   clock: (nodes) => `while ${nodes} had a wrong clock`,
   cut: (nodes, was) => `while ${nodes} ${was} cut off`,
@@ -93,7 +95,10 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
     return [`${who} stopped following the chain ${atTime(since)}, and no fault explains that`];
   }
   if (!headline || !first) return [];
-  if (margin && healthyMs !== null) return [hopelessText(margin.figure, margin.limit, history.slotMs, healthyMs)];
+  if (margin && healthyMs !== null) {
+    const others = tallyText({ ...tally, above: null, healthyMs: null, culprits: culprits.slice(1) }, history);
+    return [hopelessText(margin.figure, margin.limit, history.slotMs, healthyMs), ...others.slice(0, 1)];
+  }
   const sum = (some: typeof culprits) => some.reduce((total, { count }) => total + count, 0);
   const rest = sum(culprits.slice(MAX_CAUSES));
   const each = culprits.slice(0, MAX_CAUSES).map((one) => `${one.count} ${causeText(one, history)}`);

@@ -1,10 +1,11 @@
+import { largest } from "../core/statistics/extremes.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { healthyLatencyMs } from "../expectations/healthy-latency.ts";
 import type { Judgement, Margin, Topic } from "../model/verdict.ts";
 import { stepTroubles } from "./failed-step.ts";
 import type { Cause, History } from "./history.ts";
 import { tight, usedBy } from "./margin.ts";
-import { BLAMELESS, keyOf, VICTIMS, type Victim } from "./victims.ts";
+import { BLAMELESS, keyOf, slowAbove, VICTIMS, type Victim } from "./victims.ts";
 
 /** A fault, a node or another cause, with the damage that it did. */
 export interface Culprit {
@@ -100,18 +101,42 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   const isHopeless = limited !== null && healthyMs !== null && limited.limit < healthyMs && usedBy(limited) >= 1;
   const victims = VICTIMS[topic](history, above);
   if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims) };
-  // No fault or node made this limit fail: it would have failed without them.
+  // The limit would have failed anyway, so faults and nodes count only for what is slow by any measure.
+  const slow = slowAbove(null, history);
+  const isNamed = ({ cause, size }: Victim) => size > slow && !BLAMELESS.has(cause);
   const ofLimit = victims.map((one): Victim => ({ ...one, cause: "limit", node: null, fault: null }));
-  return { topic, margin, above, healthyMs, culprits: culpritsAmong(ofLimit) };
+  const culprits = [...culpritsAmong(ofLimit), ...culpritsAmong(victims.filter(isNamed))];
+  return { topic, margin, above, healthyMs, culprits };
 }
 
 /** Every run has bad luck, so a fault or node comes first unless chance did this many times its damage. */
 const LUCK = 3;
 
+/** What a healthy node is seen to do now and then, too. */
+const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
+/** Such evidence names a node only if it has at least this share of the worst cause's victims. */
+const TELLING = 0.1;
+
+/** Takes the blame from nodes against which there is next to no evidence. */
+function acquitted(victims: readonly Victim[]): readonly Victim[] {
+  const groups = [...Map.groupBy(victims, keyOf).values()];
+  const least =
+    TELLING *
+    largest(
+      groups.map(({ length }) => length),
+      0,
+    );
+  return groups.flatMap((own) =>
+    own.length < least && own.every(({ cause }) => CIRCUMSTANTIAL.has(cause))
+      ? own.map((one): Victim => ({ ...one, cause: "unknown", node: null }))
+      : own,
+  );
+}
+
 /** Groups victims by their cause, the worst cause first. */
 function culpritsAmong(victims: readonly Victim[]): readonly Culprit[] {
   const weightOf = (own: readonly Victim[]) => own.length / (own.every(({ cause }) => BLAMELESS.has(cause)) ? LUCK : 1);
-  return [...Map.groupBy(victims, keyOf).values()]
+  return [...Map.groupBy(acquitted(victims), keyOf).values()]
     .map((own) => ({ own, worst: own.reduce((a, b) => (b.size > a.size ? b : a)) }))
     .sort((a, b) => weightOf(b.own) - weightOf(a.own) || b.worst.size - a.worst.size)
     .map(({ own, worst }) => {

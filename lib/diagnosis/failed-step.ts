@@ -41,8 +41,11 @@ export function stepText(history: History): { readonly title: string; readonly l
       const who = few(same.map(({ subject }) => subject));
       const node = history.nodes.find(({ name }) => name === first.node);
       const [fault] = faultsOf(first, history);
-      if (fault)
-        return `it waited for ${who} ${causeText(first, history)}, which began ${atTime(fault.inForce?.from ?? first.at)}`;
+      if (fault) {
+        const beyond = same.map(({ subject }) => subject).filter((name) => !fault.targets.includes(name));
+        const path = beyond.length === 0 ? "" : ` and was on the path of ${few(beyond)}`;
+        return `it ran ${causeText(first, history)}, which began ${atTime(fault.inForce?.from ?? first.at)}${path}`;
+      }
       if (!node || first.cause === "missed-step") return `no fault affected ${who} at that time`;
       if (first.cause === "behind") return nodeFate(node, history);
       const last = node.steps.findLast(({ t }) => t <= step.to);

@@ -58,7 +58,7 @@ const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
   stop: "down",
   kill: "down",
   wipe: "wiped",
-  join: "absent",
+  join: "joining",
   pause: "paused",
   "clock-offset": "clock",
   partition: "cut",

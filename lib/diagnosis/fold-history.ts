@@ -122,7 +122,7 @@ function failedStepIn(events: readonly RunEvent[]): FailedStep | null {
   return {
     number: step.step,
     title: step.title,
-    source: step.source ? `${step.source.file}:${step.source.line}` : null,
+    source: step.source ? `${step.source.file.split(/[\\/]/).at(-1)}:${step.source.line}` : null,
     from: step.startedAt,
     to: step.startedAt + ms,
     nodes: failure?.nodes.length ? failure.nodes : step.nodes,

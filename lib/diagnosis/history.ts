@@ -129,7 +129,7 @@ export interface FaultHistory {
 
 /** What a fault did to the network. */
 export interface Harm {
-  readonly effect: "down" | "wiped" | "absent" | "paused" | "clock" | "cut" | "loss" | "delay" | "bandwidth";
+  readonly effect: "down" | "wiped" | "joining" | "paused" | "clock" | "cut" | "loss" | "delay" | "bandwidth";
   /** The nodes that it took down, and those whose every path to most of the stake it hit. */
   readonly nodes: readonly string[];
   /** From 0 to 1: roughly the probability that it lost or held up a message of these nodes. */
@@ -154,6 +154,8 @@ export interface Gap extends Span {
 /** What a node did wrong, although no fault affected it. */
 type NodeCause =
   | "away"
+  | "ahead"
+  | "not-joined"
   | "behind"
   | "dropped"
   | "refused"

@@ -7,7 +7,6 @@ import type { Life } from "../diagnosis/lives.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
 import type { Warning } from "../diagnosis/warnings.ts";
 import { few, shortIds } from "../diagnosis/words.ts";
-import { counted } from "../evidence/text.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { isUnfinished } from "../run/unfinished.ts";
@@ -74,7 +73,9 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
 export function warningReasons(warnings: readonly Warning[]): readonly Reason[] {
   return warnings.map(({ about, text, count, by }) => ({
     title: `the most frequent warning about ${about}`,
-    culprits: [`"${text}", ${counted(count, "time")} in the ${by.length === 1 ? "log" : "logs"} of ${few(by)}`],
+    culprits: [
+      `"${text}", ${count === 1 ? "once" : `${count} times`} in the ${by.length === 1 ? "log" : "logs"} of ${few(by)}`,
+    ],
   }));
 }
 

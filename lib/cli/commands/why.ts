@@ -6,7 +6,7 @@ import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { lifeText, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
+import { lifeText, type Reason, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
@@ -40,12 +40,18 @@ export const whyCommand: CommandDetail = {
     if (words.length === 0) {
       const found = runCulprits(report.expectations, history);
       const warnings = culpritWarnings(folder, found, history, events);
-      const reasons = [...reasonsFor(report, foldMachineTrouble(events), history), ...warningReasons(warnings)];
       const isCopy = verdict === "cut off" && events.at(-1)?.type === "run.ended";
       const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
-      const others = decidedBy.length > 0 ? otherReasons(verdict, events, history) : why;
-      const head = others === "" ? `${title}\n` : `${title}\n${wrap(printable(others), output.columns(), "  ")}\n`;
+      // The reasons already cover the expectations, so the head has only what else has a share in the verdict.
+      const rest = decidedBy.length > 0 ? verdictOf([], events) : { verdict, why };
+      const hasHead = rest.verdict === verdict && (decidedBy.length === 0 || history.failedStep === null);
+      const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;
+      const reasons = [
+        ...reasonsFor(report, foldMachineTrouble(events), history),
+        ...warningReasons(warnings),
+        ...(hasHead ? [] : givenUp(events)),
+      ];
       const culprits = found.map((one) => ({ ...one, faults: one.fault === null ? [] : [one.fault] }));
       return print(
         { verdict, why, decidedBy, reasons, culprits, warnings },
@@ -59,13 +65,10 @@ export const whyCommand: CommandDetail = {
   },
 };
 
-/** Describes what has a share in the verdict besides the expectations, such as a workload or a stage that gave up. */
-function otherReasons(verdict: string, events: readonly RunEvent[], { failedStep }: History): string {
-  // The failed step comes first, and the rest follows from it.
-  if (failedStep) return "";
-  const others = verdictOf([], events);
-  if (others.verdict === verdict) return others.why;
-  return events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : [])).join("; ");
+/** Lists what a stage gave up on. That usually follows from the other reasons. */
+function givenUp(events: readonly RunEvent[]): readonly Reason[] {
+  const culprits = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
+  return culprits.length === 0 ? [] : [{ title: "the run gave up waiting", culprits }];
 }
 
 function notFound(wanted: string, { nodes, faults }: History): CodedError {

@@ -80,12 +80,22 @@ test("slow transactions are counted by the fault that held them up, after the li
   );
   assert.doesNotMatch(findings.join(), /[a-z][A-Z]|[\da-f]{13}/);
 
+  await t.test("a limit that can't be kept comes first, but doesn't hide the faults", () => {
+    const expectations = report.expectations.map((one) => ({ ...one, limits: { ...one.limits, p95Ms: 1_000 } }));
+    const [first] = reasonsFor({ ...report, expectations }, [], historyWith([]));
+    assert.match(first?.culprits[0] ?? "", /^slots of 2s can't give a p95 of 1s/);
+    assert.deepEqual(first?.culprits.slice(1), findings.slice(0, 1));
+  });
+
   await t.test("a failed step comes first, with the fault that cut its node off", () => {
     const history = historyWith(failingStep(["validator-2"], 22, 28));
     const [first] = reasonsFor(report, [], history);
     assert.equal(first?.title, "step 3 failed at 28s, after 6s: wait for height 30 (a.scenario.ts:12)");
     assert.deepEqual(first.culprits.slice(0, 2), ["expected: height 30", "seen: height 12"]);
-    assert.match(first.culprits[2] ?? "", /^it waited for validator-2 while validator-0 was down \(kill, chaos 1\)/);
+    assert.match(
+      first.culprits[2] ?? "",
+      /^it ran while validator-0 was down \(kill, chaos 1\), .* on the path of validator-2$/,
+    );
     assert.equal(runCulprits(report.expectations, history)[0]?.topic, "step");
   });
 

@@ -26,12 +26,13 @@ const paying = (builder: Builder, max: "3s" | "4s" | "5s") =>
     .expect("transaction-inclusion", { max });
 const gapless = (builder: Builder) => builder.expectConsensusLiveness().expectThreshold("liveness.longestGap < 1");
 
-/** Injected causes of failure, each with the expectation that it must fail and the finding that must name it. */
-const PLANTED: readonly [cause: string, written: Builder, fails: string, named: RegExp][] = [
+/** Injected causes of failure, each with the expectation that it must fail the counted cause, and its example. */
+const PLANTED: readonly [cause: string, written: Builder, fails: string, counted: RegExp, named: RegExp][] = [
   [
     "a withheld block",
     gapless(network("withhold-blocks")),
     "thresholds",
+    /^9 slots had no block: 5 because no other node took the blocks of validator-1, 4 because the lottery/,
     /had no block: block \w+ \(slot \d+, by validator-1\) was only ever seen on validator-1$/,
   ],
   [
@@ -40,12 +41,14 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
       .enableNodeControl()
       .chaosWith((c) => c.delay({ at: "5s", for: "60s", delay: "1800ms", targets: "validator-1" })),
     "transaction-inclusion",
+    /4s: 1 while validator-1 had slow links \(delay, chaos 1\)/,
     /it was missing from block .* during chaos 1 \(delay of validator-1\)/,
   ],
   [
     "a run of empty slots",
     paying(network(), "3s"),
     "transaction-inclusion",
+    /^3 transactions took longer than 3s because the lottery left slots empty$/,
     /^transaction \w+ \(transactions \d+\) took \S+ to reach a block; slots? [\d to]+ had no block: chance explains it/,
   ],
   [
@@ -55,6 +58,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
       "4s",
     ),
     "transaction-inclusion",
+    /4s: 14 because validator-1 refused transactions/,
     /missing from block .* when validator-1 refused transactions \(.*Mempool is full/,
   ],
   [
@@ -63,12 +67,14 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
       .enableNodeControl()
       .chaosWith((c) => c.pause({ at: "5s", for: "60s", targets: "validator-1" })),
     "transaction-inclusion",
+    /^9 transactions took longer than 4s while validator-1 was paused \(pause, chaos 1\)$/,
     /chaos 1 \(pause of validator-1\)/,
   ],
   [
     "a dropped transaction",
     paying(network("drop-transactions"), "5s"),
     "transaction-inclusion",
+    /5s: 36 because validator-1 didn't pass them on/,
     /validator-1 accepted it but didn't forward it, so it was new to validator-[02]/,
   ],
   [
@@ -85,6 +91,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
           .wipe({ at: "60s", targets: "executor-0" }),
       ),
     "data-availability",
+    /^14 blobs were lost after validator-0 had been wiped \(wipe, chaos 1\)$/,
     /^blob .* could not be read back: .* after chaos 1 \(wipe of validator-0\)/,
   ],
   [
@@ -93,6 +100,7 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
       .enableNodeControl()
       .chaosWith((c) => c.join({ at: "70s", targets: "validator-1" })),
     "thresholds",
+    /no block: 4 before validator-1 had joined/,
     /had no block: stake was missing, since validator-1 had not joined yet/,
   ],
   [
@@ -109,10 +117,11 @@ const PLANTED: readonly [cause: string, written: Builder, fails: string, named: 
     }),
     "mine",
     /^validator-1 is to blame$/,
+    /^validator-1 is to blame$/,
   ],
 ];
 
-for (const [cause, written, fails, named] of PLANTED) {
+for (const [cause, written, fails, counted, named] of PLANTED) {
   test(`the verdict and its explanation both name ${cause} as the first culprit`, async () => {
     const { plan, report, events } = await simulate(written.build(), { seed: "planted" });
     const { outcome, findings } = must(
@@ -120,11 +129,12 @@ for (const [cause, written, fails, named] of PLANTED) {
       report.why,
     );
     assert.equal(outcome, "failed");
-    const [first = ""] = findings;
-    assert.match(first, named);
+    const [first = "", example = first] = findings;
+    assert.match(first, counted);
+    assert.match(example, named);
     const history = foldHistory(evidenceOf(plan, events, registryOf([])));
     assert.equal(reasonsFor(report, [], history).find(({ title }) => title.startsWith(fails))?.culprits[0], first);
-    for (const [id] of first.matchAll(/\b[\da-f]{10}\b|validator-\d|chaos \d/g))
+    for (const [id] of `${first} ${example}`.matchAll(/\b[\da-f]{10}\b|validator-\d|chaos \d/g))
       assert.equal(lookUp(id, history).length, 1, id);
   });
 }
@@ -139,9 +149,14 @@ test("a fault is blamed only for the empty slots in which its nodes were down", 
     .expectConsensusLiveness()
     .expect("transaction-inclusion", { max: "8s" })
     .withRunDuration("90s");
-  const { report } = await simulate(written.build(), { seed: "night-4" });
+  const { plan, report, events } = await simulate(written.build(), { seed: "night-4" });
+  // One slot less would have kept two of them within the limit, but not the slowest.
   assert.equal(
     report.expectations.find(({ outcome }) => outcome === "failed")?.findings[0],
+    "3 transactions took longer than 8s: 2 while validator-1 and validator-4 were down (kill, chaos 3), 1 because the lottery left slots empty",
+  );
+  assert.equal(
+    lookUp("transactions 78", foldHistory(evidenceOf(plan, events, registryOf([]))))[0]?.fate,
     "transaction 27479a0614 (transactions 78) took 10.15s to reach a block; slots 31 to 34 had no block: chance explains 3 of them, and stake was missing in 1, since validator-1 was down and validator-4 was down during chaos 3 (kill of validator-1, validator-4)",
   );
 });

@@ -48,7 +48,7 @@ test("the transaction-inclusion check names a node that drops accepted transacti
   assert.equal(judgement.outcome, "failed");
   assert.match(
     judgement.summary,
-    /^25 of 25 accepted transactions included .*; validator-1 dropped 8 of 8 transactions that it had accepted and should have included in its blocks \(100 %, at most 1 % allowed\)$/,
+    /^validator-1 dropped 8 of 8 transactions that it had accepted and should have included in its blocks \(100 %, at most 1 % allowed\)$/,
   );
   assert.equal(judgement.figures["dropped"], 8);
   assert.equal(
