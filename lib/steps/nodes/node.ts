@@ -3,8 +3,12 @@ import { shown } from "../../plan/shown.ts";
 import type { Check } from "../check.ts";
 import { StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
+import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
+import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
+import { type Identity, withIdentity } from "./identity.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
+import { type StartWaits, startWaits } from "./refusal.ts";
 import { type StateWaits, stateWaits } from "./state-waits.ts";
 import { finalHeight, viewOf } from "./views.ts";
 
@@ -20,35 +24,43 @@ export interface NodeChainState {
 }
 
 /** A node of the network, whether it runs or not. */
-export interface StepNode extends Lifecycle {
+export interface StepNode extends Lifecycle, Identity {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
+  /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
+  readonly wallet: StepWallet;
   /** Returns the node's chain as it last showed it. */
   chain(): NodeChainState;
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits {}
+export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits {}
 
 const made = new WeakSet<object>();
 
 export function stepNode(tools: StepTools, name: string): StepNode {
-  const node: StepNode = {
+  const node: StepNode = withIdentity(tools, {
     ...lifecycle(tools, name),
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
     },
+    wallet: feeWallet(tools, name),
     chain: () => chainOf(tools, name),
-  };
+  });
   made.add(node);
   return node;
 }
 
 export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check): NodeWaits {
   const names = nodes.map(({ name }) => name);
-  return { ...chainWaits(tools, names, check), ...stateWaits(tools, names, check) };
+  return {
+    ...chainWaits(tools, names, check),
+    ...stateWaits(tools, names, check),
+    ...startWaits(tools, names, check),
+    ...mempoolWaits(tools, names, check),
+  };
 }
 
 export function isStepNode(value: unknown): value is StepNode {
