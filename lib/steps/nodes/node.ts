@@ -1,12 +1,12 @@
 import type { SeenBlock } from "../../model/feed.ts";
-import { shown } from "../../plan/shown.ts";
 import type { Check } from "../check.ts";
-import { StepFailure, wrongUse } from "../failure.ts";
+import { StepFailure } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
 import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
 import { type Identity, withIdentity } from "./identity.ts";
+import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
 import { type StartWaits, startWaits } from "./refusal.ts";
 import { type NodeRoutes, nodeRoutes } from "./routes.ts";
@@ -40,8 +40,6 @@ export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, Ser
 /** The waits for a node, or for each of several. */
 export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits {}
 
-const made = new WeakSet<object>();
-
 export function stepNode(tools: StepTools, name: string): StepNode {
   const node: StepNode = withIdentity(tools, {
     ...lifecycle(tools, name),
@@ -55,7 +53,7 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     wallet: feeWallet(tools, name),
     chain: () => chainOf(tools, name),
   });
-  made.add(node);
+  STEP_NODES.set(node, name);
   return node;
 }
 
@@ -71,18 +69,7 @@ export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: C
 }
 
 export function isStepNode(value: unknown): value is StepNode {
-  return typeof value === "object" && value !== null && made.has(value);
-}
-
-/** Returns the names of a node or of a list of nodes. @param option the option that the user passed them as */
-export function nodeNames(option: string, value: unknown): readonly string[] {
-  return [value].flat().map((node) => {
-    if (isStepNode(node)) return node.name;
-    throw wrongUse(
-      `${option}: ${shown(node)} is not a node`,
-      "Pass one of the steps' nodes. Is the network too small?",
-    );
-  });
+  return typeof value === "object" && value !== null && STEP_NODES.has(value);
 }
 
 function chainOf(tools: StepTools, name: string): NodeChainState {
