@@ -76,7 +76,7 @@ try {
   mkdirSync(PICTURES, { recursive: true });
   const browser = await chromium.launch({ executablePath: "/usr/bin/chromium", args: ["--disable-lcd-text"] });
   try {
-    const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, deviceScaleFactor: 1.5 });
+    const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
     await page.setContent(terminalHtml(stdout.replaceAll(`${cwd}/`, "")));
     await page.locator("pre").screenshot({ path: join(PICTURES, "terminal.png"), omitBackground: true });
     await page.goto(pathToFileURL(join(cwd, ".nomos-run/latest/report.html")).href);

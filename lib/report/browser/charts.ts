@@ -37,6 +37,24 @@ function dots(label: string, stroke: string, size = 6): uPlot.Series {
   return { label, stroke, paths: () => null, points: { show: true, size, width: 0, fill: `${stroke}d0` } };
 }
 
+/** Draws small squares. For thousands of values, that is much faster than one path of circles. */
+function specks(label: string, stroke: string): uPlot.Series {
+  const show = (plot: uPlot, series: number, first: number, last: number) => {
+    const { ctx, data } = plot;
+    const size = 3 * devicePixelRatio;
+    ctx.save();
+    ctx.fillStyle = `${stroke}d0`;
+    for (let i = first; i <= last; i++) {
+      const [t, value] = [data[0][i], data[series]?.[i]];
+      if (t === undefined || typeof value !== "number") continue;
+      ctx.fillRect(plot.valToPos(t, "x", true) - size / 2, plot.valToPos(value, "y", true) - size / 2, size, size);
+    }
+    ctx.restore();
+    return false;
+  };
+  return { label, stroke, paths: () => null, points: { show } };
+}
+
 /** Returns the charts for which a run has data. */
 export function chartsOf(run: RunData): readonly Chart[] {
   const { transactions, refusals, blobs, latency, percentiles, histograms, lag, memory, waits } = run.series;
@@ -97,13 +115,13 @@ function histogram(title: string, bins: Lines): Omit<Chart, "limits"> {
 function latencies({ series, limits }: RunData): Drawn {
   const times = [...series.dots.times];
   const all = [...(series.dots.values["transaction"] ?? [])];
-  const size = times.length > 2_000 ? 4 : 6;
+  const marks = times.length > 2_000 ? specks : dots;
   const broken = limits.find(({ chart, isBroken }) => chart === "latency" && isBroken);
-  if (!broken) return { data: [times, all], series: [dots("transaction", colour(0), size)] };
+  if (!broken) return { data: [times, all], series: [marks("transaction", colour(0))] };
   const only = (isSlow: boolean) => all.map((ms) => ((ms ?? 0) > broken.value === isSlow ? ms : null));
   return {
     data: [times, only(false), only(true)],
-    series: [dots("within the limit", colour(0), size), dots("slower", RED, size + 1)],
+    series: [marks("within the limit", colour(0)), marks("slower", RED)],
   };
 }
 

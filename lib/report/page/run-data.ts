@@ -17,7 +17,7 @@ import { explainingCharts, focusOf } from "./focus.ts";
 import { lagsOf, lanesOf } from "./lanes.ts";
 import { linesOf, STARVATION } from "./limits.ts";
 import { seriesOf } from "./series.ts";
-import { sentenceOf, shownFailure } from "./shown-failure.ts";
+import { sentenceOf, shownFailure, warningsAbout } from "./shown-failure.ts";
 import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
 import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
@@ -45,6 +45,8 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const limits = [...(isDisturbed ? [STARVATION] : []), ...judged.flatMap((one) => linesOf(one, series, events))];
   // No reasons are given until the run ends, because transactions in flight would count as lost.
   const reasons = report ? reasonsFor(report, trouble, history) : [];
+  const logged = logsOf(record);
+  const warnings = warningsAbout(record, history, logged);
   const verdict = report && !isUnfinished(report) ? report.verdict : "interrupted";
   const { rows, failures } = resultsOf({ expectations: [], ...report, verdict }, events);
   return {
@@ -53,11 +55,11 @@ export function runData(record: RunRecord, registry: Registry): RunData {
       why: sentenceOf(record, failures, trouble),
       description: descriptionOf(shown, history),
       keyFigures: tilesOf(record, history, series),
-      failure: report && shownFailure(record, failures, reasons, history),
+      failure: report && shownFailure(record, failures, reasons, warnings, history),
       focus: { ...focus, charts: explainingCharts(focus, limits) },
       limits,
       facts: factsOf(shown),
-      reasons,
+      reasons: [...reasons, ...warnings],
       expectations: shownExpectations(rows),
       steps: stepsOf(record),
     }),
@@ -69,7 +71,7 @@ export function runData(record: RunRecord, registry: Registry): RunData {
     transactions,
     omittedTransactions: all.length - transactions.length,
     series,
-    ...logsOf(record),
+    ...logged,
   };
 }
 

@@ -1,11 +1,13 @@
 import { causeText, tallyText } from "../../diagnosis/culprit-text.ts";
-import { talliesOf } from "../../diagnosis/culprits.ts";
+import { runCulprits, talliesOf } from "../../diagnosis/culprits.ts";
 import { stepText } from "../../diagnosis/failed-step.ts";
 import type { History } from "../../diagnosis/history.ts";
+import { commonestWarnings } from "../../diagnosis/warnings.ts";
 import { counted } from "../../evidence/text.ts";
 import type { Topic } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
+import { warningReasons } from "../explanation.ts";
 import { brokenLimits, limitSentence } from "../figures.ts";
 import type { Failure } from "../results.ts";
 import { firstClauses, shortIds } from "../shorten.ts";
@@ -50,6 +52,7 @@ export function shownFailure(
   record: RunRecord,
   [first]: readonly Failure[],
   reasons: RunData["reasons"],
+  warnings: RunData["reasons"],
   history: History,
 ): ShownFailure | null {
   if (!first) return null;
@@ -74,6 +77,31 @@ export function shownFailure(
     facts,
     quoted,
     source: source ? { ...source, code: keptLines(record.folder, source.file)?.[source.line - 1]?.trim() ?? "" } : null,
-    lines: lines.filter((line) => !told.includes(line)).slice(0, MOST_LINES),
+    lines: [
+      // The bars say enough about the causes, so their example is short.
+      ...lines
+        .filter((line) => !told.includes(line))
+        .slice(0, MOST_LINES)
+        .map((line) => (tally ? firstClauses(line, SENTENCE) : line)),
+      ...warnings.flatMap(({ title, culprits }) => culprits.map((quote) => `${title}: ${quote}`)),
+    ],
   };
+}
+
+/** Quotes the most frequent warning about the worst culprit, unless a fault explains that node. */
+export function warningsAbout(
+  record: RunRecord,
+  history: History,
+  { logs, shortenedLogs }: Pick<RunData, "logs" | "shortenedLogs">,
+): RunData["reasons"] {
+  const [first] = runCulprits(
+    worstFirst(record).filter(({ outcome }) => outcome === "failed"),
+    history,
+  );
+  // A count from shortened logs would be wrong.
+  if (!first?.node || first.fault !== null || shortenedLogs.length > 0) return [];
+  const lines = logs.map(([t, node, text]) => ({ t, node, text }));
+  return warningReasons(
+    commonestWarnings(lines, [{ node: first.node, aliases: [], during: null }], history.nodes.length),
+  );
 }

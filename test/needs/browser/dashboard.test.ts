@@ -199,6 +199,14 @@ test("the report's first screen explains a run", async (t) => {
     assert.ok(Math.abs((await logMoment(page)) - ended.t) < 2_000);
   });
 
+  await t.test("a node with a wrong clock is named with its blocks, and with what its peers logged", async (own) => {
+    const calls = `.topologyWith((t) => t.networkFull().validators(3).nodeConfigPatch(1, { clockOffsetMs: 7000 }))
+      .expectFairShare().withRunDuration("120s")`;
+    const page = await show(own, pageOf(await simulated(own, calls)));
+    assert.equal(await page.locator("figcaption").first().innerText(), "Blocks of each node that reached the chain");
+    assert.match(await page.locator(".causes").innerText(), /warning about validator-1: .*in the future/);
+  });
+
   for (const run of ["5ceec8b/local-chaos", "5ceec8b/sim-fail", "d27e257/sim-additions"]) {
     await t.test(`the run ${run} of an older release is shown whole`, async (own) => {
       const [cwd, folder] = [scratch(own), join(import.meta.dirname, "../../runs/released", run)];
