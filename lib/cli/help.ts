@@ -8,8 +8,8 @@ const GROUPS: readonly (readonly [title: string, names: readonly string[]])[] = 
   ["Get started", ["demo", "init", "doctor"]],
   ["Write and run scenarios", ["run", "plan", "check", "types", "bundle", "task"]],
   ["Understand a run", ["why", "report", "logs", "list", "explain", "export"]],
-  ["Repeat and compare runs", ["replay", "recheck", "diff"]],
-  ["Keep a network up, and clean up", ["up", "attach", "down", "ps", "clean"]],
+  ["Repeat and compare runs", ["replay", "recheck", "diff", "summary"]],
+  ["Keep a network up, and clean up", ["up", "attach", "down", "ps", "clean", "prune"]],
   ["This program", []],
 ];
 
