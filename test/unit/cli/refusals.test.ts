@@ -603,7 +603,7 @@ describe("invalid input is refused before anything starts", () => {
       });
       // Other runs on this machine and the missing Docker Engine don't matter here.
       const said = stderr
-        .replace(/^\[warn\] can't list containers: .*\n/, "")
+        .replace(/^warning: can't list containers: .*\n/, "")
         .replaceAll(folder, "DIR")
         .trimEnd();
       const known = line.startsWith("clean ") ? said.split("\n")[0] : said;
