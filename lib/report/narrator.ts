@@ -1,4 +1,3 @@
-import { stripVTControlCharacters } from "node:util";
 import { formatDuration } from "../core/duration.ts";
 import { duration, seconds } from "../evidence/text.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events.ts";
@@ -108,12 +107,9 @@ export class Narrator {
       case "fault.ineffective":
         return this.#faultEnd(event);
       case "expectation.judged":
-        return event.outcome === "passed" ? null : eventLine(event);
-      case "workload.ended": {
-        // The verdict shows the rest, such as the diff of an assertion.
-        const [first = ""] = stripVTControlCharacters(event.why).trim().split("\n");
-        return eventLine({ ...event, why: first.replace(/:$/, "") });
-      }
+        return event.outcome === "passed" ? null : eventLine({ ...event, summary: firstLine(event.summary) });
+      case "workload.ended":
+        return eventLine({ ...event, why: firstLine(event.why) });
       default:
         return eventLine(event);
     }
@@ -128,6 +124,12 @@ export class Narrator {
     if (event.type !== "fault.healed") return eventLine({ ...event, fault: `${fault},` });
     return this.steps.size > 0 ? null : plain(`fault ${fault}, healed after ${seconds(event.t - started.t)}`);
   }
+}
+
+/** The verdict shows the other lines, such as the diff of an assertion. */
+function firstLine(text: string): string {
+  const [first = "", ...more] = text.trim().split("\n");
+  return more.length > 0 ? first.replace(/:$/, "") : first;
 }
 
 /** Returns true for what a screen shows in its panel or its verdict. */

@@ -27,7 +27,7 @@ export function clamp(text: string, columns: number, most: number): string[] {
   const kept = lines.slice(0, most).map((line) => fit(line, most > 1 ? 2 * width : width));
   if (lines.length <= most) return kept;
   const [last = ""] = wrapped(kept.at(-1) ?? "", width - 2);
-  return kept.with(-1, fit(`${last} …`, width));
+  return [...kept.slice(0, -1), fit(`${last} …`, width)];
 }
 
 /** Returns how many rows of a terminal these lines fill. */

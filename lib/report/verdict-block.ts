@@ -27,7 +27,7 @@ const FIELD = /\b[a-z]+(?:[A-Z][a-z\d]*)+\b(?!\()/g;
 interface Layout {
   /** About how many lines the details of each failure may fill. */
   readonly room: number;
-  /** True if it needs blank lines between its parts. Otherwise it gets as many as there is room for. */
+  /** True if it needs blank lines between its parts. Otherwise it needs them only above the failures. */
   readonly isSpaced: boolean;
   /** True if the expectations that passed share one line. */
   readonly isFolded: boolean;
@@ -73,17 +73,20 @@ export function verdictBlock(
   const mostRows = report.verdict === "passed" ? PASSED_ROWS : OTHER_ROWS;
   let lines: readonly string[] = [];
   for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
+    const failures = explanations(results, layout, view);
     const parts = [
       overview(results.rows, layout, view),
       figures,
-      ...explanations(results, layout, view),
+      ...failures,
       factLines(report, header, layout, view),
       verdict,
     ].filter((part) => part.length > 0);
     const spare = view.verbose ? ALL : mostRows - heightOf(parts.flat(), view.columns);
-    lines = parts.flatMap((part, i) => (i < spare ? ["", ...part] : part));
     // The blank line above the verdict is the first to go, because its colour sets it off.
-    if (spare >= (layout.isSpaced ? parts.length - 1 : 1)) break;
+    const needed = [...new Set([...parts.slice(0, 1), ...failures])];
+    const spaced = [...new Set([...needed, ...parts])].slice(0, Math.max(0, spare));
+    lines = parts.flatMap((part) => (spaced.includes(part) ? ["", ...part] : part));
+    if (spare >= (layout.isSpaced ? parts.length - 1 : needed.length)) break;
   }
   return `${lines.join("\n")}\n`;
 }
