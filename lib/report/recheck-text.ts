@@ -28,10 +28,11 @@ export function recheckText(written: RecheckReport, events: readonly RunEvent[],
   const { columns, verbose } = view;
   const { rows, failures } = resultsOf(written, events);
   const lines = [
+    `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
+    "",
     ...rowLines(rows, view),
     ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
     "",
-    `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
     report.verdict === report.recorded.verdict
       ? `  the verdict is unchanged: ${report.verdict}`
       : `  the verdict was ${report.recorded.verdict} and is now ${report.verdict}`,
