@@ -11,7 +11,8 @@ export default scenario("pending-over-restart")
 
     const payment = await alice.prepare.pay(bob, 100);
     await payment.submit();
-    await expect(payment).toBePending();
+    // The node saves its mempool in the background, a moment after it has answered.
+    await expect(payment).toBePending({ staysFor: "5s" });
 
     await node.restart();
     await expect(payment).toBePending({ within: "30s" });
