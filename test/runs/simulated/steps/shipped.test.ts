@@ -8,7 +8,13 @@ import { simulate } from "../../../support/simulate.ts";
 
 const SEEDS = 50;
 /** These need Blend, fees or routes that only real nodes have. */
-const REAL_ONLY: readonly string[] = ["blend-edge-nodes", "blend-providers-stay-active", "block-ranges"];
+const REAL_ONLY: readonly string[] = [
+  "blend-edge-nodes",
+  "blend-providers-stay-active",
+  "block-ranges",
+  "exact-fee",
+  "pending-over-restart",
+];
 
 for (const path of globSync(join(import.meta.dirname, "../../../../scenarios/steps/*.scenario.ts")).toSorted()) {
   const name = basename(path, ".scenario.ts");
