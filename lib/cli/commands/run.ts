@@ -63,8 +63,7 @@ export const runCommand: CommandDetail = {
     const prepared = (await allOrRefused(calls, (call) => prepare(call, { ...batch, drawnSeed }, parts, world))).flat();
     baseline?.check(prepared.map(({ resolved }) => resolved.plan.name));
     const { runs, shard } = part ? takeShard(prepared, batch.times, part) : { runs: prepared, shard: undefined };
-    if (runs.length === 0)
-      world.errors.write(`shard ${args.value("shard")} has no runs: the other shards make them all\n`);
+    if (runs.length === 0) notes.info(`shard ${args.value("shard")} has no runs: the other shards make them all`);
     return runAll(runs, how, parts, world, isChild ? undefined : { ...batch, shard, baseline });
   },
 };
