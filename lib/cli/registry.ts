@@ -5,6 +5,7 @@ import { createLocalDeployer } from "../deployers/local/local.ts";
 import { createSimulationDeployer } from "../deployers/simulation/simulation.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
+import { readSnapshot } from "../host/snapshots/read-snapshot.ts";
 import type { BoundNode } from "../model/binding.ts";
 import { createUndiciTransport } from "../nodes/client/undici-transport.ts";
 import { createLogosKind } from "../nodes/logos/kind.ts";
@@ -61,6 +62,7 @@ export function builtIn(nodeBinary?: string, env: Variables = process.env): Part
       workloads: BUILT_IN_WORKLOADS,
       expectations: BUILT_IN_EXPECTATIONS,
       tasks: BUILT_IN_TASKS,
+      readSnapshot: (path) => readSnapshot(path),
     },
   };
   return parts;

@@ -1,10 +1,13 @@
+import { genesisNotes } from "../chain/genesis.ts";
 import { ledgerHash, noteId, txHash } from "../chain/suite.ts";
 import type { Block, HeaderId } from "../chain/types.ts";
 import { CodedError } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
+import { genesisOf } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
+import type { Wallet } from "../model/sign-ahead.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
@@ -22,19 +25,30 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const wallets = ctx.wallets.map(({ label, pk, note, value }) => ({ wallet: label, pk, note, value: String(value) }));
+  const funded = genesisWallets(ctx);
+  const wallets = funded.map(({ label, pk, note, value }) => ({ wallet: label, pk, note, value: String(value) }));
   ctx.events.emit("wallets.funded", { wallets });
   const nodes = ctx.cluster.running();
   const tips = await Promise.all(
     nodes.map(async (node) => {
       ctx.events.emit("node.mempool", { node: node.planned.name, pending: await emptied(ctx, node) });
       if (node.planned.role !== "validator") return null;
-      const read = await balancesOf(ctx, node);
+      const read = await balancesOf(ctx, node, funded);
       ctx.events.emit("node.balances", read);
       return read.tip;
     }),
   );
   await recordTransfers(ctx, new Set(tips.filter((tip) => tip !== null)));
+}
+
+type Funded = Pick<Wallet, "label" | "pk" | "note" | "value">;
+
+/** Returns the wallets with their notes of the genesis. After a snapshot, the run's wallets have later ones. */
+function genesisWallets({ nodeKind, plan, wallets }: RunContext): readonly Funded[] {
+  if (!plan.snapshot) return wallets;
+  const genesis = genesisOf(nodeKind, plan);
+  const notes = genesisNotes(genesis).slice(genesis.leaders.length).slice(0, plan.wallets.count);
+  return notes.map(({ id, note }, index) => ({ label: `wallet-user-${index}`, ...note, note: id }));
 }
 
 /** Waits for an empty mempool. Returns the number of transactions that are left when time is up. */
@@ -53,12 +67,16 @@ async function emptied({ clock, nodeKind, plan, signal }: RunContext, { client }
  * Reads all balances at one tip.
  * @throws CodedError NR-RUN-FEED when the tip keeps changing
  */
-async function balancesOf(ctx: RunContext, { client, planned }: RunningNode): Promise<EventData<"node.balances">> {
+async function balancesOf(
+  ctx: RunContext,
+  { client, planned }: RunningNode,
+  wallets: readonly Funded[],
+): Promise<EventData<"node.balances">> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal };
   for (let i = 0; i < MAX_ATTEMPTS; i++) {
     const { tip } = await client.info(options);
     const balances: Record<string, string | null> = {};
-    const left = [...ctx.wallets];
+    const left = [...wallets];
     const reader = async () => {
       for (let wallet = left.pop(); wallet; wallet = left.pop()) {
         const balance = await client.balance(wallet.pk, options);

@@ -34,6 +34,8 @@ export type BoundNode = v.InferOutput<typeof boundNodeSchema>;
 /** The addresses and start time that the backend reserved for a run, before any file is rendered. */
 export const BindingSchema = v.object({
   runId: v.string(),
+  /** The name of the chain, if a snapshot brought it from another run. By default it is `runId`. */
+  chainId: v.optional(v.string()),
   /** Wall-clock time of slot 0, in ms since 1970: the time of the reservation plus 1 s. */
   chainStartMs: v.number(),
   nodes: v.array(boundNodeSchema),

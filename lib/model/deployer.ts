@@ -27,6 +27,8 @@ export interface DeployContext {
   readonly events: EventSink;
   /** Capabilities that the plan's workloads need. */
   readonly needs: readonly Capability[];
+  /** The folders with the states that nodes get before their first start, by node. */
+  readonly states?: ReadonlyMap<string, string> | undefined;
 }
 
 /** Something that a run created and that still exists. */

@@ -1,6 +1,7 @@
 import type { Deployer } from "./deployer.ts";
 import type { ExpectationKind } from "./expectation.ts";
 import type { NodeKind } from "./node-kind.ts";
+import type { StoredSnapshot } from "./snapshot.ts";
 import type { Task } from "./task.ts";
 import type { WorkloadKind } from "./workload.ts";
 
@@ -17,4 +18,6 @@ export interface Registry {
   readonly workloads: ReadonlyMap<string, WorkloadKind>;
   readonly expectations: ReadonlyMap<string, ExpectationKind>;
   readonly tasks: ReadonlyMap<string, Task>;
+  /** Absent if the caller resolves no plans. @throws CodedError NR-SNAPSHOT-* */
+  readSnapshot?(path: string): StoredSnapshot;
 }

@@ -5,6 +5,7 @@ import type { Plan } from "../model/plan.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { shown } from "./shown.ts";
+import { checkSnapshotVersion } from "./snapshot.ts";
 
 type Located = Pick<ResolvedPlan, "plan" | "sources">;
 
@@ -15,8 +16,9 @@ type Located = Pick<ResolvedPlan, "plan" | "sources">;
  */
 export function checkPrepared(
   { plan, sources }: Located,
-  { objections = [], warnings = [] }: PreparedNodes,
+  { found, objections: own = [], warnings = [] }: PreparedNodes,
 ): Problem[] {
+  const objections = [...own, ...checkSnapshotVersion(plan, found)];
   if (objections.length > 0)
     throw refusal(
       plan,

@@ -38,6 +38,8 @@ export interface Settings {
   readonly nodeBinary?: string | undefined;
   /** The kind of node that this program is. */
   readonly nodeBinaryKind?: string | undefined;
+  /** `--snapshot`: path of the snapshot to start from. */
+  readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
   readonly durationMs?: number | undefined;
   /** Set if the drive may be lengthened on every kind of node, whoever chose its length. */

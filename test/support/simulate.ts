@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { createSimulationDeployer, type SimulationOptions } from "../../lib/deployers/simulation/simulation.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
+import { readSnapshot } from "../../lib/host/snapshots/read-snapshot.ts";
 import type { Deployer } from "../../lib/model/deployer.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
 import type { Plan } from "../../lib/model/plan.ts";
@@ -41,6 +42,7 @@ export function registryOf(deployers: readonly Deployer[]): Registry {
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
     tasks: new Map(),
+    readSnapshot,
   };
 }
 

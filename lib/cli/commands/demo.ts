@@ -31,7 +31,7 @@ export const demoCommand: CommandDetail = {
     { flags: "-v, --validators <n>", summary: "Number of validators; 1 by default" },
     { flags: "-e, --executors <n>", summary: "Number of executors; 1 by default. With 0, no blobs are sent" },
     { flags: "--bundle <file>", summary: "Bundle of nomos nodes to run, as in NOMOS_BINARIES_TAR" },
-    ...without(PLAN_OPTIONS, "duration", "deployer"),
+    ...without(PLAN_OPTIONS, "duration", "deployer", "snapshot"),
     ...RUN_OPTIONS,
   ],
   examples: [

@@ -1,4 +1,4 @@
-import { mkdirSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { decodeBlock, decodeShare, encodeBlock, encodeShare } from "../../chain/binary.ts";
@@ -108,6 +108,25 @@ export class Store {
 
   close(): void {
     this.#database.close();
+  }
+}
+
+/**
+ * Gives a copy of a store to a node. The conditions of its links are dropped, because they belong to the run that set
+ * them.
+ * @throws CodedError NR-NODE-STORE
+ */
+export function handOver(path: string, name: string): void {
+  if (!existsSync(path)) throw unusable(path, "it doesn't exist");
+  let database: DatabaseSync | undefined;
+  try {
+    database = new DatabaseSync(path);
+    database.prepare("UPDATE owner SET name = ?").run(name);
+    database.exec("DELETE FROM links");
+  } catch (error) {
+    throw unusable(path, errorText(error));
+  } finally {
+    database?.close();
   }
 }
 

@@ -48,13 +48,18 @@ export function isFaultEvent(event: RunEvent): event is Extract<RunEvent, { type
 
 /** A wipe of one node's disk. It lasts from the start of the fault until the node restarts, which may never happen. */
 export interface Wipe extends Span {
+  /** Set if the node got a saved state in place of its own. */
+  readonly isRestore?: true;
   readonly node: string;
 }
 
-/** Returns one entry for each wiped disk. A single fault can wipe several. */
+/** Returns one entry for each disk that was wiped, or replaced from a snapshot. A single fault can wipe several. */
 export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
   const ended = new Map(events.flatMap((event) => (event.type === "fault.ended" ? [[event.fault, event.t]] : [])));
-  return events.flatMap((event) =>
+  const restores = events.flatMap((event) =>
+    event.type === "node.restored" ? [{ node: event.node, from: event.t, to: event.t, isRestore: true as const }] : [],
+  );
+  const wipes = events.flatMap((event) =>
     event.type === "fault.started" && event.kind === "wipe"
       ? (event.targets ?? []).map((node) => ({
           node,
@@ -63,4 +68,5 @@ export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
         }))
       : [],
   );
+  return [...wipes, ...restores];
 }

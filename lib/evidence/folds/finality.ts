@@ -20,14 +20,28 @@ export function foldFinality(events: readonly RunEvent[], untilSeq = Number.POSI
   const current = new Map<string, Map<number, HeaderId>>();
   const chains: FinalChain[] = [];
   const finalAt: number[] = [];
+  const stopped = new Set<string>();
+  let era = 0;
   for (const event of events) {
     if (event.seq > untilSeq) break;
+    if (event.type === "node.ended") stopped.add(event.node);
+    if (event.type === "node.started") stopped.delete(event.node);
+    if (event.type === "node.restored") {
+      // Only running nodes are held to their final blocks. The others show theirs again when they start.
+      era++;
+      for (const node of stopped) current.delete(node);
+      for (const [node, known] of current) {
+        const kept = new Map(known);
+        current.set(node, kept);
+        chains.push({ node, era, blocks: kept });
+      }
+    }
     if (event.type !== "chain.view") continue;
     const known = current.get(event.node);
     const chain = known && agrees(known, blocks, event.lib) ? known : new Map<number, HeaderId>();
     if (chain !== known) {
       current.set(event.node, chain);
-      chains.push({ node: event.node, blocks: chain });
+      chains.push({ node: event.node, ...(era > 0 && { era }), blocks: chain });
     }
     enter(chain, blocks, event.lib);
     const height = blocks.get(event.lib)?.height ?? event.libHeight;
@@ -59,6 +73,8 @@ function enter(chain: Map<number, HeaderId>, blocks: ReadonlyMap<HeaderId, SeenE
 /** Blocks that one node was seen to finalise: ids by height. */
 interface FinalChain {
   readonly node: string;
+  /** The number of restores so far; absent for none. A restore may take the network back behind its final blocks. */
+  readonly era?: number;
   readonly blocks: ReadonlyMap<number, HeaderId>;
 }
 
@@ -74,6 +90,10 @@ export interface Divergence {
  * not seen to finalise.
  */
 export function findDivergence(chains: readonly FinalChain[]): Divergence | null {
+  return [...Map.groupBy(chains, ({ era }) => era).values()].flatMap((inEra) => divergenceIn(inEra) ?? [])[0] ?? null;
+}
+
+function divergenceIn(chains: readonly FinalChain[]): Divergence | null {
   const highest = largest(finalHeights(chains));
   for (let height = 0; height <= highest; height++) {
     const holders = new Map<HeaderId, string[]>();

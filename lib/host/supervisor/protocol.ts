@@ -78,8 +78,10 @@ interface SupervisorCalls {
   has(body: { paths: readonly string[] }): boolean;
   /** Empties the folder. */
   wipe(body: null): null;
-  /** Lists the files below a path. `/file?path=` returns one of them. */
+  /** Lists the files below a path, or "" if it is a file itself. `/file?path=` returns one of them. */
   list(body: { path: string }): readonly string[];
+  /** Writes a piece of a file, and creates the file if it is missing. */
+  write(body: { path: string; offset: number; base64: string }): null;
   /** Returns true if another supervisor responds, over either a new or a persistent connection. */
   reach(body: { host: string; connection: "new" | "kept" }): boolean;
   /** Replaces the faults of the pod's relay. */

@@ -1,9 +1,18 @@
 import { randomUUID, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
-import { createReadStream, existsSync, readdirSync, rmSync } from "node:fs";
+import {
+  appendFileSync,
+  createReadStream,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  rmSync,
+  statSync,
+  truncateSync,
+} from "node:fs";
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { connect } from "node:net";
-import { join, relative } from "node:path";
+import { dirname, join, relative } from "node:path";
 import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { errorText } from "../../core/errors.ts";
@@ -90,10 +99,19 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
     },
     list({ path }) {
       const root = join(folder, path);
+      if (statSync(root, { throwIfNoEntry: false })?.isFile()) return [""];
       const entries = existsSync(root) ? readdirSync(root, { recursive: true, withFileTypes: true }) : [];
       return entries
         .filter((entry) => entry.isFile())
         .map(({ parentPath, name }) => relative(root, join(parentPath, name)));
+    },
+    write({ path, offset, base64 }) {
+      const file = join(folder, path);
+      mkdirSync(dirname(file), { recursive: true });
+      // A repeated request replaces what the first one wrote.
+      if (existsSync(file)) truncateSync(file, offset);
+      appendFileSync(file, base64, "base64");
+      return null;
     },
     reach: ({ host, connection }) => askPeer(host, "there", connection),
     relay(faults) {

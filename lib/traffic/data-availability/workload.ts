@@ -29,7 +29,9 @@ export class DataAvailabilityWorkload implements Workload {
     const layout: BlobLayout = ctx.nodeKind.chain?.predictableMessageIds ? ctx.plan.da : null;
     const { pipeline, blobRate, blobSize } = this.#options;
     const count = channelsOpened(this.#options);
-    const ids = Array.from({ length: count }, (_, index) => channelIdOf(this.name, index));
+    // The chain of a snapshot may already have this workload's channels, and a channel can be opened only once.
+    const owner = ctx.plan.snapshot ? `${this.name} after ${ctx.feed.head().id}` : this.name;
+    const ids = Array.from({ length: count }, (_, index) => channelIdOf(owner, index));
     this.#channels = ids.map((id) => new Channel(id, pipeline, layout, ctx.plan.consensus.k));
     const delivery = new Delivery(this.name, ctx, this.#channels);
     const from = ctx.clock.now();

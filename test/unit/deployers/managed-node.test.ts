@@ -31,6 +31,8 @@ test("delays a restart by the node kind's minimum downtime, and cancels it at te
     redeliver: async () => undefined,
     checkAddresses: async () => undefined,
     wipe: async () => undefined,
+    saveState: async () => undefined,
+    restoreState: async () => undefined,
     hasState: async () => true,
     observe: async () => ({ alive: true, paused: false, identity: null }),
     usage: async () => null,

@@ -1,0 +1,62 @@
+import { createHash } from "node:crypto";
+import { readFileSync, readSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { archiveOf, checkManifest, damaged, MANIFEST, type StoredSnapshot } from "../../model/snapshot.ts";
+import { withRegular } from "../run-folder/regular-file.ts";
+
+const CHUNK_BYTES = 2 ** 20;
+
+/**
+ * Reads a snapshot, and checks the digests of its files.
+ * @param given the snapshot's folder or its `snapshot.json`, relative to the working directory
+ * @throws CodedError NR-SNAPSHOT-MISSING, NR-SNAPSHOT-DAMAGED, NR-SNAPSHOT-FIT
+ */
+export function readSnapshot(given: string): StoredSnapshot {
+  const path = folderOf(given);
+  const read = <T>(name: string, use: (file: number) => T): T => {
+    try {
+      return withRegular(join(path, name), use);
+    } catch (thrown) {
+      throw damaged(
+        given,
+        `${name} ${systemCode(thrown) === "ENOENT" ? "is missing" : `can't be read: ${errorText(thrown)}`}`,
+      );
+    }
+  };
+  const manifest = checkManifest(
+    given,
+    read(MANIFEST, (file): unknown => JSON.parse(readFileSync(file, "utf8"))),
+  );
+  for (const { node, sha256 } of manifest.states) {
+    const name = archiveOf(node);
+    if (read(name, digestOf) !== sha256) throw damaged(given, `${name} was changed or cut off after it was saved`);
+  }
+  return { path, manifest };
+}
+
+/** Returns the SHA-256 of a file in hexadecimal. */
+function digestOf(file: number): string {
+  const hash = createHash("sha256");
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  for (let length = readSync(file, chunk); length > 0; length = readSync(file, chunk)) {
+    hash.update(chunk.subarray(0, length));
+  }
+  return hash.digest("hex");
+}
+
+/** Resolves links, because the next run points `latest` at its own folder. */
+function folderOf(given: string): string {
+  const folder = basename(given) === MANIFEST ? dirname(given) : given;
+  let why = `it has no ${MANIFEST}`;
+  try {
+    if (given === "") why = "the path is empty";
+    else if (!statSync(folder).isDirectory()) why = "it is not a folder";
+    else if (statSync(join(folder, MANIFEST), { throwIfNoEntry: false })) return realpathSync(folder);
+  } catch (thrown) {
+    why = systemCode(thrown) === "ENOENT" ? "it doesn't exist" : errorText(thrown);
+  }
+  throw new CodedError("NR-SNAPSHOT-MISSING", `there is no snapshot at ${given}: ${why}`, {
+    hint: "Name the folder that snapshots.save wrote, such as .nomos-run/runs/RUN/snapshots/NAME. A relative path starts at the working directory.",
+  });
+}

@@ -1,0 +1,86 @@
+import * as v from "valibot";
+import { CodedError } from "../core/errors.ts";
+import { type Plan, PlanSchema, wholeFromOne } from "./plan.ts";
+
+/** The file that describes a snapshot, in the snapshot's folder. */
+export const MANIFEST = "snapshot.json";
+/** Increment this when older builds would misread a snapshot. */
+export const SNAPSHOT_FORMAT = 1;
+
+const count = v.pipe(v.number(), v.integer(), v.minValue(0));
+/** The name becomes that of a file, so it must not lead out of the folder. */
+const nodeName = v.pipe(v.string(), v.regex(/^[a-z]+-\d+$/, "it must be the name of a node"));
+const { consensus, wallets } = PlanSchema.entries;
+
+/** Schema of `snapshot.json`. */
+export const ManifestSchema = v.object({
+  v: v.literal(SNAPSHOT_FORMAT),
+  name: v.string(),
+  nodeKind: v.string(),
+  /** The version of the nodes' program. */
+  version: v.string(),
+  /** All keys derive from the seed. The genesis derives from them, the other parts of `network`, and `chain`. */
+  network: v.object({
+    seed: v.pipe(v.string(), v.nonEmpty()),
+    consensus,
+    nodes: v.array(v.object({ name: nodeName, stake: wholeFromOne })),
+    wallets,
+  }),
+  chain: v.object({
+    id: v.pipe(v.string(), v.regex(/^[\w-]{1,63}$/, "it must be the id of a run")),
+    /** The id of the genesis block. */
+    genesis: v.string(),
+    /** Wall-clock time of slot 0, in ms since 1970. Null if the chain was simulated. */
+    startMs: v.nullable(count),
+    /** The slot in which the snapshot was saved. */
+    slot: count,
+  }),
+  /** The nodes whose state was saved. `height` is the last that the run saw. */
+  states: v.pipe(v.array(v.object({ node: nodeName, height: count, sha256: v.string() })), v.nonEmpty()),
+});
+export type Manifest = v.InferOutput<typeof ManifestSchema>;
+
+/** A snapshot on disk whose files are complete. */
+export interface StoredSnapshot {
+  /** Absolute path of its folder, without links. */
+  readonly path: string;
+  readonly manifest: Manifest;
+}
+
+/** Returns the name of the file with a node's state. */
+export function archiveOf(node: string): string {
+  return `${node}.tgz`;
+}
+
+/** Returns the parts of a plan that its keys, its genesis and the rules of its chain depend on. */
+export function networkOfPlan({ seed, consensus, topology, wallets }: Plan): Manifest["network"] {
+  return { seed, consensus, nodes: topology.nodes.map(({ name, stake }) => ({ name, stake })), wallets };
+}
+
+/** Saves and restores the states of a run's nodes. All calls do real work on files. */
+export interface SnapshotStore {
+  /** @param to the snapshot's folder. By default it is in the run folder */
+  save(name: string, nodes: readonly string[], to: string | undefined): Promise<StoredSnapshot>;
+  /** @throws CodedError NR-SNAPSHOT-* unless it is a snapshot of this run's chain */
+  open(path: string): Promise<StoredSnapshot>;
+  /** Gives the stopped `node` the state that was saved from the node `of`. */
+  restore(node: string, snapshot: StoredSnapshot, of: string): Promise<void>;
+}
+
+/** @throws CodedError NR-SNAPSHOT-FIT for a later format, NR-SNAPSHOT-DAMAGED for anything else that is wrong */
+export function checkManifest(path: string, json: unknown): Manifest {
+  if (v.is(v.object({ v: v.pipe(v.number(), v.gtValue(SNAPSHOT_FORMAT)) }), json)) {
+    const message = `the snapshot ${path} has format ${json.v}, but this version reads format ${SNAPSHOT_FORMAT}`;
+    throw new CodedError("NR-SNAPSHOT-FIT", message, { hint: "Use the version of nomos-run that saved it." });
+  }
+  const parsed = v.safeParse(ManifestSchema, json);
+  if (parsed.success) return parsed.output;
+  const [issue] = parsed.issues;
+  throw damaged(path, `${MANIFEST} is invalid at ${v.getDotPath(issue) ?? "its top"}: ${issue.message}`);
+}
+
+export function damaged(path: string, why: string): CodedError {
+  return new CodedError("NR-SNAPSHOT-DAMAGED", `the snapshot ${path} is damaged: ${why}`, {
+    hint: "Copy its whole folder again, or save it again.",
+  });
+}

@@ -1,0 +1,125 @@
+/** Starts a plan from a snapshot. The snapshot supplies what the scenario leaves open, and the rest must match it. */
+
+import { digestOf } from "../core/canonical-json.ts";
+import { CodedError } from "../core/errors.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { FoundProgram } from "../model/node-program.ts";
+import type { Plan } from "../model/plan.ts";
+import { type Manifest, networkOfPlan, type StoredSnapshot } from "../model/snapshot.ts";
+import type { Objection } from "../model/workload.ts";
+import type { CheckContext } from "./checks/context.ts";
+import type { Inputs } from "./choose.ts";
+import type { Read } from "./read.ts";
+import { shown } from "./shown.ts";
+
+const FIT = "NR-SNAPSHOT-FIT";
+const BY = "the snapshot";
+const CONSENSUS = ["slotMs", "k", "f", "tieBreak"] as const;
+
+/** Reads the argument of `fromSnapshot`. */
+export function readSnapshotPath(path: unknown): Read<string> {
+  if (typeof path === "string" && path !== "") return { value: path };
+  const message = `fromSnapshot(${shown(path)}): the path must be text and not empty`;
+  return { refusal: { code: "NR-PLAN-VALUE", message, hint: "Name the folder that snapshots.save wrote." } };
+}
+
+/** Reads the snapshot that a flag or the scenario names. Its seed and parameters become those of the scenario. */
+export function withSnapshot(given: Inputs): {
+  readonly inputs: Inputs;
+  readonly snapshot?: StoredSnapshot;
+  readonly objections: readonly Objection[];
+} {
+  const { document, settings, registry, sources } = given;
+  const path = settings.snapshot ?? document.snapshot;
+  if (path === undefined || !registry.readSnapshot) return { inputs: given, objections: [] };
+  if (settings.snapshot !== undefined) sources.override("snapshot", "--snapshot");
+  let snapshot: StoredSnapshot;
+  try {
+    snapshot = registry.readSnapshot(path);
+  } catch (thrown) {
+    if (!(thrown instanceof CodedError)) throw thrown;
+    const { code, message, hint = "" } = thrown;
+    return { inputs: given, objections: [{ code, path: "snapshot", message, hint }] };
+  }
+  const { seed, consensus, wallets } = snapshot.manifest.network;
+  const hasWallets = document.wallets.count > 0 || "named" in document.wallets;
+  // No fit changes a value that comes from outside the scenario.
+  for (const key of CONSENSUS) if (!(key in document.consensus)) sources.override(`consensus.${key}`, BY);
+  if (document.seed === null) sources.override("seed", BY);
+  const adopted = {
+    seed: document.seed ?? seed,
+    consensus: { ...consensus, ...document.consensus },
+    wallets: hasWallets ? document.wallets : wallets,
+  };
+  return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, objections: [] };
+}
+
+/** Returns what a plan records about its snapshot. */
+export function plannedSnapshot({ path, manifest }: StoredSnapshot): NonNullable<Plan["snapshot"]> {
+  return { path, digest: digestOf(manifest), version: manifest.version };
+}
+
+/** Finds the reasons why a plan can't start from its snapshot. */
+export function checkSnapshot(
+  { manifest }: StoredSnapshot,
+  { plan, deployer, nodeKind, wrong }: CheckContext,
+): Objection[] {
+  const refusal = (message: string, hint: string): Objection[] => [{ code: FIT, path: "snapshot", message, hint }];
+  if (deployer.attaches) {
+    return refusal("an attached network can't start from a snapshot, because it already runs", "Remove fromSnapshot.");
+  }
+  if (!wrong.sound("nodeKind", "seed", "topology", "consensus", "wallets")) return [];
+  const lack = whyNoSnapshots(nodeKind);
+  if (lack) return refusal(lack.message, lack.hint);
+  if (manifest.nodeKind !== plan.nodeKind) {
+    const how = manifest.nodeKind === "logos" ? "Name their program with --node-bin." : "Leave out --node-bin.";
+    return refusal(`the snapshot is of ${manifest.nodeKind} nodes, but the plan has ${plan.nodeKind} nodes`, how);
+  }
+  return differences(manifest.network, networkOfPlan(plan));
+}
+
+/** Explains why nodes of a kind have no snapshots. Returns null if they have. */
+export function whyNoSnapshots({
+  name,
+  program,
+}: NodeKind): { readonly message: string; readonly hint: string } | null {
+  if (program.snapshots) return null;
+  return { message: `${name} nodes have no snapshots`, hint: "Only embedded nodes and logos nodes have them." };
+}
+
+function differences(saved: Manifest["network"], planned: Manifest["network"]): Objection[] {
+  const found: Objection[] = [];
+  const compare = (path: string, what: string, theirs: string, ours: string, hint: string) => {
+    const message = `the snapshot has ${what} ${theirs}, but the plan has ${ours}`;
+    if (theirs !== ours) found.push({ code: FIT, path, message, hint });
+  };
+  const leaveOut = "Leave the setting out. The snapshot then supplies it.";
+  compare("seed", "the seed", shown(saved.seed), shown(planned.seed), `All keys derive from the seed. ${leaveOut}`);
+  for (const key of CONSENSUS) {
+    const path = `consensus.${key}`;
+    compare(path, path, String(saved.consensus[key]), String(planned.consensus[key]), leaveOut);
+  }
+  const same = "Give the scenario the same nodes and stakes. They are part of the genesis.";
+  compare("topology", "the nodes", rolesText(saved), rolesText(planned), same);
+  for (const [i, { name, stake }] of planned.nodes.entries()) {
+    const theirs = saved.nodes[i];
+    if (theirs?.name === name) compare("topology", `for ${name} the stake`, `${theirs.stake}`, `${stake}`, same);
+  }
+  const hint = "Declare the same wallets in the same order, or none. They are part of the genesis.";
+  compare("wallets", "the wallets", JSON.stringify(saved.wallets), JSON.stringify(planned.wallets), hint);
+  return found;
+}
+
+/** Returns a text such as `validators(2), executors(1)`. */
+function rolesText({ nodes }: Manifest["network"]): string {
+  const byRole = Map.groupBy(nodes, ({ name }) => name.replace(/-\d+$/, ""));
+  return [...byRole].map(([role, { length }]) => `${role}s(${length})`).join(", ");
+}
+
+/** Objects if another version of the program saved the plan's snapshot. */
+export function checkSnapshotVersion({ snapshot }: Plan, found: FoundProgram | undefined): Objection[] {
+  if (!snapshot || !found || snapshot.version === found.version) return [];
+  const message = `version ${snapshot.version} saved the snapshot, but the nodes have version ${found.version}`;
+  const hint = `Use that version. To test whether this one reads its state, add --set snapshot.version=${found.version}.`;
+  return [{ code: FIT, path: "snapshot", message, hint }];
+}

@@ -1,0 +1,91 @@
+import { join, resolve } from "node:path";
+import { CodedError, must } from "../../core/errors.ts";
+import { temporaryFolder } from "../../host/files/temporary-folder.ts";
+import { readSnapshot } from "../../host/snapshots/read-snapshot.ts";
+import { genesisOf } from "../../model/node-kind.ts";
+import { networkOfPlan, SNAPSHOT_FORMAT, type SnapshotStore, type StoredSnapshot } from "../../model/snapshot.ts";
+import { currentSlot, type Network, type Run } from "../run.ts";
+import { unpackState, writeSnapshot } from "./archives.ts";
+
+/** Creates the snapshots of a run whose backend and nodes have them. */
+export function snapshotStore(run: Run, network: Network): SnapshotStore {
+  const store = plainStore(run, network);
+  const { outside } = run;
+  let last: Promise<unknown> = Promise.resolve();
+  // Work on real files ends in any order, so a simulation does one piece after the other.
+  const inTurn = <T>(work: () => Promise<T>): Promise<T> => {
+    const turn = outside ? outside(() => last.then(work)) : work();
+    last = Promise.allSettled([last, turn]);
+    return turn;
+  };
+  run.teardown.pushWork("the work on snapshots", async () => void (await last));
+  return {
+    save: (...args) => inTurn(() => store.save(...args)),
+    open: (path) => inTurn(() => store.open(path)),
+    restore: (...args) => inTurn(() => store.restore(...args)),
+  };
+}
+
+function plainStore(run: Run, network: Network): SnapshotStore {
+  const { deployer, folder, nodeKind, plan, recorder } = run;
+  const { binding, genesisId } = network.access;
+  const states = must(network.cluster.states, "the nodes' states");
+  const genesis = genesisId ?? genesisOf(nodeKind, plan).id;
+  const version = must(run.program(), "the nodes' program").version;
+
+  const heightOf = (node: string): number => {
+    const last = recorder.events.findLast(
+      (event) => (event.type === "chain.view" || event.type === "node.restored") && event.node === node,
+    );
+    return last && "height" in last ? last.height : 0;
+  };
+
+  return {
+    async save(name, nodes, to) {
+      const chain = {
+        id: binding.chainId ?? binding.runId,
+        genesis,
+        startMs: deployer.simulate ? null : binding.chainStartMs,
+        slot: Math.max(0, currentSlot(run, network)),
+      };
+      const saved = await writeSnapshot(
+        to === undefined ? join(folder.path, "snapshots", name) : resolve(to),
+        { v: SNAPSHOT_FORMAT, name, nodeKind: nodeKind.name, version, network: networkOfPlan(plan), chain },
+        nodes.map((node) => ({ node, height: heightOf(node), copyTo: (copy) => states.save(node, copy) })),
+      );
+      // The run folder's own path would make equal simulations differ.
+      const path = to ?? `snapshots/${name}`;
+      recorder.emit("snapshot.saved", { name, path, nodes: saved.manifest.states.map(({ node }) => node) });
+      return saved;
+    },
+
+    async open(path) {
+      const snapshot = readSnapshot(path);
+      checkGenesis(snapshot, genesis);
+      return snapshot;
+    },
+
+    async restore(node, snapshot, of) {
+      using work = temporaryFolder(".restoring-", folder.path);
+      await states.restore(node, await unpackState(snapshot, { of, node }, nodeKind.program, work.path));
+      recordRestored(run, node, snapshot, of);
+    },
+  };
+}
+
+export function recordRestored({ recorder }: Run, node: string, { manifest }: StoredSnapshot, of: string): void {
+  const { height } = must(
+    manifest.states.find((state) => state.node === of),
+    `the state of ${of}`,
+  );
+  recorder.emit("node.restored", { node, snapshot: manifest.name, of, height });
+}
+
+/** A real node would silently continue the chain that it finds in its state. @throws CodedError NR-SNAPSHOT-FIT */
+export function checkGenesis({ path, manifest: { chain } }: StoredSnapshot, genesis: string): void {
+  if (chain.genesis === genesis) return;
+  const message = `the snapshot ${path} has the genesis ${chain.genesis}, but this network has ${genesis}`;
+  throw new CodedError("NR-SNAPSHOT-FIT", message, {
+    hint: "Start the run from it, with fromSnapshot or --snapshot, and with the versions of nomos-run and the nodes that saved it.",
+  });
+}
