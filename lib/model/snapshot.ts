@@ -73,7 +73,9 @@ export function checkManifest(path: string, json: unknown): Manifest {
     const message = `the snapshot ${path} has format ${json.v}, but this version reads format ${SNAPSHOT_FORMAT}`;
     throw new CodedError("NR-SNAPSHOT-FIT", message, { hint: "Use the version of nomos-run that saved it." });
   }
-  const parsed = v.safeParse(ManifestSchema, json);
+  const hasOwnNodes = ({ network, states }: Manifest) =>
+    states.every(({ node }) => network.nodes.some(({ name }) => name === node));
+  const parsed = v.safeParse(v.pipe(ManifestSchema, v.check(hasOwnNodes, "it has the state of an unknown node")), json);
   if (parsed.success) return parsed.output;
   const [issue] = parsed.issues;
   throw damaged(path, `${MANIFEST} is invalid at ${v.getDotPath(issue) ?? "its top"}: ${issue.message}`);

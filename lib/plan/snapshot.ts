@@ -14,6 +14,7 @@ import { shown } from "./shown.ts";
 
 const FIT = "NR-SNAPSHOT-FIT";
 const BY = "the snapshot";
+const MOST_LISTED = 8;
 const CONSENSUS = ["slotMs", "k", "f", "tieBreak"] as const;
 
 /** Reads the argument of `fromSnapshot`. */
@@ -42,9 +43,12 @@ export function withSnapshot(given: Inputs): {
     return { inputs: given, objections: [{ code, path: "snapshot", message, hint }] };
   }
   const { seed, consensus, wallets } = snapshot.manifest.network;
-  const hasWallets = document.wallets.count > 0 || "named" in document.wallets;
+  const hasWallets = document.wallets.count > 0 || document.wallets.named !== undefined;
   // No fit changes a value that comes from outside the scenario.
-  for (const key of CONSENSUS) if (!(key in document.consensus)) sources.override(`consensus.${key}`, BY);
+  const isFast = (settings.profile ?? given.environment.values.profile) === "fast";
+  for (const key of CONSENSUS.filter((one) => !(one in document.consensus))) {
+    sources.override(`consensus.${key}`, isFast ? "--profile" : BY);
+  }
   if (document.seed === null) sources.override("seed", BY);
   const adopted = {
     seed: document.seed ?? seed,
@@ -106,7 +110,7 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
     if (theirs?.name === name) compare("topology", `for ${name} the stake`, `${theirs.stake}`, `${stake}`, same);
   }
   const hint = "Declare the same wallets in the same order, or none. They are part of the genesis.";
-  compare("wallets", "the wallets", JSON.stringify(saved.wallets), JSON.stringify(planned.wallets), hint);
+  compare("wallets", "the wallets", walletsText(saved), walletsText(planned), hint);
   return found;
 }
 
@@ -114,6 +118,14 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
 function rolesText({ nodes }: Manifest["network"]): string {
   const byRole = Map.groupBy(nodes, ({ name }) => name.replace(/-\d+$/, ""));
   return [...byRole].map(([role, { length }]) => `${role}s(${length})`).join(", ");
+}
+
+/** Returns a text such as `8 with 800 tokens, alice (500, 20), bob ()`. */
+function walletsText({ wallets: { count, totalFunds, named = [] } }: Manifest["network"]): string {
+  const numbered = count > 0 ? [`${count} with ${totalFunds} tokens`] : [];
+  const notesText = (notes: readonly number[]) =>
+    notes.length > MOST_LISTED ? `${notes.length} notes, digest ${digestOf(notes).slice(-8)}` : notes.join(", ");
+  return [...numbered, ...named.map(({ name, notes }) => `${name} (${notesText(notes)})`)].join(", ") || "none";
 }
 
 /** Objects if another version of the program saved the plan's snapshot. */

@@ -28,6 +28,8 @@ export interface SimulatedRun {
 interface Options extends SimulationOptions {
   readonly seed: string;
   readonly profile?: "default" | "fast";
+  /** As `--snapshot`. */
+  readonly snapshot?: string;
   /** Folder for logs; by default a temporary one, which is removed. */
   readonly folder?: string;
   readonly interrupt?: AbortSignal;
@@ -51,7 +53,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
   const { seed, profile, interrupt, listener } = options;
   const deployer = createSimulationDeployer(options);
   const registry = registryOf([deployer]);
-  const resolved = resolve(written, { seed, drawnSeed: "", deployer: "sim", profile }, registry);
+  const resolved = resolve(written, { seed, drawnSeed: "", deployer: "sim", profile, snapshot: options.snapshot }, registry);
   const folder = options.folder ?? mkdtempSync(join(tmpdir(), "nomos-run-sim-"));
   const lines: string[] = [];
   const events: RunEvent[] = [];

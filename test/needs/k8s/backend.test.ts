@@ -13,6 +13,7 @@ import { CLUSTER_ENV, loadImage } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import type { BackendRun } from "../../unit/deployers/processes/conformance.ts";
 import { conformance } from "../../unit/deployers/processes/conformance.ts";
+import { copiesStates } from "../../unit/deployers/processes/saved-states.ts";
 import { standInPlan } from "../../unit/deployers/processes/stand-in/kind.ts";
 import { openTransport, startOn } from "../../unit/deployers/processes/start-on.ts";
 import { givenNamespace, kubectl } from "./cluster-world.ts";
@@ -80,6 +81,9 @@ async function holdClaimsPending(t: TestContext, namespace: string): Promise<() 
 }
 
 describe("pods", { concurrency: 2 }, () => {
+  it("copies the state of one node to another, although each loses its pod", () =>
+    copiesStates((plan) => startWith({ outages: "pod" }, plan)));
+
   for (const outages of ["process", "pod"] as const) {
     it(`stops, kills and wipes the ${outages} of one node, and leaves the others' pods alone`, async () => {
       await using run = await startWith({ outages }, standInPlan(3));

@@ -1,4 +1,5 @@
 import { once } from "node:events";
+import { readdirSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";
 import { request } from "node:http";
 import { createServer } from "node:net";
@@ -69,6 +70,7 @@ export async function startOn(
     clock: systemClock,
     spawner: guardian,
     needs,
+    states: plan.snapshot && statesIn(plan.snapshot.path),
     inventory: { add: (item, gone) => items.push({ item, gone }), removedByOthers: () => undefined },
     events: {
       emit: (type, data) => events.push({ v: 1, seq: events.length, t: 0, type, ...data } as unknown as RunEvent),
@@ -102,6 +104,11 @@ export async function startOn(
     sweep: () => deployment.sweep(signal),
     [Symbol.asyncDispose]: remove,
   };
+}
+
+/** Here, a plan's snapshot is already unpacked, with a folder for each node. */
+function statesIn(folder: string): ReadonlyMap<string, string> {
+  return new Map(readdirSync(folder).map((node) => [node, join(folder, node)]));
 }
 
 /** Makes this program listen on the port of a node's API. */
