@@ -9,6 +9,7 @@ import { genesisOf } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Wallet } from "../model/sign-ahead.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
+import { namedFunds } from "./named-funds.ts";
 
 const CALL_TIMEOUT_MS = 5_000;
 /** Number of parallel balance requests to one node. */
@@ -25,15 +26,21 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const funded = genesisWallets(ctx);
-  const wallets = funded.map(({ label, pk, note, value }) => ({ wallet: label, pk, note, value: String(value) }));
+  const wallets = genesisWallets(ctx).map(({ label, pk, note, value }) => ({
+    wallet: label,
+    pk,
+    note,
+    value: String(value),
+  }));
+  wallets.push(...namedFunds(ctx));
   ctx.events.emit("wallets.funded", { wallets });
+  const owners = [...new Map(wallets.map(({ wallet, pk }) => [wallet, { label: wallet, pk }])).values()];
   const nodes = ctx.cluster.running();
   const tips = await Promise.all(
     nodes.map(async (node) => {
       ctx.events.emit("node.mempool", { node: node.planned.name, pending: await emptied(ctx, node) });
       if (node.planned.role !== "validator") return null;
-      const read = await balancesOf(ctx, node, funded);
+      const read = await balancesOf(ctx, node, owners);
       ctx.events.emit("node.balances", read);
       return read.tip;
     }),
@@ -70,13 +77,13 @@ async function emptied({ clock, nodeKind, plan, signal }: RunContext, { client }
 async function balancesOf(
   ctx: RunContext,
   { client, planned }: RunningNode,
-  wallets: readonly Funded[],
+  owners: readonly { label: string; pk: string }[],
 ): Promise<EventData<"node.balances">> {
   const options = { timeoutMs: CALL_TIMEOUT_MS, signal: ctx.signal };
   for (let i = 0; i < MAX_ATTEMPTS; i++) {
     const { tip } = await client.info(options);
     const balances: Record<string, string | null> = {};
-    const left = [...wallets];
+    const left = [...owners];
     const reader = async () => {
       for (let wallet = left.pop(); wallet; wallet = left.pop()) {
         const balance = await client.balance(wallet.pk, options);
