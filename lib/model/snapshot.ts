@@ -12,6 +12,16 @@ const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const nodeName = v.pipe(v.string(), v.regex(/^[a-z]+-\d+$/, "it must be the name of a node"));
 const { consensus, wallets } = PlanSchema.entries;
 
+const state = v.object({
+  node: nodeName,
+  /** The last height that the run saw. */
+  height: count,
+  /** Set if the node itself was restored to a state that has the notes of this other node. */
+  walletOf: v.optional(nodeName),
+  /** The digest of the node's archive. */
+  sha256: v.string(),
+});
+
 /** Schema of `snapshot.json`. */
 export const ManifestSchema = v.object({
   v: v.literal(SNAPSHOT_FORMAT),
@@ -35,8 +45,7 @@ export const ManifestSchema = v.object({
     /** The slot in which the snapshot was saved. */
     slot: count,
   }),
-  /** The nodes whose state was saved. `height` is the last that the run saw. */
-  states: v.pipe(v.array(v.object({ node: nodeName, height: count, sha256: v.string() })), v.nonEmpty()),
+  states: v.pipe(v.array(state), v.nonEmpty()),
 });
 export type Manifest = v.InferOutput<typeof ManifestSchema>;
 
@@ -55,6 +64,14 @@ export function archiveOf(node: string): string {
 /** Returns the parts of a plan that its keys, its genesis and the rules of its chain depend on. */
 export function networkOfPlan({ seed, consensus, topology, wallets }: Plan): Manifest["network"] {
   return { seed, consensus, nodes: topology.nodes.map(({ name, stake }) => ({ name, stake })), wallets };
+}
+
+/** How the nodes of a kind take a copy of a state. */
+export interface SnapshotSupport {
+  /** Makes the copy in a folder fit for this node. */
+  handOver?(folder: string, node: string): Promise<void>;
+  /** Set if a state has only the notes of the node that made it, so that no other node finds its stake there. */
+  readonly holdsWallet?: true;
 }
 
 /** Saves and restores the states of a run's nodes. All calls do real work on files. */

@@ -7,10 +7,12 @@ import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
 import { type Manifest, networkOfPlan, type StoredSnapshot } from "../model/snapshot.ts";
 import type { Objection } from "../model/workload.ts";
-import type { CheckContext } from "./checks/context.ts";
-import type { Inputs } from "./choose.ts";
+import { type Choice, choose, type Inputs } from "./choose.ts";
+import type { WrongParts } from "./problem.ts";
 import type { Read } from "./read.ts";
 import { shown } from "./shown.ts";
+
+type Reason = Pick<Objection, "message" | "hint">;
 
 const FIT = "NR-SNAPSHOT-FIT";
 const BY = "the snapshot";
@@ -42,7 +44,10 @@ export function withSnapshot(given: Inputs): {
     const { code, message, hint = "" } = thrown;
     return { inputs: given, objections: [{ code, path: "snapshot", message, hint }] };
   }
+  const misfit = misfitOf(snapshot.manifest, choose(given));
+  if (misfit) return { inputs: given, objections: [{ code: FIT, path: "snapshot", ...misfit }] };
   const { seed, consensus, wallets } = snapshot.manifest.network;
+  const { named } = document.wallets;
   const hasWallets = document.wallets.count > 0 || document.wallets.named !== undefined;
   // No fit changes a value that comes from outside the scenario.
   const isFast = (settings.profile ?? given.environment.values.profile) === "fast";
@@ -53,7 +58,7 @@ export function withSnapshot(given: Inputs): {
   const adopted = {
     seed: document.seed ?? seed,
     consensus: { ...consensus, ...document.consensus },
-    wallets: hasWallets ? document.wallets : wallets,
+    wallets: { ...wallets, ...(document.wallets.count > 0 ? document.wallets : named && { named }) },
   };
   return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, objections: [] };
 }
@@ -63,30 +68,27 @@ export function plannedSnapshot({ path, manifest }: StoredSnapshot): NonNullable
   return { path, digest: digestOf(manifest), version: manifest.version };
 }
 
-/** Finds the reasons why a plan can't start from its snapshot. */
-export function checkSnapshot(
-  { manifest }: StoredSnapshot,
-  { plan, deployer, nodeKind, wrong }: CheckContext,
-): Objection[] {
-  const refusal = (message: string, hint: string): Objection[] => [{ code: FIT, path: "snapshot", message, hint }];
+/** Explains why a snapshot suits neither this backend nor these nodes, whatever the scenario says. */
+function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | null {
   if (deployer.attaches) {
-    return refusal("an attached network can't start from a snapshot, because it already runs", "Remove fromSnapshot.");
+    return {
+      message: "an attached network already runs, so it can't start from a snapshot",
+      hint: "Remove fromSnapshot.",
+    };
   }
-  if (!wrong.sound("nodeKind", "seed", "topology", "consensus", "wallets")) return [];
-  const lack = whyNoSnapshots(nodeKind);
-  if (lack) return refusal(lack.message, lack.hint);
-  if (manifest.nodeKind !== plan.nodeKind) {
-    const how = manifest.nodeKind === "logos" ? "Name their program with --node-bin." : "Leave out --node-bin.";
-    return refusal(`the snapshot is of ${manifest.nodeKind} nodes, but the plan has ${plan.nodeKind} nodes`, how);
-  }
-  return differences(manifest.network, networkOfPlan(plan));
+  const message = `the snapshot is of ${manifest.nodeKind} nodes, but the plan has ${nodeKind.name} nodes`;
+  const hint = `Add --node-kind ${manifest.nodeKind}, and name a real node's program with --node-bin.`;
+  return whyNoSnapshots(nodeKind) ?? (manifest.nodeKind === nodeKind.name ? null : { message, hint });
+}
+
+/** Finds the parts of a plan that differ from its snapshot. */
+export function checkSnapshot({ manifest }: StoredSnapshot, plan: Plan, wrong: WrongParts): Objection[] {
+  const isSound = wrong.sound("seed", "topology", "consensus", "wallets");
+  return isSound ? differences(manifest.network, networkOfPlan(plan)) : [];
 }
 
 /** Explains why nodes of a kind have no snapshots. Returns null if they have. */
-export function whyNoSnapshots({
-  name,
-  program,
-}: NodeKind): { readonly message: string; readonly hint: string } | null {
+export function whyNoSnapshots({ name, program }: NodeKind): Reason | null {
   if (program.snapshots) return null;
   return { message: `${name} nodes have no snapshots`, hint: "Only embedded nodes and logos nodes have them." };
 }

@@ -4,6 +4,7 @@ import type { Evidence } from "../../model/expectation.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { type Absence, awayTimes, overlap, plannedAbsences, type Span } from "./away.ts";
 import { connectedGroups, foldUnconnected } from "./peering.ts";
+import { foldStakeless } from "./restores.ts";
 import { slotStart, slotsOf, type Window } from "./window.ts";
 
 /** The nodes that could extend the main chain in each slot. */
@@ -31,6 +32,7 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
   const down = awayTimes(events, nodes, window.closedSeq);
   const excused = plannedAbsences(down, events, window.closedSeq);
   const links = [...linkFaults(events, window.closedSeq), ...foldUnconnected(events, nodes)];
+  const isStakeless = foldStakeless(events);
   const groups = new Map<string, readonly PlannedNode[]>();
   const members = new Map<number, ReadonlySet<string>>();
   const counts = (slot: number, node: string) =>
@@ -44,7 +46,10 @@ export function foldStakeAlive(events: readonly RunEvent[], nodes: readonly Plan
   };
   return {
     counts,
-    stakes: (slot) => groupIn(slot, excused).map(({ stake }) => stake),
+    stakes: (slot) =>
+      groupIn(slot, excused)
+        .filter(({ name }) => !isStakeless(name, slotStart(window, slot)))
+        .map(({ stake }) => stake),
     slotsWithout: (node) => slotsOf(window).filter((slot) => !counts(slot, node)).length,
   };
 }

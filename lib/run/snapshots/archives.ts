@@ -15,9 +15,7 @@ import { archiveOf, damaged, MANIFEST, type Manifest, type StoredSnapshot } from
 const OWN_FILE = /^(snapshot\.json|[a-z]+-\d+\.tgz|\.saving-\w+)$/;
 
 /** The state of one node that is to be saved. */
-export interface StateSource {
-  readonly node: string;
-  readonly height: number;
+export interface StateSource extends Omit<Manifest["states"][number], "sha256"> {
   /** Copies the state into an empty folder. */
   copyTo(folder: string): Promise<void>;
 }
@@ -32,14 +30,14 @@ export async function writeSnapshot(
   await orWriteError(makeFolder(path), path);
   using work = temporaryFolder(".saving-", path);
   const states: Manifest["states"] = [];
-  for (const { node, height, copyTo } of sources) {
+  for (const { copyTo, ...state } of sources) {
     using copy = temporaryFolder("state-", work.path);
     await copyTo(copy.path);
     const files = await stateFiles(copy.path, ["."]);
     if (files.length === 0) continue;
-    const archive = join(work.path, archiveOf(node));
+    const archive = join(work.path, archiveOf(state.node));
     await packTar(archive, copy.path, files, "run");
-    states.push({ node, height, sha256: await checkedDigest(archive) });
+    states.push({ ...state, sha256: await checkedDigest(archive) });
   }
   if (states.length === 0) {
     throw new CodedError("NR-STEP-USE", "there is nothing to save, because none of the nodes has any state", {

@@ -5,7 +5,7 @@ import { readSnapshot } from "../../host/snapshots/read-snapshot.ts";
 import { genesisOf } from "../../model/node-kind.ts";
 import { networkOfPlan, SNAPSHOT_FORMAT, type SnapshotStore, type StoredSnapshot } from "../../model/snapshot.ts";
 import { currentSlot, type Network, type Run } from "../run.ts";
-import { unpackState, writeSnapshot } from "./archives.ts";
+import { type StateSource, unpackState, writeSnapshot } from "./archives.ts";
 
 /** Creates the snapshots of a run whose backend and nodes have them. */
 export function snapshotStore(run: Run, network: Network): SnapshotStore {
@@ -33,11 +33,13 @@ function plainStore(run: Run, network: Network): SnapshotStore {
   const genesis = genesisId ?? genesisOf(nodeKind, plan).id;
   const version = must(run.program(), "the nodes' program").version;
 
-  const heightOf = (node: string): number => {
-    const last = recorder.events.findLast(
-      (event) => (event.type === "chain.view" || event.type === "node.restored") && event.node === node,
-    );
-    return last && "height" in last ? last.height : 0;
+  const sourceOf = (node: string): StateSource => {
+    const own = recorder.events
+      .filter((event) => event.type === "chain.view" || event.type === "node.restored")
+      .filter((event) => event.node === node);
+    const walletOf = own.findLast((event) => event.type === "node.restored")?.walletOf;
+    const height = own.at(-1)?.height ?? 0;
+    return { node, height, ...(walletOf && { walletOf }), copyTo: (copy) => states.save(node, copy) };
   };
 
   return {
@@ -51,7 +53,7 @@ function plainStore(run: Run, network: Network): SnapshotStore {
       const saved = await writeSnapshot(
         to === undefined ? join(folder.path, "snapshots", name) : resolve(to),
         { v: SNAPSHOT_FORMAT, name, nodeKind: nodeKind.name, version, network: networkOfPlan(plan), chain },
-        nodes.map((node) => ({ node, height: heightOf(node), copyTo: (copy) => states.save(node, copy) })),
+        nodes.map(sourceOf),
       );
       // The run folder's own path would make equal simulations differ.
       const path = to ?? `snapshots/${name}`;
@@ -73,12 +75,21 @@ function plainStore(run: Run, network: Network): SnapshotStore {
   };
 }
 
-export function recordRestored({ recorder }: Run, node: string, { manifest }: StoredSnapshot, of: string): void {
-  const { height } = must(
+export function recordRestored(
+  { nodeKind, recorder }: Run,
+  node: string,
+  { manifest }: StoredSnapshot,
+  of: string,
+): void {
+  const { height, walletOf = of } = must(
     manifest.states.find((state) => state.node === of),
     `the state of ${of}`,
   );
-  recorder.emit("node.restored", { node, snapshot: manifest.name, of, height });
+  const isForeign = nodeKind.program.snapshots?.holdsWallet && walletOf !== node;
+  recorder.emit("node.restored", { node, snapshot: manifest.name, of, height, ...(isForeign && { walletOf }) });
+  if (!isForeign) return;
+  const text = `${node} will follow the chain but make no blocks, because its state has the notes of ${walletOf} and not its own stake`;
+  recorder.emit("warning", { text });
 }
 
 /** A real node would silently continue the chain that it finds in its state. @throws CodedError NR-SNAPSHOT-FIT */

@@ -25,7 +25,11 @@ const loaded = <Builder extends ScenarioBuilder>(builder: Builder) =>
     .transactionsWith((t) => t.rate(2))
     .daWith((d) => d.channelRate(1).blobRate(1))
     .withRunDuration("120s");
-const withWallets = () => network().wallets(8).wallet("alice", { notes: [500] }).wallet("bob");
+const withWallets = () =>
+  network()
+    .wallets(8)
+    .wallet("alice", { notes: [500] })
+    .wallet("bob");
 
 /** The snapshot of a network in which steps and workloads have spent notes and opened channels. */
 const SAVED = join(folder.path, "saved");
@@ -72,7 +76,7 @@ test("a later run has the saved chain and wallets, and steps go on with them", a
 });
 
 test("workloads go on after a snapshot without steps, and only the new slots are judged", async () => {
-  const later = loaded(network().fromSnapshot(SAVED)).expectConsensusLiveness().expectConservation();
+  const later = loaded(network().wallets(8).fromSnapshot(SAVED)).expectConsensusLiveness().expectConservation();
   const run = await simulate(later.build(), { seed: SEED });
   assertPassed(run);
   const opened = run.events.find((event) => event.type === "window.opened");
@@ -99,7 +103,9 @@ function problemsOf(builder: ScenarioBuilder, settings: Partial<Settings>): stri
     resolve(builder.build(), { drawnSeed: "drawn", snapshot: SAVED, ...settings }, builtIn().registry);
   } catch (thrown) {
     assert.ok(thrown instanceof RefusedPlan, String(thrown));
-    return thrown.problems.map(({ code, at = "", message }) => `${code} ${at.replace(/.*\/|:\d+$/g, "")}: ${message}`).join("\n");
+    return thrown.problems
+      .map(({ code, at = "", message }) => `${code} ${at.replace(/.*\/|:\d+$/g, "")}: ${message}`)
+      .join("\n");
   }
   return "accepted";
 }
@@ -117,7 +123,11 @@ test("a plan that doesn't fit its snapshot is refused at the line or flag that d
     [network(), { profile: "fast" }, /FIT --profile: the snapshot has consensus.slotMs 2000, but the plan has 250/],
     [mesh(), {}, /FIT .* the nodes validators\(3\), executors\(1\), but the plan has validators\(3\)$/],
     [network().topologyWith((t) => t.stake(1, 7)), {}, /for validator-1 the stake 1000, but the plan has 7$/],
-    [network().wallets(3), {}, /FIT .* the wallets 8 with 800 tokens, alice \(500\), bob \(\), but the plan has 3 with/],
+    [
+      network().wallets(3),
+      {},
+      /FIT .* the wallets 8 with 800 tokens, alice \(500\), bob \(\), but the plan has 3 with 300 /,
+    ],
     [network(), { nodeKind: "logos" }, /FIT --snapshot: the snapshot is of reference nodes, but the plan has logos/],
     [network(), { nodeKind: "nomos" }, /FIT --snapshot: nomos nodes have no snapshots$/],
   ];

@@ -48,12 +48,12 @@ test("no node is blamed when the whole network goes back behind its final blocks
   const rewind: StepsFunction = async ({ nodes, expect, snapshots }) => {
     const [a] = nodes;
     const saved = await snapshots.save("early");
-    await expect(nodes).toAdvance(60);
+    await expect(nodes).toAdvance(30);
     const abandoned = a.chain().blocks[20]?.id;
     await Promise.all(nodes.map((node) => node.stop()));
     await Promise.all(nodes.map((node) => node.restore(saved.of(a))));
     await Promise.all(nodes.map((node) => node.start()));
-    await expect(nodes).toReachHeight(70);
+    await expect(nodes).toReachHeight(35);
     expect(a.chain().blocks[20]?.id).not.toBe(abandoned);
   };
   const run = await simulateSteps(rewind, shallow());
@@ -63,17 +63,22 @@ test("no node is blamed when the whole network goes back behind its final blocks
 
 test("a restore doesn't excuse a conflict with a node that kept running", async () => {
   const { report } = await simulateSteps(
-    async ({ nodes: [a, b], expect, snapshots }) => {
+    async ({ nodes: [a, b], ctx, expect, snapshots }) => {
       const saved = await snapshots.save("early");
       await expect([a, b]).toAdvance(10);
       await b.stop();
       await b.restore(saved.of(b));
       const cut = { delayMs: 0, jitterMs: 0, loss: 1 };
-      await a.restart({ patch: { peers: { links: { [b.name]: cut } } } });
-      await b.start({ patch: { peers: { links: { [a.name]: cut } } } });
+      await ctx.cluster.control.setLinks([
+        { from: a.name, to: b.name, ...cut },
+        { from: b.name, to: a.name, ...cut },
+      ]);
+      await b.start();
       await expect(b).toAdvance(10);
     },
-    shallow().topologyWith((t) => t.validators(2)),
+    shallow()
+      .topologyWith((t) => t.validators(2))
+      .allowFaults("partition"),
   );
   assert.match(report.why, /^agreement: nodes differ at or below their LIB/);
 });
