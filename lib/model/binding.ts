@@ -38,6 +38,8 @@ export const BindingSchema = v.object({
   chainId: v.optional(v.string()),
   /** Wall-clock time of slot 0, in ms since 1970: the time of the reservation plus 1 s. */
   chainStartMs: v.number(),
+  /** The time of slot 0 in the genesis that the nodes' states have, if a run from a snapshot has moved slot 0. */
+  firstStartMs: v.optional(v.number()),
   nodes: v.array(boundNodeSchema),
 });
 export type Binding = v.InferOutput<typeof BindingSchema>;

@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CodedError } from "../core/errors.ts";
+import type { ChainDefinition } from "./chain-definition.ts";
 import { type Plan, PlanSchema, wholeFromOne } from "./plan.ts";
 
 /** The file that describes a snapshot, in the snapshot's folder. */
@@ -10,7 +11,7 @@ export const SNAPSHOT_FORMAT = 1;
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** The name becomes that of a file, so it must not lead out of the folder. */
 const nodeName = v.pipe(v.string(), v.regex(/^[a-z]+-\d+$/, "it must be the name of a node"));
-const { consensus, wallets } = PlanSchema.entries;
+const { chain, consensus, wallets } = PlanSchema.entries;
 
 const state = v.object({
   node: nodeName,
@@ -35,6 +36,7 @@ export const ManifestSchema = v.object({
     consensus,
     nodes: v.array(v.object({ name: nodeName, stake: wholeFromOne })),
     wallets,
+    chain,
   }),
   chain: v.object({
     id: v.pipe(v.string(), v.regex(/^[\w-]{1,63}$/, "it must be the id of a run")),
@@ -44,6 +46,8 @@ export const ManifestSchema = v.object({
     startMs: v.nullable(count),
     /** The slot in which the snapshot was saved. */
     slot: count,
+    /** The time of slot 0 in the genesis, if an earlier run has moved slot 0. */
+    firstStartMs: v.optional(count),
   }),
   states: v.pipe(v.array(state), v.nonEmpty()),
 });
@@ -62,8 +66,12 @@ export function archiveOf(node: string): string {
 }
 
 /** Returns the parts of a plan that its keys, its genesis and the rules of its chain depend on. */
-export function networkOfPlan({ seed, consensus, topology, wallets }: Plan): Manifest["network"] {
-  return { seed, consensus, nodes: topology.nodes.map(({ name, stake }) => ({ name, stake })), wallets };
+export function networkOfPlan(plan: Plan): Manifest["network"] {
+  const { seed, consensus, topology, wallets } = plan;
+  // The time of the genesis is a fact by now.
+  const { genesisInMs: _, ...rules }: ChainDefinition = plan.chain ?? {};
+  const nodes = topology.nodes.map(({ name, stake }) => ({ name, stake }));
+  return { seed, consensus, nodes, wallets, ...(Object.keys(rules).length > 0 && { chain: rules }) };
 }
 
 /** How the nodes of a kind take a copy of a state. */
@@ -72,6 +80,8 @@ export interface SnapshotSupport {
   handOver?(folder: string, node: string): Promise<void>;
   /** Set if a state has only the notes of the node that made it, so that no other node finds its stake there. */
   readonly holdsWallet?: true;
+  /** Set if nodes lower the bar for leaders after each epoch without blocks, until each node wins every slot. */
+  readonly infersStake?: true;
 }
 
 /** Saves and restores the states of a run's nodes. All calls do real work on files. */

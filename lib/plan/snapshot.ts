@@ -1,7 +1,8 @@
 /** Starts a plan from a snapshot. The snapshot supplies what the scenario leaves open, and the rest must match it. */
 
-import { digestOf } from "../core/canonical-json.ts";
+import { canonicalJson, digestOf } from "../core/canonical-json.ts";
 import { CodedError } from "../core/errors.ts";
+import { providersOf } from "../model/chain-definition.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { FoundProgram } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
@@ -46,7 +47,7 @@ export function withSnapshot(given: Inputs): {
   }
   const misfit = misfitOf(snapshot.manifest, choose(given));
   if (misfit) return { inputs: given, objections: [{ code: FIT, path: "snapshot", ...misfit }] };
-  const { seed, consensus, wallets } = snapshot.manifest.network;
+  const { seed, chain, consensus, wallets } = snapshot.manifest.network;
   const { named } = document.wallets;
   const hasWallets = document.wallets.count > 0 || document.wallets.named !== undefined;
   // No fit changes a value that comes from outside the scenario.
@@ -58,14 +59,19 @@ export function withSnapshot(given: Inputs): {
   const adopted = {
     seed: document.seed ?? seed,
     consensus: { ...consensus, ...document.consensus },
+    ...(chain && { chain: { ...chain, ...document.chain } }),
     wallets: { ...wallets, ...(document.wallets.count > 0 ? document.wallets : named && { named }) },
   };
   return { inputs: { ...given, document: { ...document, ...adopted } }, snapshot, objections: [] };
 }
 
 /** Returns what a plan records about its snapshot. */
-export function plannedSnapshot({ path, manifest }: StoredSnapshot): NonNullable<Plan["snapshot"]> {
-  return { path, digest: digestOf(manifest), version: manifest.version };
+export function plannedSnapshot(
+  { path, manifest }: StoredSnapshot,
+  { program }: NodeKind,
+): NonNullable<Plan["snapshot"]> {
+  const skipsGap = program.snapshots?.infersStake;
+  return { path, digest: digestOf(manifest), version: manifest.version, ...(skipsGap && { skipsGap }) };
 }
 
 /** Explains why a snapshot suits neither this backend nor these nodes, whatever the scenario says. */
@@ -83,8 +89,10 @@ function misfitOf(manifest: Manifest, { deployer, nodeKind }: Choice): Reason | 
 
 /** Finds the parts of a plan that differ from its snapshot. */
 export function checkSnapshot({ manifest }: StoredSnapshot, plan: Plan, wrong: WrongParts): Objection[] {
-  const isSound = wrong.sound("seed", "topology", "consensus", "wallets");
-  return isSound ? differences(manifest.network, networkOfPlan(plan)) : [];
+  if (!wrong.sound("seed", "topology", "consensus", "wallets", "chain")) return [];
+  if (providersOf(plan).length === 0) return differences(manifest.network, networkOfPlan(plan));
+  const message = "a run with Blend providers can't start from a snapshot: their addresses are part of the genesis";
+  return [{ code: FIT, path: "snapshot", message, hint: "Restore the nodes within the run that saves them." }];
 }
 
 /** Explains why nodes of a kind have no snapshots. Returns null if they have. */
@@ -104,6 +112,11 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
   for (const key of CONSENSUS) {
     const path = `consensus.${key}`;
     compare(path, path, String(saved.consensus[key]), String(planned.consensus[key]), leaveOut);
+  }
+  for (const key of ["blend", "epoch", "deploymentPatch"] as const) {
+    const [theirs, ours] = [saved.chain?.[key], planned.chain?.[key]];
+    const textOf = (value: unknown) => (value === undefined ? "as by default" : canonicalJson(value));
+    compare(`chain.${key}`, `chain.${key}`, textOf(theirs), textOf(ours), leaveOut);
   }
   const same = "Give the scenario the same nodes and stakes. They are part of the genesis.";
   compare("topology", "the nodes", rolesText(saved), rolesText(planned), same);

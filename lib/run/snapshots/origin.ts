@@ -8,6 +8,7 @@ import { genesisOf } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Network, Run } from "../run.ts";
 import { unpackState } from "./archives.ts";
+import { startAfter } from "./chain-start.ts";
 import { checkGenesis, recordRestored } from "./store.ts";
 
 /** The snapshot that a run starts from. */
@@ -37,13 +38,15 @@ export async function openOrigin(run: Run, planned: NonNullable<Plan["snapshot"]
     run.signal.throwIfAborted();
     states.set(node, await unpackState(snapshot, { of: node, node }, nodeKind.program, work.path));
   }
-  const { id: chainId, startMs, slot } = manifest.chain;
   return {
     states,
     bind(reserved) {
-      // A simulation has no time of day, so its chain goes on with the next slot. The embedded genesis holds no time.
-      const resumed = reserved.chainStartMs - (slot + 1) * plan.consensus.slotMs;
-      return { ...reserved, chainId, chainStartMs: deployer.simulate ? resumed : (startMs ?? resumed) };
+      const { warning, ...start } = startAfter(manifest, plan, nodeKind, {
+        nowMs: run.wallAtStart + run.clock.now(),
+        isSimulated: deployer.simulate !== undefined,
+      });
+      if (warning) run.recorder.emit("warning", { text: warning });
+      return { ...reserved, chainId: manifest.chain.id, ...start };
     },
     confirm(genesis) {
       checkGenesis(snapshot, genesis);

@@ -44,11 +44,13 @@ function plainStore(run: Run, network: Network): SnapshotStore {
 
   return {
     async save(name, nodes, to) {
+      const slot = Math.max(0, currentSlot(run, network));
       const chain = {
         id: binding.chainId ?? binding.runId,
         genesis,
         startMs: deployer.simulate ? null : binding.chainStartMs,
-        slot: Math.max(0, currentSlot(run, network)),
+        slot,
+        ...(binding.firstStartMs !== undefined && { firstStartMs: binding.firstStartMs }),
       };
       const saved = await writeSnapshot(
         to === undefined ? join(folder.path, "snapshots", name) : resolve(to),
