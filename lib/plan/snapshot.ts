@@ -49,7 +49,6 @@ export function withSnapshot(given: Inputs): {
   if (misfit) return { inputs: given, objections: [{ code: FIT, path: "snapshot", ...misfit }] };
   const { seed, chain, consensus, wallets } = snapshot.manifest.network;
   const { named } = document.wallets;
-  const hasWallets = document.wallets.count > 0 || document.wallets.named !== undefined;
   // No fit changes a value that comes from outside the scenario.
   const isFast = (settings.profile ?? given.environment.values.profile) === "fast";
   for (const key of CONSENSUS.filter((one) => !(one in document.consensus))) {

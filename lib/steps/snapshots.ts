@@ -3,7 +3,8 @@ import type { SnapshotStore, StoredSnapshot } from "../model/snapshot.ts";
 import { shown } from "../plan/shown.ts";
 import { whyNoSnapshots } from "../plan/snapshot.ts";
 import { wrongUse } from "./failure.ts";
-import { nodeNames, type StepNode } from "./nodes/node.ts";
+import { nodeNames } from "./nodes/known.ts";
+import type { StepNode } from "./nodes/node.ts";
 import { type SavedState, savedState, whileStopped } from "./nodes/restore.ts";
 import type { StepTools } from "./tools.ts";
 

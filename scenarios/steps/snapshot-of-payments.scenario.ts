@@ -13,7 +13,7 @@ export default scenario("snapshot-of-payments")
     await alice.split(10, 50_000);
     await expect(alice).toHaveNotes(11);
     for (const wallet of others) await alice.pay(wallet, 1_000);
-    for (const wallet of others) await expect(wallet).toHaveNotes(1);
+    await expect(others).toHaveNotes(1);
     await expect(nodes).toShareTip({ minHeight: 5 });
 
     await Promise.all(nodes.map((node) => node.stop()));
@@ -21,9 +21,10 @@ export default scenario("snapshot-of-payments")
     for (const node of nodes) await node.restore(saved.of(first));
     for (const node of nodes) await node.start();
     await expect(nodes).toReachHeight(5, { within: "30s" });
-    for (const wallet of others) await expect(wallet).toHaveNotes(1);
+    await expect(alice).toHaveNotes(11);
+    await expect(others).toHaveNotes(1);
 
     for (const wallet of others) await alice.pay(wallet, 1_000);
-    for (const wallet of others) await expect(wallet).toHaveNotes(2);
+    await expect(others).toHaveNotes(2);
   })
   .build();
