@@ -55,8 +55,10 @@ export type {
 } from "./scenario/transactions.ts";
 export type { WaitOptions } from "./steps/check.ts";
 export type { StepNode } from "./steps/nodes/node.ts";
+export type { SavedState } from "./steps/nodes/restore.ts";
 export type { Query } from "./steps/nodes/routes.ts";
 export type { NodeStream } from "./steps/nodes/stream.ts";
+export type { Snapshot } from "./steps/snapshots.ts";
 export type { Steps } from "./steps/steps.ts";
 export type { StepTransaction } from "./steps/wallets/transaction.ts";
 export type { StepWallet } from "./steps/wallets/wallet.ts";

@@ -49,6 +49,9 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
     );
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
+  if (plan.snapshot) {
+    throw optionError("a network that starts from a snapshot can't be exported", "Use nomos-run up.");
+  }
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
   if (deployer === "k8s" && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
     throw optionError(

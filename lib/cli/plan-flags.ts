@@ -18,6 +18,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
   { flags: "--node-bin <file>", summary: "Path of the node binary to run: logos-blockchain-node or nomos-node" },
+  { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
   { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
 ];
@@ -33,6 +34,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     nodeKind: args.value("node-kind"),
     nodeBinary,
     nodeBinaryKind: nodeBinary === undefined || args.has("node-kind") ? undefined : kindOfBinary(nodeBinary),
+    snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),

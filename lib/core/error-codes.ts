@@ -202,6 +202,10 @@ export const ERROR_CODES = {
   "NR-TASK-OUTPUT": { class: "error", title: "A task didn't create its output" },
   "NR-TASK-TOOL": { class: "error", title: "A program that a task needs is not on the PATH" },
   "NR-TASK-UNKNOWN": { class: "refused", title: "Unknown task" },
+  // snapshots
+  "NR-SNAPSHOT-DAMAGED": { class: "refused", title: "A snapshot is incomplete, or was changed" },
+  "NR-SNAPSHOT-FIT": { class: "refused", title: "A snapshot is of another network or other nodes" },
+  "NR-SNAPSHOT-MISSING": { class: "refused", title: "There is no snapshot at this path" },
   // library
   "NR-STEP-FAILED": { class: "error", title: "The network didn't do what a step expected" },
   "NR-STEP-USE": { class: "error", title: "A step is written wrongly, or these nodes can't do it" },

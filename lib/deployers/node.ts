@@ -37,6 +37,14 @@ export abstract class BackendNode<Life extends Pick<RunningNode, "client" | "sta
     await this.inTurn(() => this.#perform(act, signal), signal);
   }
 
+  /** Works on the state of the stopped node. It can't start meanwhile. @param act names the work in an error */
+  async whileStopped(act: string, work: () => Promise<void>): Promise<void> {
+    await this.inTurn(() => {
+      this.#checkStopped(act);
+      return work();
+    });
+  }
+
   /** Resolves when all actions queued so far have finished or failed. */
   async idle(): Promise<void> {
     await this.#lastAct;

@@ -118,6 +118,10 @@ function inGoodFaith(
   wipes: readonly Wipe[],
   offsets: readonly EventOf<"node.clock">[],
 ): boolean {
+  // A node that is restored and back within the slot has forgotten its first block too, whatever its clock shows.
+  const isRestored = ({ node, from, isRestore }: Wipe) =>
+    isRestore && node === first.leader && from <= last.t && first.t <= from + SEEN_WITHIN_MS;
+  if (wipes.some(isRestored)) return true;
   const own = offsets.filter(({ node, t }) => node === first.leader && t <= last.t);
   // Other nodes don't accept a block from the future until its slot begins.
   const ahead = own.reduce((most, { offsetMs }) => Math.max(most, offsetMs), 0);

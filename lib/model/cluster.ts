@@ -94,6 +94,13 @@ export interface NodeStarts {
   allowExit(name: string): () => void;
 }
 
+/** Copies the states of stopped nodes. The folders are on this machine, and laid out like a node's own. */
+export interface NodeStates {
+  save(name: string, folder: string): Promise<void>;
+  /** Replaces the node's whole state. */
+  restore(name: string, folder: string): Promise<void>;
+}
+
 /** The deployed network. */
 export interface Cluster {
   /**
@@ -107,6 +114,8 @@ export interface Cluster {
   readonly control: NodeControl;
   /** Absent if the run doesn't start the nodes. */
   readonly starts?: NodeStarts;
+  /** Absent if the backend can't reach the nodes' disks. */
+  readonly states?: NodeStates;
   /** Calls `listener` whenever a node ends. Returns a function that unsubscribes it. */
   onEnd(listener: (end: NodeEnd) => void): () => void;
   /** Observes a node's process independently of the control calls, to verify that a fault took effect. */

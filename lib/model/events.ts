@@ -67,6 +67,17 @@ export const EVENT_SCHEMAS = {
   }),
   /** A step gave the node these peers. With `atStart`, it has no others. */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
+  /** The stopped node got the state that `snapshot` has of the node `of`, which last showed `height`. */
+  "node.restored": v.object({
+    node: id,
+    snapshot: v.string(),
+    of: id,
+    height: int,
+    /** Set if the state has only the notes of this other node. The node then makes no blocks. */
+    walletOf: v.optional(id),
+  }),
+  /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
+  "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
   /** The node answered for the first time since that start. */
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */

@@ -10,6 +10,7 @@ import type { NodeConditions } from "./conditions.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { Json, Plan, PlannedNode } from "./plan.ts";
+import type { SnapshotSupport } from "./snapshot.ts";
 import type { NodeIdentity, StartSettings } from "./start-settings.ts";
 import type { Objection } from "./workload.ts";
 
@@ -132,6 +133,8 @@ export interface NodeProgram {
   readonly fast?: FastProfile;
   /** Set if a node starts at the genesis after every restart, so that only its peers keep the chain. */
   readonly forgetsChain?: true;
+  /** Set if a node goes on from a copy of a state. */
+  readonly snapshots?: SnapshotSupport;
   /** Set if the genesis contains the nodes' addresses, so that nothing can be rendered with placeholders. */
   readonly genesisHasAddresses?: true;
   /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */

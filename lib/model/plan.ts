@@ -166,6 +166,16 @@ export const PlanSchema = v.object({
   expectations: v.array(piece),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
+  /** The snapshot that the run starts from: its folder, the digest of its description, and its nodes' version. */
+  snapshot: v.optional(
+    v.object({
+      path: v.string(),
+      digest: v.string(),
+      version: v.string(),
+      /** True if slot 0 moves when the snapshot is an epoch old. Absent if the nodes cope with any gap. */
+      skipsGap: v.optional(v.boolean()),
+    }),
+  ),
   /** Tasks that run before deployment, in order. */
   setup: v.optional(v.array(plannedTask)),
   observability: v.optional(observability),

@@ -21,6 +21,7 @@ import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
+import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
 import { Sources } from "./sources.ts";
 import { canBeLaidOut, roster, withNeighbours } from "./topology.ts";
 import { type Customs, refusalOf, type WrittenPlan } from "./written.ts";
@@ -85,21 +86,24 @@ function examine(
     for (const { path } of objections) wrong.add(path);
   };
 
-  const inputs = {
+  const environment = settings.environment ?? NO_ENVIRONMENT;
+  const { inputs, snapshot, objections } = withSnapshot({
     document,
     customs,
     settings,
-    environment: settings.environment ?? NO_ENVIRONMENT,
+    environment,
     registry,
     sources,
-  };
+  });
+  find(objections);
   const choice = choose(inputs);
   find(choice.objections);
   const { deployer, nodeKind } = choice;
   const consensus = resolveConsensus(inputs, choice);
   const draft = draftPlan(inputs, choice, consensus);
   find(draft.objections);
-  const set = applySets(draft.plan, resized.sets, sources);
+  const drafted = snapshot ? { ...draft.plan, snapshot: plannedSnapshot(snapshot, nodeKind) } : draft.plan;
+  const set = applySets(drafted, resized.sets, sources);
   problems.push(...set.problems);
   const writtenMs = new Map([...draft.writtenMs].filter(([path]) => sources.overrideOf(path) === undefined));
 
@@ -109,6 +113,7 @@ function examine(
     writtenMs,
   );
   find(found.objections);
+  if (snapshot) find(checkSnapshot(snapshot, plan, wrong));
   // A plan that `build()` refused may have no further problems, but its values are still unfit for a digest.
   if (problems.length > 0 || !wrong.isEmpty || !found.sound) return { problems };
   const warnings = [...consensus.warnings, ...choice.warnings, ...found.warnings].map((one) => sources.locate(one));

@@ -75,6 +75,8 @@ export interface WrittenDocument {
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;
   readonly wallets: Plan["wallets"];
+  /** The path of the snapshot to start from. */
+  readonly snapshot?: string;
   readonly nodeControl: boolean;
   readonly allowed?: readonly Capability[];
   readonly observability: Observability;

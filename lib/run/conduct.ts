@@ -7,6 +7,7 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import type { Network, Run } from "./run.ts";
+import { withUnspentNotes } from "./snapshots/origin.ts";
 import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
 import { type Conducted, judge } from "./stages/judge.ts";
@@ -20,7 +21,7 @@ export async function boot(run: Run): Promise<Network> {
   if (run.plan.topology.startedBySteps) return network;
   await ready(run, network);
   await baseline(run, network);
-  return network;
+  return run.plan.snapshot ? await withUnspentNotes(run, network) : network;
 }
 
 /** Runs every stage up to the judgement. Throws if a stage fails in a way that prevents judging. */

@@ -6,6 +6,7 @@ import { StepRunner, type StepsFunction } from "../steps/steps.ts";
 import { contextFor } from "./context.ts";
 import { userPlace } from "./own-error-text.ts";
 import type { Network, Run } from "./run.ts";
+import { snapshotStore } from "./snapshots/store.ts";
 
 /** With a poll of the nodes every 100 ms, a wait ends within 250 ms of a change. */
 const LOOK_MS = 50;
@@ -30,6 +31,7 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     needs: network.needs,
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
     outside: outside ?? ((work) => work()),
+    snapshots: () => snapshotStore(run, network),
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
   });
   return (steps) => (tracked ? tracked("a step", () => runner.run(steps)) : runner.run(steps));

@@ -9,6 +9,7 @@ import { callSite } from "../plan/call-site.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
+import { readSnapshotPath } from "../plan/snapshot.ts";
 import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import type { StepsFunction } from "../steps/steps.ts";
 import type { StepWallet } from "../steps/wallets/wallet.ts";
@@ -212,6 +213,16 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    */
   steps(steps: StepsFunction<Wallets>): this {
     setSteps(this.draft, steps, callSite(this.steps));
+    return this;
+  }
+
+  /**
+   * Starts the network from a snapshot, with its chain, keys and wallets. `--snapshot` overrides it.
+   * @param path the snapshot's folder, relative to the working directory
+   */
+  fromSnapshot(path: string): this {
+    const part = this.draft.part("", callSite(this.fromSnapshot));
+    part.set(this.draft.document, "snapshot", readSnapshotPath(path));
     return this;
   }
 

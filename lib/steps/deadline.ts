@@ -1,5 +1,6 @@
 import { binomialAtMost } from "../core/statistics/binomial.ts";
 import { groupsNow } from "../evidence/folds/peering.ts";
+import { foldStakeless } from "../evidence/folds/restores.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { FALSE_ALARM } from "../model/steps.ts";
@@ -44,6 +45,10 @@ function occupancyAround({ ctx: { cluster, nodeKind, plan }, recorded }: StepHos
   const running = cluster.running().map(({ planned }) => planned);
   const groups = groupsNow(recorded, plan, running);
   const around = (node: PlannedNode) => groups.find((group) => group.some(({ name }) => name === node.name)) ?? [node];
+  const isStakeless = foldStakeless(recorded);
+  const hasStake = ({ name }: PlannedNode) => !isStakeless(name, Number.POSITIVE_INFINITY);
   const watched = plan.topology.nodes.filter(({ name }) => names.length === 0 || names.includes(name));
-  return Math.min(...[...new Set(watched.map(around))].map((group) => occupancyOf(group, plan, nodeKind)));
+  return Math.min(
+    ...[...new Set(watched.map(around))].map((group) => occupancyOf(group.filter(hasStake), plan, nodeKind)),
+  );
 }

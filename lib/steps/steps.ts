@@ -7,6 +7,7 @@ import { argument } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
+import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { StepHost, StepTools } from "./tools.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
@@ -21,6 +22,8 @@ export interface Steps<Wallets extends object = object> {
   readonly expect: Expect;
   /** Injects the faults of `chaosWith`, one call at a time. */
   readonly faults: StepFaults;
+  /** Saves the nodes' states, for `node.restore` or a later run. */
+  readonly snapshots: Snapshots;
   /** Gives several steps one title in the evidence. */
   readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
   /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
@@ -58,6 +61,7 @@ export class StepRunner {
       wallets: namedWallets(tools),
       expect: createExpect(tools),
       faults: stepFaults(tools),
+      snapshots: stepSnapshots(tools),
       step: (title, steps) => journal.step({ title: String(title), nodes: [] }, steps, true),
       sleep(time) {
         const ms = argument(readDuration("sleep", time));

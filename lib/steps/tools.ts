@@ -2,6 +2,7 @@ import type { Capability } from "../model/capability.ts";
 import type { EventData, RunEvent } from "../model/events.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 import type { RunContext } from "../model/run-context.ts";
+import type { SnapshotStore } from "../model/snapshot.ts";
 
 /** A call in the user's file. */
 export type Source = NonNullable<EventData<"step.started">["source"]>;
@@ -33,6 +34,8 @@ export interface StepHost {
   readonly lookMs: number;
   /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
   outside<T>(work: () => Promise<T>): Promise<T>;
+  /** Only for backends and nodes that have snapshots. */
+  snapshots(): SnapshotStore;
   /** Returns the innermost call in the user's own files that led to this error, or to the present call. */
   sourceOf(error?: Error): Source | undefined;
 }

@@ -3,6 +3,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { ContainerExit, NodeContainer, StartedContainer } from "../../host/docker/containers/container.ts";
 import { publishedPorts } from "../../host/docker/containers/container-settings.ts";
+import { fetchState, putState } from "../../host/docker/containers/container-state.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { recordInInventory, shortId } from "../../host/docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
@@ -114,6 +115,16 @@ export class ContainerDriver implements NodeDriver {
     if (container.id !== null) this.#removed.add(container.id);
     this.#isCreated = false;
     await container.remove();
+  }
+
+  async saveState(folder: string): Promise<void> {
+    if (this.#isCreated) await fetchState(this.#options.container.disk, folder);
+  }
+
+  async restoreState(folder: string): Promise<void> {
+    if (this.#isCreated) await this.wipe();
+    await this.#create(this.#hasRun ? "fault" : "run");
+    await putState(this.#options.container.disk, folder);
   }
 
   async hasState(): Promise<boolean> {

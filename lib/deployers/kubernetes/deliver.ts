@@ -69,7 +69,9 @@ export async function deliverPods(
     const rendered = nodes.render(node);
     const program = await programOf(rendered.program);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
-    const shape: PodShape = { name, role, image: program.image, autostart: joinsLate ? "never" : "once" };
+    // The runner starts the nodes of a snapshot, once they all have their states.
+    const autostart = joinsLate || context.states ? "never" : "once";
+    const shape: PodShape = { name, role, image: program.image, autostart };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
     const boot = bootOf({ plan, binding, node }, rendered, program);

@@ -9,6 +9,7 @@ import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
 import { memoryLimit, policyOf } from "./objects.ts";
+import { fetchState, putState } from "./pod-state.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
@@ -48,7 +49,7 @@ export class PodDriver implements NodeDriver {
   async start({ start, by }: StartMark): Promise<StartedNode> {
     const { tenancy, pod, launch } = this.#options;
     try {
-      if (by === "run") await pod.booted();
+      if (by === "run" && pod.shape.autostart !== "never") await pod.booted();
       else {
         await this.#removal;
         if (this.#losesPod) await pod.scale(1);
@@ -90,6 +91,26 @@ export class PodDriver implements NodeDriver {
           ? { done: false, seen: "its PersistentVolumeClaim still exists" }
           : { done: true, value: null },
     });
+  }
+
+  async saveState(folder: string): Promise<void> {
+    const { tenancy, pod, state } = this.#options;
+    await this.#inPod(() => fetchState(pod, state, folder, tenancy.signal));
+  }
+
+  async restoreState(folder: string): Promise<void> {
+    const { pod, state } = this.#options;
+    await this.#inPod(() => putState(pod, state, folder));
+  }
+
+  /** Only a pod can reach the node's volume, so a node that has lost its pod gets one for this work. */
+  async #inPod(work: () => Promise<void>): Promise<void> {
+    const { pod } = this.#options;
+    await this.#removal;
+    if (this.#losesPod) await pod.scale(1);
+    await pod.answers();
+    await work();
+    if (this.#losesPod) await pod.scale(0);
   }
 
   async hasState(): Promise<boolean> {

@@ -3,6 +3,7 @@ import { CodedError } from "../../core/errors.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
+import { copyState } from "../../host/snapshots/state-files.ts";
 import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
@@ -70,6 +71,15 @@ export class ProcessDriver implements NodeDriver {
 
   async wipe(): Promise<void> {
     await Promise.all(this.#state().map((path) => rm(path, { recursive: true, force: true })));
+  }
+
+  async saveState(folder: string): Promise<void> {
+    await copyState(this.#node.home, folder, this.#node.rendered.state);
+  }
+
+  async restoreState(folder: string): Promise<void> {
+    await this.wipe();
+    await copyState(folder, this.#node.home, this.#node.rendered.state);
   }
 
   async hasState(): Promise<boolean> {

@@ -1,7 +1,7 @@
 import { NO_RELAY_FAULTS, type RelayFaults } from "../../host/relay/protocol.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { BoundNode } from "../../model/binding.ts";
-import type { Cluster, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
+import type { Cluster, LinkCondition, NodeStates, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import { refuseNarrowLinks } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { plainLines } from "../../model/log-text.ts";
@@ -37,6 +37,11 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly filtered?: NonNullable<Cluster["filtered"]>;
   readonly isRelayed?: true;
   readonly starts = this.startsOf((name) => this.member(name));
+  readonly states: NodeStates = {
+    save: (name, folder) => this.#onDisk(name, "save", (driver) => driver.saveState(folder)),
+    restore: (name, folder) => this.#onDisk(name, "restore", (driver) => driver.restoreState(folder)),
+  };
+  readonly #firstStates: DeployContext["states"];
   readonly #folder: string;
   readonly #relays: Relays | undefined;
   #relayed = NO_RELAY_FAULTS;
@@ -44,11 +49,12 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   #links: readonly LinkCondition[] = [];
 
   constructor(
-    { folder, events, clock }: DeployContext,
+    { folder, events, clock, states }: DeployContext,
     { nodes, access, openTransport, ownLinks, relays }: ManagedClusterOptions,
   ) {
     super(events);
     this.#folder = folder;
+    this.#firstStates = states;
     this.#relays = relays;
     if (relays?.links) {
       this.isRelayed = true;
@@ -85,9 +91,14 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
    */
   async startAll(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const starts = await Promise.allSettled(this.members().map((node) => node.startWithOthers()));
-    const failed = starts.find((start) => start.status === "rejected");
-    if (failed) throw failed.reason;
+    await allDone([...(this.#firstStates ?? [])].map(([name, folder]) => this.states.restore(name, folder)));
+    signal.throwIfAborted();
+    await allDone(this.members().map((node) => node.startWithOthers()));
+  }
+
+  async #onDisk(name: string, act: string, work: (driver: NodeDriver) => Promise<void>): Promise<void> {
+    const node = this.member(name);
+    await node.whileStopped(act, () => work(node.driver));
   }
 
   async act(name: string, act: NodeAct, signal?: AbortSignal): Promise<void> {
@@ -116,4 +127,9 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
     this.#lastRelayed = sent.catch(() => undefined); // The caller gets the error. The next change is still sent.
     return sent;
   }
+}
+
+async function allDone(work: readonly Promise<void>[]): Promise<void> {
+  const failed = (await Promise.allSettled(work)).find((one) => one.status === "rejected");
+  if (failed) throw failed.reason;
 }

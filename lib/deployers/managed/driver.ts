@@ -51,6 +51,10 @@ export interface NodeDriver {
   checkAddresses(): Promise<void>;
   /** Deletes the state of a stopped node. */
   wipe(): Promise<void>;
+  /** Copies the state of a stopped node into a folder on this machine. */
+  saveState(folder: string): Promise<void>;
+  /** Replaces the state of a stopped node with that in a folder on this machine. */
+  restoreState(folder: string): Promise<void>;
   /** Returns true if the node has any state on disk. */
   hasState(): Promise<boolean>;
   /** Asks the backend for the actual state of the node's process, without using cached state. */

@@ -1,5 +1,5 @@
 import { createSharedMemo, type SharedMemo } from "../../devnet/machine/shared-memo.ts";
-import type { LinkCondition, ProcessObservation } from "../../model/cluster.ts";
+import type { LinkCondition, NodeStates, ProcessObservation } from "../../model/cluster.ts";
 import { conditionsOf, refuseNarrowLinks } from "../../model/conditions.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { NodeAccess } from "../../model/node-program.ts";
@@ -7,6 +7,7 @@ import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { SimulatedConfig } from "./deploy.ts";
 import type { NodeLogs } from "./node-logs.ts";
 import { SimulatedNode } from "./simulated-node.ts";
+import { simulatedStates } from "./states.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 import type { LinkModel } from "./virtual-links.ts";
 import { VirtualNetwork } from "./virtual-network.ts";
@@ -18,6 +19,7 @@ const LINK: LinkModel = { delayMs: 5, jitterMs: 20, loss: 0 };
 export class SimulatedCluster extends BackendCluster<SimulatedNode> {
   readonly network: VirtualNetwork;
   readonly starts = this.startsOf((name) => this.member(name));
+  readonly states: NodeStates;
   readonly #logs: NodeLogs;
 
   constructor(
@@ -38,6 +40,7 @@ export class SimulatedCluster extends BackendCluster<SimulatedNode> {
       onCrash: (name, error) => this.member(name).crash(error),
     });
     this.network = network;
+    this.states = simulatedStates(network, genesis.id, (name) => this.member(name));
     const knownKeys = new Set(genesis.tx.tx.ledger.outputs.map((note) => note.pk));
     for (const one of deployed) {
       const { name } = one.planned;

@@ -49,6 +49,8 @@ function openSimulation(context: DeployContext, { memo, begin }: SimulationOptio
         events.emit("warning", { text: `the nodes' logs are incomplete: ${message}` }),
       );
       cluster = new SimulatedCluster({ ...context, clock, connect }, configure(context, binding), logs, memo);
+      const { states } = cluster;
+      for (const [name, state] of context.states ?? []) await clock.outside(() => states.restore(name, state));
       await cluster.startAll();
       begin?.(cluster, clock);
       return cluster;

@@ -147,7 +147,7 @@ export class VirtualNetwork {
     node.life++;
     node.tickAt = Number.POSITIVE_INFINITY;
     node.recordsLeft = Number.POSITIVE_INFINITY;
-    node.machine = createNodeMachine(node.config, node.life === 1 ? null : node.disk.read(), now, this.#options.memo);
+    node.machine = createNodeMachine(node.config, node.disk.isEmpty ? null : node.disk.read(), now, this.#options.memo);
     this.#apply(name, node, node.machine.start(now));
     for (const neighbour of this.#peersOf(name)) this.#connect(name, neighbour);
   }
@@ -191,9 +191,13 @@ export class VirtualNetwork {
     if (node.machine) this.#schedule(name, node, this.#clock.now());
   }
 
-  /** Empties the disk of a stopped node. */
-  wipe(name: string): void {
-    this.#node(name).disk = new VirtualDisk();
+  /** Replaces the disk of a stopped node, by default with an empty one. */
+  wipe(name: string, disk = new VirtualDisk()): void {
+    this.#node(name).disk = disk;
+  }
+
+  diskOf(name: string): VirtualDisk {
+    return this.#node(name).disk;
   }
 
   /** Returns true if a node has written anything to its current disk. */

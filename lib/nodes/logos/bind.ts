@@ -36,7 +36,7 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
   };
   return {
     binding,
-    genesisId: networkOf(plan, binding, program.dialect).genesis.id,
+    genesisId: networkOf(plan, asAtGenesis(binding), program.dialect).genesis.id,
 
     startSettings: ["peers", "downloadFrom", "args", "patch"],
 
@@ -82,6 +82,11 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
 
     connect: ({ name }, transport) => createLogosClient(name, transport, idOf(name)),
   };
+}
+
+/** A node takes only the time of slot 0 from its deployment file, if its state already has a genesis. */
+function asAtGenesis(binding: Binding): Binding {
+  return binding.firstStartMs === undefined ? binding : { ...binding, chainStartMs: binding.firstStartMs };
 }
 
 /**

@@ -21,6 +21,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     suggestions: logosSuggestions,
     program: {
       ...LOGOS_FAULTS,
+      snapshots: { holdsWallet: true, infersStake: true },
       hasTestingApi: false,
       pushesMetrics: true,
       storesBlobs: false,

@@ -32,9 +32,10 @@ export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect)
       keys: nodeKeys(plan.seed, name),
     }));
     const providers = nodes.slice(0, providersOf(plan).length);
+    const { chainId = binding.runId } = binding;
     const startS = binding.chainStartMs / 1_000;
-    const genesis = genesisBlock(dialect.genesis, binding.runId, startS, notesOf(plan, nodes), providers);
-    return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan, binding.runId, genesis)) };
+    const genesis = genesisBlock(dialect.genesis, chainId, startS, notesOf(plan, nodes), providers);
+    return { nodes, genesis, deployment: toYaml(deploymentFile(dialect, plan, chainId, genesis)) };
   });
 }
 

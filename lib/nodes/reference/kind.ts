@@ -19,7 +19,15 @@ import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
-import { CONFIG_FILE, checkPatch, type RenderRequest, renderConfig, STATE_FOLDER, withSettings } from "./render.ts";
+import {
+  CONFIG_FILE,
+  checkPatch,
+  type RenderRequest,
+  renderConfig,
+  STATE_FOLDER,
+  STORE_FILE,
+  withSettings,
+} from "./render.ts";
 
 /** The names of all metrics that the embedded node serves at `/metrics`. */
 export const METRIC_NAMES: readonly string[] = [
@@ -50,6 +58,11 @@ const program: NodeProgram = {
   checkPatch: (patch) => checkPatch(patch),
   attach: access,
   source: () => ({ type: "embedded" }),
+  snapshots: {
+    // Imported on demand, because SQLite is slow to load.
+    handOver: async (folder, node) =>
+      (await import("../../devnet/io/store.ts")).handOver(`${folder}/${STORE_FILE}`, node),
+  },
 
   prepare: async ({ plan }) => ({
     found: { program: "embedded in nomos-run", version: VERSION },

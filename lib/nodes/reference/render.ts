@@ -15,6 +15,7 @@ import { daLayout } from "./da-layout.ts";
 /** The configuration file and the state folder are relative to the node's folder. */
 export const CONFIG_FILE = "node.json";
 export const STATE_FOLDER = "state";
+export const STORE_FILE = `${STATE_FOLDER}/node.db`;
 
 /** Everything that a node's configuration is rendered from. */
 export interface RenderRequest {
@@ -68,7 +69,7 @@ export function patchedConfig(
       neighbours: node.neighbours,
     },
     ...(conditions ? { imposed: conditions } : {}),
-    store: `${STATE_FOLDER}/node.db`,
+    store: STORE_FILE,
   };
   return merge(config as unknown as Json, node.configPatch);
 }

@@ -30,6 +30,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
     ...(found ? [`program ${found.program}, version ${found.version}`] : []),
+    ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
     ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [
       ...networkEntries(resolved),

@@ -14,6 +14,7 @@ import { ChainHealth } from "../health/chain.ts";
 import { ServiceHealth } from "../health/service.ts";
 import { keepConnected } from "../keep-connected.ts";
 import type { Network, Run } from "../run.ts";
+import { type Origin, openOrigin } from "../snapshots/origin.ts";
 import { makeWallets, walletsOf } from "../wallets.ts";
 
 /** Starts all nodes, and follows them until the network is taken down. */
@@ -91,14 +92,17 @@ export async function reserve(run: Run, preparedHere: PreparedNodes | null): Pro
   if (!nodeKind.chain?.keptWallets) await makeWallets(plan, { clock, events: recorder, signal });
   const genesis = genesisOf(nodeKind, plan);
   const needs = needsOf(plan, run.registry, run.customs).flatMap(({ capabilities }) => capabilities);
-  const deployment = openDeployment(run, genesis, needs);
+  const origin = await originOf(run);
+  const deployment = openDeployment(run, genesis, needs, origin?.states);
   const nodes = await stages.run("reserve", async (inner) => {
     const prepared = preparedHere ?? must(await deployment.prepare?.(inner), "the nodes' program");
-    const reserved = await deployment.reserve(prepared, inner);
+    const addresses = await deployment.reserve(prepared, inner);
+    const reserved = origin?.bind(addresses) ?? addresses;
     const gateway = deployment.gateway?.() ?? "127.0.0.1";
     const receiveMetrics = () => receiverOf(run, gateway);
     return await prepared.bind(reserved, { genesis, gateway, needs, receiveMetrics, ...deployment.services });
   });
+  origin?.confirm(nodes.genesisId ?? genesis.id);
   const { binding } = nodes;
   await folder.writeJson("binding.json", binding);
   const chainStart = binding.chainStartMs - run.wallAtStart;
@@ -123,7 +127,20 @@ const NO_PROCESSES: Spawner = {
   atEnd: async () => undefined,
 };
 
-function openDeployment(run: Run, genesis: Genesis, needs: readonly Capability[]): Deployment {
+async function originOf(run: Run): Promise<Origin | undefined> {
+  const {
+    outside = (work) => work(),
+    plan: { snapshot },
+  } = run;
+  return snapshot && (await outside(() => openOrigin(run, snapshot)));
+}
+
+function openDeployment(
+  run: Run,
+  genesis: Genesis,
+  needs: readonly Capability[],
+  states: Origin["states"] | undefined,
+): Deployment {
   const { broken, recorder, teardown } = run;
   const deployment = run.deployer.open({
     runId: run.runId,
@@ -136,6 +153,7 @@ function openDeployment(run: Run, genesis: Genesis, needs: readonly Capability[]
     inventory: run.inventory,
     events: recorder,
     needs,
+    states,
   });
   const remove = async (signal: AbortSignal) => {
     const left = await deployment.sweep(signal);

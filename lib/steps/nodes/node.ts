@@ -9,6 +9,7 @@ import { type Identity, withIdentity } from "./identity.ts";
 import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
 import { type StartWaits, startWaits } from "./refusal.ts";
+import { type Restorable, restorable } from "./restore.ts";
 import { type NodeRoutes, nodeRoutes } from "./routes.ts";
 import { type ServiceReads, serviceReads } from "./services.ts";
 import { type StateWaits, stateWaits } from "./state-waits.ts";
@@ -27,7 +28,7 @@ export interface NodeChainState {
 }
 
 /** A node of the network, whether it runs or not. */
-export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, ServiceReads {
+export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, Restorable, ServiceReads {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
@@ -43,6 +44,7 @@ export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWa
 export function stepNode(tools: StepTools, name: string): StepNode {
   const node: StepNode = withIdentity(tools, {
     ...lifecycle(tools, name),
+    ...restorable(tools, name),
     ...nodeRoutes(tools, name),
     ...nodeTime(tools, name),
     ...serviceReads(tools, name),

@@ -21,6 +21,7 @@ import { projectOf } from "../runs/labels.ts";
 import { identityOf, inspectContainer } from "../runs/things.ts";
 import { carrying } from "./carried-files.ts";
 import { containerOptions } from "./container-settings.ts";
+import type { ContainerState } from "./container-state.ts";
 import { usageOf } from "./container-usage.ts";
 import { ranOutOfMemory } from "./memory-kill.ts";
 
@@ -106,6 +107,10 @@ export class NodeContainer {
   /** The engine's id of the container; null before it is created. A wipe changes it. */
   get id(): string | null {
     return this.#id;
+  }
+
+  get disk(): ContainerState {
+    return { engine: this.#engine, name: this.name, state: this.#spec.state, uid: this.#spec.user.uid };
   }
 
   /** Creates the container without starting it, and returns its id. @throws CodedError NR-DOCKER-* */

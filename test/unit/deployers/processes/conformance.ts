@@ -9,6 +9,7 @@ import type { Cluster, Node, NodeEnd, RunningNode } from "../../../../lib/model/
 import type { RunEvent } from "../../../../lib/model/events.ts";
 import type { InventoryItem } from "../../../../lib/model/inventory.ts";
 import { takesLessThan, timed } from "../../../support/takes-less-than.ts";
+import { copiesStates } from "./saved-states.ts";
 import { standInPlan } from "./stand-in/kind.ts";
 
 /** A run on the backend under test. */
@@ -87,6 +88,8 @@ export function conformance(backend: BackendUnderTest): void {
 }
 
 function contract(backend: BackendUnderTest): void {
+  it("copies the state of one node to another", () => copiesStates(backend.start));
+
   it("starts every node at a distinct address and leaves nothing behind", async () => {
     await using run = await backend.start(standInPlan(3));
     const { cluster } = run;
