@@ -171,7 +171,7 @@ test("the embedded node serves every route of the HTTP API", async (t) => {
   await t.test("the embedded node dials only nodes of its network", async () => {
     assert.equal(await call(validator, ROUTES.dial, "executor-0"), true);
     const stranger = await raw({ method: "POST", url: `${validator.testing}/test/dial`, body: '"validator-9"' });
-    assert.equal(stranger.status, 400);
+    assert.equal(stranger.status, 422);
     assert.match(stranger.text, /validator-9 is not a node of this network/);
   });
 
