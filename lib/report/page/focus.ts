@@ -1,0 +1,46 @@
+import { runCulprits } from "../../diagnosis/culprits.ts";
+import type { History } from "../../diagnosis/history.ts";
+import { BLAMELESS } from "../../diagnosis/victims.ts";
+import type { RunEvent } from "../../model/events.ts";
+import type { Topic } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { ChartName, Focus, Limit } from "./data.ts";
+
+/** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */
+const CHARTS: Readonly<Partial<Record<Topic | "step", ChartName>>> = {
+  "slow-transactions": "latency",
+  "lost-transactions": "transactions",
+  refusals: "refusals",
+  "slow-blobs": "blobs",
+  "lost-blobs": "blobs",
+  "unheard-nodes": "leaders",
+};
+
+/**
+ * Finds the moment of a run's failure, its step, the nodes behind it, and the charts that show it.
+ * @param judged the worst outcome first
+ */
+export function focusOf(judged: readonly JudgedExpectation[], history: History, events: readonly RunEvent[]): Focus {
+  const { failedStep: step } = history;
+  // An expectation that is only inconclusive blames nobody.
+  const failed = judged.filter(({ outcome }) => outcome === "failed");
+  const culprits = runCulprits(failed, history);
+  const deaths = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+  const thrown = events.find(
+    (event) => event.type === "error" || (event.type === "workload.ended" && event.outcome === "failed"),
+  );
+  const blamed = culprits.filter(({ cause }) => !BLAMELESS.has(cause)).flatMap(({ node }) => node ?? []);
+  const [first] = culprits;
+  return {
+    t: step?.to ?? first?.firstAt ?? deaths[0]?.t ?? thrown?.t ?? null,
+    step: step?.number ?? null,
+    nodes: [...new Set([...blamed, ...deaths.map(({ node }) => node)])],
+    charts: failed.length > 0 || step ? [(first && CHARTS[first.topic]) ?? "heights"] : [],
+  };
+}
+
+/** Returns the charts that can explain a verdict, the best first. */
+export function explainingCharts({ step, charts }: Focus, limits: readonly Limit[]): readonly ChartName[] {
+  const broken = limits.filter(({ isBroken }) => isBroken).map(({ chart }) => chart);
+  return [...(step === null ? [...broken, ...charts] : charts), "latency", "heights"];
+}
