@@ -107,7 +107,8 @@ export class Narrator {
       case "fault.ineffective":
         return this.#faultEnd(event);
       case "expectation.judged":
-        return event.outcome === "passed" ? null : eventLine({ ...event, summary: firstLine(event.summary) });
+        if (event.outcome === "passed") return null;
+        return eventLine(event.source ? { ...event, summary: firstLine(event.summary) } : event);
       case "workload.ended":
         return eventLine({ ...event, why: firstLine(event.why) });
       default:

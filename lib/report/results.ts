@@ -97,14 +97,14 @@ function rowOf(judged: JudgedExpectation): Row {
 function headlineOf(judged: JudgedExpectation): string {
   const broken = judged.outcome === "failed" ? brokenLimits(judged) : [];
   if (broken.length > 0) return broken.map(limitSentence).join("; ");
-  return inWords(splitMessage(judged.summary, judged.source).first, judged);
+  return inWords(splitSummary(judged).first, judged);
 }
 
 function judgementFailure(judged: JudgedExpectation, trouble: readonly string[]): Failure {
   const { expectation, summary, source } = judged;
   const outcome = judged.outcome === "failed" ? "failed" : "inconclusive";
   const headline = headlineOf(judged);
-  const { first, quoted } = splitMessage(summary, source);
+  const { first, quoted } = splitSummary(judged);
   const own = judged.findings.filter((text) => !trouble.includes(text) && text !== summary);
   // Without findings, only the summary names the nodes.
   const findings = (own.length > 0 ? own : [first]).map((text) => inWords(text, judged));
@@ -126,6 +126,11 @@ function splitMessage(text: string, source: Place | undefined): { first: string;
   const [first = "", ...rest] = message.trim().split(/\r?\n/);
   const quoted = rest.filter((line) => line.trim() !== "");
   return { first: quoted.length > 0 ? first.replace(/:$/, "") : first, quoted };
+}
+
+/** A summary is one sentence, unless the judgement threw. */
+function splitSummary({ summary, source }: JudgedExpectation): ReturnType<typeof splitMessage> {
+  return source ? splitMessage(summary, source) : { first: summary, quoted: [] };
 }
 
 function thrownBy({ workload, why, source }: EventOf<"workload.ended">): { row: Row; failure: Failure } {
