@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { createSimulationDeployer, type SimulationOptions } from "../../lib/deployers/simulation/simulation.ts";
 import { BUILT_IN_EXPECTATIONS } from "../../lib/expectations/built-in.ts";
 import { systemClock, wallNow } from "../../lib/host/machine/system-clock.ts";
+import { readSnapshot } from "../../lib/host/snapshots/read-snapshot.ts";
 import type { Deployer } from "../../lib/model/deployer.ts";
 import type { RunEvent } from "../../lib/model/events.ts";
 import type { Plan } from "../../lib/model/plan.ts";
@@ -27,6 +28,8 @@ export interface SimulatedRun {
 interface Options extends SimulationOptions {
   readonly seed: string;
   readonly profile?: "default" | "fast";
+  /** As `--snapshot`. */
+  readonly snapshot?: string;
   /** Folder for logs; by default a temporary one, which is removed. */
   readonly folder?: string;
   readonly interrupt?: AbortSignal;
@@ -41,6 +44,7 @@ export function registryOf(deployers: readonly Deployer[]): Registry {
     workloads: BUILT_IN_WORKLOADS,
     expectations: BUILT_IN_EXPECTATIONS,
     tasks: new Map(),
+    readSnapshot,
   };
 }
 
@@ -49,7 +53,7 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
   const { seed, profile, interrupt, listener } = options;
   const deployer = createSimulationDeployer(options);
   const registry = registryOf([deployer]);
-  const resolved = resolve(written, { seed, drawnSeed: "", deployer: "sim", profile }, registry);
+  const resolved = resolve(written, { seed, drawnSeed: "", deployer: "sim", profile, snapshot: options.snapshot }, registry);
   const folder = options.folder ?? mkdtempSync(join(tmpdir(), "nomos-run-sim-"));
   const lines: string[] = [];
   const events: RunEvent[] = [];
