@@ -13,7 +13,6 @@ const CHARTS: Readonly<Partial<Record<Topic | "step", ChartName>>> = {
   refusals: "refusals",
   "slow-blobs": "blobs",
   "lost-blobs": "blobs",
-  "unheard-nodes": "leaders",
 };
 
 /**
@@ -31,11 +30,12 @@ export function focusOf(judged: readonly JudgedExpectation[], history: History, 
   );
   const blamed = culprits.filter(({ cause }) => !BLAMELESS.has(cause)).flatMap(({ node }) => node ?? []);
   const [first] = culprits;
+  const chart = first?.cause === "unheard" ? "leaders" : first && CHARTS[first.topic];
   return {
     t: step?.to ?? first?.firstAt ?? deaths[0]?.t ?? thrown?.t ?? null,
     step: step?.number ?? null,
     nodes: [...new Set([...blamed, ...deaths.map(({ node }) => node)])],
-    charts: failed.length > 0 || step ? [(first && CHARTS[first.topic]) ?? "heights"] : [],
+    charts: failed.length > 0 || step ? [chart ?? "heights"] : [],
   };
 }
 
