@@ -68,7 +68,9 @@ export function healthyPlan(series: string, index: number): HealthyPlan {
     try {
       const plan = draw(randomStream(series, `plan ${index}`, `draw ${attempt}`), index);
       const warningsOf = (seed: string) =>
-        resolve(plan.written, { seed, drawnSeed: "", deployer: "sim", profile: undefined }, registry).warnings;
+        resolve(plan.written, { seed, drawnSeed: "", deployer: "sim", profile: undefined }, registry)
+          // The drawn times are milliseconds without a unit.
+          .warnings.filter(({ code }) => code !== "NR-CORE-DURATION");
       const warned = HEALTHY_SEEDS.find((seed) => warningsOf(seed).length > 0);
       if (warned === undefined) return plan;
       why = warningsOf(warned)[0]?.message ?? "";
