@@ -2,9 +2,6 @@ import { failedStep } from "../evidence/folds/steps.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { RunHeader } from "./reporter.ts";
 
-/** The kind of the expectation that judges steps. */
-export const STEPS = "steps";
-
 /** The step that failed a run, as build servers show it. */
 export interface FailedStep {
   readonly title: string;

@@ -1,9 +1,10 @@
 import { counted } from "../evidence/text.ts";
+import { STEPS } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
 import { changeRows, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
-import { type FailedStep, STEPS, watchSteps } from "./failed-step.ts";
+import { type FailedStep, watchSteps } from "./failed-step.ts";
 import { printable, printableLines } from "./printable.ts";
 import { type CallReporter, countRuns, type Reporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 

@@ -1,8 +1,9 @@
+import { STEPS } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { type Comparison, newlyFails, outcomeOf } from "./comparison.ts";
 import { changeSentence, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
-import { type FailedStep, STEPS, watchSteps } from "./failed-step.ts";
+import { type FailedStep, watchSteps } from "./failed-step.ts";
 import { type CallReporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
 
 interface TestCase {
