@@ -119,7 +119,7 @@ function casesOf({ verdict, why, errors, expectations, step }: Reported): readon
     const plain = expectationCase(judged);
     if (!step || judged.kind !== STEPS || judged.outcome === "passed") return plain;
     const [message, ...seen] = step.lines;
-    return { ...plain, message, details: [...seen, plain.message, plain.details].join("\n"), source: step.source };
+    return { ...plain, message, details: [...seen, plain.details].join("\n"), source: step.source };
   });
   const [error] = errors;
   if (error) {

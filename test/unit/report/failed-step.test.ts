@@ -30,7 +30,7 @@ test("JUnit names the innermost failed step, with its file and line", () => {
   const { name, file, line, failure } = parser.parse(document).testsuites.testsuite.testcase;
   assert.deepEqual([name, file, line], ["steps", "tests/a.scenario.ts", "9"]);
   assert.equal(failure.message, `the step "${TITLE}" failed at tests/a.scenario.ts:9`);
-  assert.match(failure["#text"], /\nexpected: height 5\nseen: validator-1 is at 3\n/);
+  assert.match(failure["#text"], /\nexpected: height 5\nseen: validator-1 is at 3$/);
 });
 
 test("GitHub's annotation is at the line of the failed step, and its summary names the step", () => {
