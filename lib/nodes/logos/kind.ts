@@ -3,6 +3,7 @@ import type { Variables } from "../real/ask-program.ts";
 import { logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
+import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosSource, logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 
@@ -15,7 +16,8 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
   return {
     name: "logos",
     chain: logosChain,
-    objections: logosObjections,
+    chainSettings: ["blend", "epoch", "deploymentPatch"],
+    objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
     program: {
       ...LOGOS_FAULTS,
