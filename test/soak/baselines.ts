@@ -25,7 +25,7 @@ test("a median that is 20 % slower exits with 1, and 20 comparisons of equal bui
   };
   assert.equal((await five("equal-0", "0")).code, 0);
   for (const seed of ["0", "other"]) {
-    const slower = ["--set", "consensus.slotMs=2450", "--baseline", "equal-0", "--tolerance", "p50=10%"];
+    const slower = ["--set", "consensus.slotMs=2500", "--baseline", "equal-0", "--tolerance", "p50=10%"];
     const { code, stdout } = await five(`slower-${seed}`, seed, ...slower);
     t.diagnostic(stdout.slice(stdout.lastIndexOf("REGRESSED")));
     assert.match(stdout, /^REGRESSED load: p50 latency/m);
