@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, statSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../host/files/attempt.ts";
+import { isRunFolder } from "../host/run-folder/copied-runs.ts";
 import { SHARD_FILE } from "./shard-record.ts";
 
 /** What a folder holds, such as the `--out` of a command or the downloaded artifacts of a pipeline. */
@@ -13,10 +14,6 @@ export interface Stored {
 
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
 const MOST_LEVELS = 5;
-
-export function isRunFolder(path: string): boolean {
-  return ["plan.lock.json", "events.ndjson"].some((name) => existsSync(join(path, name)));
-}
 
 /** Finds the runs and the shards in a folder and below it. It follows no links. */
 export function storedIn(folder: string, levels = MOST_LEVELS): Stored {

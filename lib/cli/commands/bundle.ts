@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
-import { basename, relative, resolve } from "node:path";
-import { spelledPath } from "../../host/files/paths.ts";
+import { basename, dirname, relative, resolve } from "node:path";
+import { orWriteError } from "../../host/files/disk-errors.ts";
+import { makeFolder, spelledPath } from "../../host/files/paths.ts";
 import { packScenario } from "../../host/scenario-files/bundle.ts";
 import { cacheFolder } from "../cache-folder.ts";
 import type { CommandDetail } from "../command.ts";
@@ -45,6 +46,7 @@ export const bundleCommand: CommandDetail = {
     if (existsSync(out)) {
       throw valueError(`${relative(folder, out)} already exists`, "Delete it, or choose a different name with --to.");
     }
+    await orWriteError(makeFolder(dirname(out)), out, "file");
     const packed = await packScenario({ path, files, assets, out, cacheFolder: cacheFolder(env) });
     output.write(`wrote ${relative(folder, out)}:\n${packed.map((each) => `  ${each}\n`).join("")}`);
   },

@@ -6,6 +6,7 @@ import { counted } from "../../evidence/text.ts";
 import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
+import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
 import { printable } from "../../report/printable.ts";
 import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
@@ -14,7 +15,7 @@ import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
 import { invalidFlag, optionError } from "../refusals.ts";
 import { OUT_OPTION, outFolder } from "../run-places.ts";
-import { isRunFolder, madeAt } from "../stored-runs.ts";
+import { madeAt } from "../stored-runs.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { must } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { worstVerdict } from "../../model/verdict.ts";
@@ -19,7 +20,7 @@ import { openReporting, type Reporting } from "../reporting.ts";
 import { readReporters } from "../run-flags.ts";
 import { OUT_OPTION, outFolder } from "../run-places.ts";
 import { readShardRecord } from "../shard-record.ts";
-import { isRunFolder, storedIn } from "../stored-runs.ts";
+import { storedIn } from "../stored-runs.ts";
 import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */

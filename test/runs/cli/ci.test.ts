@@ -129,6 +129,19 @@ test("each run folder keeps the files that its scenario shares with an earlier o
   assert.equal(readReport(latestRun(cwd)).runId, runId);
 });
 
+test("report and bundle create the folders of their files", async (t) => {
+  const { cwd, run } = folderWith(t, { "a.scenario.ts": `export default ${tiny("a")};` });
+  await run("a.scenario.ts");
+  for (const [command, source, file] of [
+    ["report", "latest", "pages/new/a.html"],
+    ["bundle", "a.scenario.ts", "packed/new/a.scenario.tgz"],
+  ] as const) {
+    const { code, stderr } = await nomosRun(t, [command, source, "--to", file], { cwd });
+    assert.equal(code, 0, stderr);
+    assert.ok(existsSync(join(cwd, file)));
+  }
+});
+
 test("a matrix varies the number of nodes, and prune deletes only the old runs that it was asked to", async (t) => {
   const { cwd, run, say } = folderWith(t, { "a.scenario.ts": `export default ${tiny("a")};` });
   const { code, stdout } = await run("a.scenario.ts --matrix nodes=1,3");
