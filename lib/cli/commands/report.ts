@@ -1,8 +1,10 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, resolve } from "node:path";
 import { Secrets } from "../../core/secrets.ts";
+import { orWriteError } from "../../host/files/disk-errors.ts";
+import { makeFolder } from "../../host/files/paths.ts";
 import { keepYoungGenerationSmall } from "../../host/runtime/lean-heap.ts";
 import { writePage } from "../../report/page/write.ts";
 import { printable } from "../../report/printable.ts";
@@ -38,6 +40,7 @@ export const reportCommand: CommandDetail = {
       const { lock, report, events } = readRunSoFar(folder);
       return { folder, plan: lock.plan, command: lock.environment.command, events, report, hide };
     });
+    if (to !== undefined) await orWriteError(makeFolder(dirname(resolve(world.folder, to))), to, "file");
     const path = await writePage(records, builtIn().registry, to && resolve(world.folder, to));
     world.output.write(`${printable(path)}\n`);
     if (args.has("open")) await open(path, world);
