@@ -140,7 +140,7 @@ function lostText(node: string, { id, slot, loss: { rival, successor } }: Lost):
     next.slot > slot
       ? `the leader of slot ${next.slot} didn't build on it`
       : `${node} didn't build on the block of slot ${rival.slot}`;
-  return `block ${id.slice(0, 10)} of ${node} in slot ${slot} is not in the chain: ${why}`;
+  return `block ${id} of ${node} in slot ${slot} is not in the chain: ${why}`;
 }
 
 /** @param anonymous the number of canonical blocks without a known leader */
