@@ -12,6 +12,7 @@ import type { Plan } from "../model/plan.ts";
 import { type PlanLock, readLock } from "../plan/lock.ts";
 import { alteredError, type RunReport, readReport, readRunFile } from "../run/run-report.ts";
 import { type Unfinished, unfinished } from "../run/unfinished.ts";
+import { notesTo } from "./notes.ts";
 import type { World } from "./world.ts";
 
 /** A run read from its folder, complete and consistent. */
@@ -104,7 +105,7 @@ function isRunning(folder: string): boolean {
  */
 export function revealedPlan({ plan }: Pick<PlanLock, "plan">, { env, errors }: World): Plan {
   const revealed = new Secrets(env).reveal(plan, "the run's plan");
-  if (revealed !== plan) errors.write(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}\n`);
+  if (revealed !== plan) notesTo(errors).info(`the run's plan takes secrets from ${hiddenVariables(plan).join(", ")}`);
   return revealed;
 }
 
@@ -116,8 +117,8 @@ function checkCopies(report: RunReport, events: readonly RunEvent[], at: string)
   };
   const judged = events.flatMap((event) => {
     if (event.type !== "expectation.judged") return [];
-    const { expectation, kind, outcome, summary, figures, limits, findings } = event;
-    return [{ expectation, kind, outcome, summary, figures, limits, findings }];
+    const { expectation, kind, outcome, summary, figures, limits, findings, source } = event;
+    return [{ expectation, kind, outcome, summary, figures, limits, findings, ...(source && { source }) }];
   });
   const errors = events
     .filter((event) => event.type === "error")

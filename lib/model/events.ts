@@ -67,6 +67,17 @@ export const EVENT_SCHEMAS = {
   }),
   /** A step gave the node these peers. With `atStart`, it has no others. */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
+  /** The stopped node got the state that `snapshot` has of the node `of`, which last showed `height`. */
+  "node.restored": v.object({
+    node: id,
+    snapshot: v.string(),
+    of: id,
+    height: int,
+    /** Set if the state has only the notes of this other node. The node then makes no blocks. */
+    walletOf: v.optional(id),
+  }),
+  /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
+  "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
   /** The node answered for the first time since that start. */
   "node.answered": v.object({ node: id, start: int }),
   /** The node has its peers and, if blobs are planned, its subnetwork membership. */
@@ -233,6 +244,8 @@ export const EVENT_SCHEMAS = {
     workload: v.string(),
     outcome: v.picklist(["done", "failed", "cancelled"]),
     why: v.string(),
+    /** The place in the user's file that threw. Absent if the stack doesn't show it. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
     figures,
   }),
   /** A step began. `step` counts from 1, and `parent` is the step that it is part of. */
@@ -260,6 +273,8 @@ export const EVENT_SCHEMAS = {
     expectation: v.string(),
     kind: v.string(),
     ...judgement,
+    /** The place in the user's file at which the judgement threw. */
+    source: v.optional(v.object({ file: v.string(), line: int, column: int })),
   }),
   "inventory.created": v.object({ kind: v.string(), id, name: v.string(), by: v.string() }),
   "inventory.removed": v.object({ id, removed: v.boolean(), by: v.optional(v.literal("foreign")) }),

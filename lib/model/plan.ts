@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { CAPABILITIES } from "./capability.ts";
+import { ChainDefinitionSchema } from "./chain-definition.ts";
 import { KubernetesSchema } from "./kubernetes.ts";
 
 export const wholeFromOne = v.pipe(v.number(), v.integer(), v.minValue(1));
@@ -141,6 +142,8 @@ export const PlanSchema = v.object({
   /** Factor that the scenario's durations were multiplied by: 1, or slot length / 2 s with the profile `fast`. */
   timeScale: v.pipe(v.number(), v.gtValue(0)),
   consensus,
+  /** The settings of `chainWith`. */
+  chain: v.optional(ChainDefinitionSchema),
   topology: v.object({
     layout: v.picklist(LAYOUTS),
     nodes: v.pipe(v.array(plannedNode), v.minLength(1)),
@@ -163,6 +166,16 @@ export const PlanSchema = v.object({
   expectations: v.array(piece),
   /** The capabilities that the faults of `allowFaults` need. */
   allowed: v.optional(v.array(v.picklist(CAPABILITIES))),
+  /** The snapshot that the run starts from: its folder, the digest of its description, and its nodes' version. */
+  snapshot: v.optional(
+    v.object({
+      path: v.string(),
+      digest: v.string(),
+      version: v.string(),
+      /** True if slot 0 moves when the snapshot is an epoch old. Absent if the nodes cope with any gap. */
+      skipsGap: v.optional(v.boolean()),
+    }),
+  ),
   /** Tasks that run before deployment, in order. */
   setup: v.optional(v.array(plannedTask)),
   observability: v.optional(observability),

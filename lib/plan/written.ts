@@ -1,4 +1,5 @@
 import type { Capability } from "../model/capability.ts";
+import type { ChainDefinition } from "../model/chain-definition.ts";
 import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-chain.ts";
@@ -6,7 +7,7 @@ import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
-import type { RefusedPlan } from "./problem.ts";
+import type { Problem, RefusedPlan } from "./problem.ts";
 import type { Layout } from "./topology.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
@@ -72,7 +73,10 @@ export interface WrittenDocument {
     readonly startedBySteps?: true;
   };
   readonly consensus: Readonly<Partial<Consensus>>;
+  readonly chain?: ChainDefinition;
   readonly wallets: Plan["wallets"];
+  /** The path of the snapshot to start from. */
+  readonly snapshot?: string;
   readonly nodeControl: boolean;
   readonly allowed?: readonly Capability[];
   readonly observability: Observability;
@@ -99,6 +103,8 @@ export interface WrittenPlan<Wallets extends object = object> {
   readonly document: WrittenDocument;
   /** The source line (`file:line`) of each part, by dotted path in the plan. The empty path is the scenario itself. */
   readonly sites: ReadonlyMap<string, string>;
+  /** Warnings about the way a value was written, by dotted path in the plan. */
+  readonly warnings?: ReadonlyMap<string, Problem>;
   readonly customs: Customs;
   readonly [REFUSED]?: RefusedPlan;
 }

@@ -12,10 +12,19 @@ const OWN = insideExecutable() ? null : fileURLToPath(new URL("..", import.meta.
  * them.
  */
 export function ownErrorText(thrown: unknown): string {
-  const text = errorText(thrown);
-  if (!(thrown instanceof Error) || thrown instanceof CodedError) return text;
-  const place = userPlace(String(thrown.stack));
-  return place ? `${text} (${place.file}:${place.line})` : text;
+  return errorText(thrown) + sourceSuffix(ownErrorPlace(thrown).source);
+}
+
+/** Returns the end of an error's text that names its place. */
+export function sourceSuffix(source: Place | undefined): string {
+  return source ? ` (${source.file}:${source.line})` : "";
+}
+
+/** Returns the place in the user's code that threw an error, as a field for its event. */
+export function ownErrorPlace(thrown: unknown): { readonly source?: Place } {
+  if (!(thrown instanceof Error) || thrown instanceof CodedError) return {};
+  const source = userPlace(String(thrown.stack));
+  return source ? { source } : {};
 }
 
 /** Returns the innermost frame of a stack that is in the user's own files. */

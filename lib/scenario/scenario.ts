@@ -9,12 +9,14 @@ import { callSite } from "../plan/call-site.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
 import { readDuration, readFlag, readName, readSeed, readUrl, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
+import { readSnapshotPath } from "../plan/snapshot.ts";
 import { type CustomWorkload, refusalOf, type WrittenPlan } from "../plan/written.ts";
 import type { StepsFunction } from "../steps/steps.ts";
 import type { StepWallet } from "../steps/wallets/wallet.ts";
 import { dataAvailability } from "../traffic/data-availability/data-availability.ts";
 import { inscriptions } from "../traffic/inscriptions/inscriptions.ts";
 import { transactions } from "../traffic/transactions/transactions.ts";
+import { type ChainOptions, takeChain } from "./chain.ts";
 import { ChaosBuilder, type ChaosRestartBuilder } from "./chaos.ts";
 import { checkDocument } from "./check-document.ts";
 import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-pieces.ts";
@@ -78,6 +80,15 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
   /** Changes the network. The same as `topologyWith`, for scenarios that extend others. */
   mapTopology(change: (topology: TopologyBuilder) => TopologyBuilder | ScenarioBuilder | void): this {
     this.draft.part("topology", callSite(this.mapTopology)).configure("mapTopology", this.#topology, change);
+    return this;
+  }
+
+  /**
+   * Defines the chain: Blend, the length of epochs, the time of genesis, and a patch for the deployment file.
+   * @example .chainWith({ blend: { providers: 2 }, genesisIn: "60s" })
+   */
+  chainWith(options: ChainOptions): this {
+    takeChain(this.draft, callSite(this.chainWith), options);
     return this;
   }
 
@@ -202,6 +213,16 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    */
   steps(steps: StepsFunction<Wallets>): this {
     setSteps(this.draft, steps, callSite(this.steps));
+    return this;
+  }
+
+  /**
+   * Starts the network from a snapshot, with its chain, keys and wallets. `--snapshot` overrides it.
+   * @param path the snapshot's folder, relative to the working directory
+   */
+  fromSnapshot(path: string): this {
+    const part = this.draft.part("", callSite(this.fromSnapshot));
+    part.set(this.draft.document, "snapshot", readSnapshotPath(path));
     return this;
   }
 

@@ -2,6 +2,7 @@ import { CodedError } from "../../core/errors.ts";
 import type { SharedMemo } from "../../devnet/machine/shared-memo.ts";
 import type { Binding, BoundNode } from "../../model/binding.ts";
 import { CAPABILITIES } from "../../model/capability.ts";
+import { genesisDelayMs } from "../../model/chain-definition.ts";
 import type { DeployContext, Deployer, Deployment } from "../../model/deployer.ts";
 import type { Plan } from "../../model/plan.ts";
 import { referenceKind } from "../../nodes/reference/kind.ts";
@@ -48,6 +49,8 @@ function openSimulation(context: DeployContext, { memo, begin }: SimulationOptio
         events.emit("warning", { text: `the nodes' logs are incomplete: ${message}` }),
       );
       cluster = new SimulatedCluster({ ...context, clock, connect }, configure(context, binding), logs, memo);
+      const { states } = cluster;
+      for (const [name, state] of context.states ?? []) await clock.outside(() => states.restore(name, state));
       await cluster.startAll();
       begin?.(cluster, clock);
       return cluster;
@@ -77,5 +80,5 @@ export function bindSimulated(runId: string, plan: Plan, now: number): Binding {
     const host = `198.${18 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`;
     return { name, host, ...PORTS };
   });
-  return { runId, chainStartMs: now + CHAIN_START_AFTER_MS, nodes };
+  return { runId, chainStartMs: now + genesisDelayMs(plan, CHAIN_START_AFTER_MS), nodes };
 }

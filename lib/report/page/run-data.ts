@@ -7,10 +7,19 @@ import { byTime, LogReader, logNames } from "../../host/run-folder/node-logs.ts"
 import type { Registry } from "../../model/registry.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import type { RunRecord } from "../../run/start.ts";
-import { marginsIn, reasonsFor } from "../explanation.ts";
+import { isUnfinished } from "../../run/unfinished.ts";
+import { reasonsFor } from "../explanation.ts";
 import { printable, printableOutput } from "../printable.ts";
-import type { RunData } from "./data.ts";
+import { resultsOf } from "../results.ts";
+import { MOST_LINES, type RunData } from "./data.ts";
+import { descriptionOf } from "./description.ts";
+import { explainingCharts, focusOf } from "./focus.ts";
+import { lagsOf, lanesOf } from "./lanes.ts";
+import { linesOf, STARVATION } from "./limits.ts";
 import { seriesOf } from "./series.ts";
+import { sentenceOf, shownFailure } from "./shown-failure.ts";
+import { shownExpectations, tilesOf, worstFirst } from "./shown-figures.ts";
+import { stepsOf } from "./shown-steps.ts";
 import { rowOf } from "./tx-rows.ts";
 
 /** These limits keep the page of a large run small enough to open within a second. */
@@ -24,32 +33,52 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const history = foldHistory(evidenceOf(plan, events, registry));
   const { transactions: all, ...rest } = history;
   const transactions = worstTransactions(history).map(rowOf);
-  const judged = report ?? { errors: [], expectations: [] };
+  const shown = { ...record, plan };
+  const judged = worstFirst(record);
+  const trouble = foldMachineTrouble(events);
+  const focus = focusOf(judged, history, events);
+  const lags = lagsOf(history);
+  const lanes = lanesOf(history, lags, focus.nodes);
+  const lines = lanes.slice(0, MOST_LINES).map(({ node }) => [node, lags.get(node) ?? []] as const);
+  const series = seriesOf(history, events, Object.fromEntries(lines));
+  const isDisturbed = report?.verdict === "inconclusive" && trouble.length > 0;
+  const limits = [...(isDisturbed ? [STARVATION] : []), ...judged.flatMap((one) => linesOf(one, series, events))];
+  // No reasons are given until the run ends, because transactions in flight would count as lost.
+  const reasons = report ? reasonsFor(report, trouble, history) : [];
+  const verdict = report && !isUnfinished(report) ? report.verdict : "interrupted";
+  const { rows, failures } = resultsOf({ expectations: [], ...report, verdict }, events);
   return {
     ...printable({
       name: plan.name,
-      why: report?.why ?? `stage: ${events.findLast((event) => event.type === "stage.started")?.stage ?? "start"}`,
-      facts: factsOf({ ...record, plan }),
-      // No reasons are given until the run ends, because transactions in flight would count as lost.
-      reasons: report ? reasonsFor(report, foldMachineTrouble(events), history) : [],
-      expectations: judged.expectations.map((one) => ({ ...one, margins: marginsIn(one) })),
+      why: sentenceOf(record, failures, trouble),
+      description: descriptionOf(shown, history),
+      keyFigures: tilesOf(record, history, series),
+      failure: report && shownFailure(record, failures, reasons, history),
+      focus: { ...focus, charts: explainingCharts(focus, limits) },
+      limits,
+      facts: factsOf(shown),
+      reasons,
+      expectations: shownExpectations(rows),
+      steps: stepsOf(record),
     }),
+    lanes,
     verdict: report?.verdict ?? "running",
     stages: events.filter((event) => event.type === "stage.ended"),
     plan: JSON.stringify(plan, null, 1),
     history: rest,
     transactions,
     omittedTransactions: all.length - transactions.length,
-    series: seriesOf(history, events),
+    series,
     ...logsOf(record),
   };
 }
 
-function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"] {
+function factsOf({ folder, plan, events, command, report }: RunRecord): RunData["facts"] {
   const started = events.find((event) => event.type === "run.started");
   const load = events.find((event) => event.type === "machine.load");
   const facts = {
     Again: command ?? `nomos-run replay ${quoteWord(basename(folder))}`,
+    Reason: report?.why,
     Run: started?.runId,
     Started: started?.wallTime,
     Seed: plan.seed,
@@ -57,8 +86,7 @@ function factsOf({ folder, plan, events, command }: RunRecord): RunData["facts"]
     "Node kind": plan.nodeKind,
     Profile: plan.profile,
     Build: started?.build,
-    Machine:
-      load && `${load.cores} processors, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
+    Machine: load && `${load.cores} CPUs, ${load.busyPercent} % busy; ${load.stolenPercent} % stolen by the hypervisor`,
   };
   return Object.entries(facts).flatMap(([name, value]) => (value ? [[name, value] as const] : []));
 }
