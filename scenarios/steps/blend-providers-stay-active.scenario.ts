@@ -2,7 +2,8 @@ import { scenario } from "nomos-run";
 
 /** Providers from the genesis prove their activity by themselves, so they stay declared and are paid. */
 export default scenario("blend-providers-stay-active")
-  .topologyWith((t) => t.validators(2).securityParam(4).activeSlotCoeff(0.5))
+  // With equal stakes, Blend's delay can make a fork that is longer than so small a k.
+  .topologyWith((t) => t.validators(2).securityParam(4).activeSlotCoeff(0.5).stake(0, 9_000))
   .chainWith({
     blend: { providers: 2, layers: 2, inactivityEpochs: 2 },
     epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 },
