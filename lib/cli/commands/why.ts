@@ -6,13 +6,14 @@ import { lookUp } from "../../diagnosis/lives.ts";
 import { foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
-import { lifeText, reasonsFor, reasonsText } from "../../report/explanation.ts";
+import { lifeText, type Reason, reasonsFor, reasonsText, warningReasons } from "../../report/explanation.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { culpritWarnings } from "../culprit-warnings.ts";
 import { notesTo } from "../notes.ts";
 import { readRunSoFar } from "../recorded-run.ts";
 import { argumentError } from "../refusals.ts";
@@ -31,23 +32,32 @@ export const whyCommand: CommandDetail = {
   async run(args, world) {
     const { output } = world;
     const [run = "", ...words] = args.positionals;
-    const { lock, report, events, runId } = readRunSoFar(findRunFolder(run, args, world));
+    const folder = findRunFolder(run, args, world);
+    const { lock, report, events, runId } = readRunSoFar(folder);
     const history = foldHistory(evidenceOf(lock.plan, events, builtIn().registry));
     const { verdict, why } = report;
     const print = (document: object, text: string) =>
       output.write(args.has("json") ? `${printableJson({ v: 1, runId, ...document }, 2)}\n` : text);
     if (words.length === 0) {
-      const reasons = reasonsFor(report, foldMachineTrouble(events), history);
-      const title = printable(`${verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
-      // The reasons already cover failed expectations, so `why` is printed only when it says something else.
+      const found = runCulprits(report.expectations, history);
+      const warnings = culpritWarnings(folder, found, history, events);
+      const isCopy = verdict === "cut off" && events.at(-1)?.type === "run.ended";
+      const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
-      const isRepeated = decidedBy.length > 0 && !hasOtherReasons(verdict, events);
-      const head = isRepeated ? `${title}\n` : `${title}\n${wrap(printable(why), output.columns(), "  ")}\n`;
-      const culprits = runCulprits(report.expectations, history).map((one) => ({
-        ...one,
-        faults: one.fault === null ? [] : [one.fault],
-      }));
-      return print({ verdict, why, decidedBy, reasons, culprits }, head + reasonsText(reasons, output.columns()));
+      // The reasons already cover the expectations, so the head has only what else has a share in the verdict.
+      const rest = decidedBy.length > 0 ? verdictOf([], events) : { verdict, why };
+      const hasHead = rest.verdict === verdict && (decidedBy.length === 0 || history.failedStep === null);
+      const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;
+      const reasons = [
+        ...reasonsFor(report, foldMachineTrouble(events), history),
+        ...warningReasons(warnings),
+        ...(hasHead ? [] : givenUp(events)),
+      ];
+      const culprits = found.map((one) => ({ ...one, faults: one.fault === null ? [] : [one.fault] }));
+      return print(
+        { verdict, why, decidedBy, reasons, culprits, warnings },
+        head + reasonsText(reasons, output.columns()),
+      );
     }
     if (isUnfinished(report)) notesTo(world.errors).warn(printable(why));
     const lives = lookUp(words.join(" "), history);
@@ -56,12 +66,10 @@ export const whyCommand: CommandDetail = {
   },
 };
 
-/** Returns true if something besides the expectations, such as a workload, a stage or the host, has a share in the verdict. */
-function hasOtherReasons(verdict: string, events: readonly RunEvent[]): boolean {
-  if (events.some((event) => event.type === "warning" && event.gaveUp)) return true;
-  return (
-    verdictOf([], events).verdict === verdict || (verdict === "inconclusive" && foldMachineTrouble(events).length > 0)
-  );
+/** Lists what a stage gave up on. That usually follows from the other reasons. */
+function givenUp(events: readonly RunEvent[]): readonly Reason[] {
+  const culprits = events.flatMap((event) => (event.type === "warning" && event.gaveUp ? [event.text] : []));
+  return culprits.length === 0 ? [] : [{ title: "the run gave up waiting", culprits }];
 }
 
 function notFound(wanted: string, { nodes, faults }: History): CodedError {
