@@ -1,10 +1,13 @@
+import { genesisNotes } from "../chain/genesis.ts";
 import { ledgerHash, noteId, txHash } from "../chain/suite.ts";
 import type { Block, HeaderId } from "../chain/types.ts";
 import { CodedError } from "../core/errors.ts";
 import { waitFor } from "../core/wait.ts";
 import type { RunningNode } from "../model/cluster.ts";
 import type { EventData } from "../model/events.ts";
+import { genesisOf } from "../model/node-kind.ts";
 import type { RunContext } from "../model/run-context.ts";
+import type { Wallet } from "../model/sign-ahead.ts";
 import { blockIntervalMs } from "../plan/forecast.ts";
 import { namedFunds } from "./named-funds.ts";
 
@@ -23,7 +26,12 @@ const PATIENCE_BLOCKS = 8;
  * balances at its tip, and the transfers of all blocks up to those tips.
  */
 export async function readBalances(ctx: RunContext): Promise<void> {
-  const wallets = ctx.wallets.map(({ label, pk, note, value }) => ({ wallet: label, pk, note, value: String(value) }));
+  const wallets = genesisWallets(ctx).map(({ label, pk, note, value }) => ({
+    wallet: label,
+    pk,
+    note,
+    value: String(value),
+  }));
   wallets.push(...namedFunds(ctx));
   ctx.events.emit("wallets.funded", { wallets });
   const owners = [...new Map(wallets.map(({ wallet, pk }) => [wallet, { label: wallet, pk }])).values()];
@@ -38,6 +46,16 @@ export async function readBalances(ctx: RunContext): Promise<void> {
     }),
   );
   await recordTransfers(ctx, new Set(tips.filter((tip) => tip !== null)));
+}
+
+type Funded = Pick<Wallet, "label" | "pk" | "note" | "value">;
+
+/** Returns the wallets with their notes of the genesis. After a snapshot, the run's wallets have later ones. */
+function genesisWallets({ nodeKind, plan, wallets }: RunContext): readonly Funded[] {
+  if (!plan.snapshot) return wallets;
+  const genesis = genesisOf(nodeKind, plan);
+  const notes = genesisNotes(genesis).slice(genesis.leaders.length).slice(0, plan.wallets.count);
+  return notes.map(({ id, note }, index) => ({ label: `wallet-user-${index}`, ...note, note: id }));
 }
 
 /** Waits for an empty mempool. Returns the number of transactions that are left when time is up. */

@@ -1,0 +1,79 @@
+import { causeText, tallyText } from "../../diagnosis/culprit-text.ts";
+import { talliesOf } from "../../diagnosis/culprits.ts";
+import { stepText } from "../../diagnosis/failed-step.ts";
+import type { History } from "../../diagnosis/history.ts";
+import { counted } from "../../evidence/text.ts";
+import type { Topic } from "../../model/verdict.ts";
+import type { JudgedExpectation } from "../../run/stages/judge.ts";
+import type { RunRecord } from "../../run/start.ts";
+import { brokenLimits, limitSentence } from "../figures.ts";
+import type { Failure } from "../results.ts";
+import { firstClauses, shortIds } from "../shorten.ts";
+import type { RunData, ShownFailure } from "./data.ts";
+import { worstFirst } from "./shown-figures.ts";
+import { keptLines } from "./shown-steps.ts";
+
+/** What the causes of these topics have harmed. The causes of other topics are told in sentences. */
+const COUNTED: Readonly<Partial<Record<Topic, string>>> = {
+  "slow-transactions": "Slow transactions",
+  "lost-transactions": "Lost transactions",
+  refusals: "Refused transactions",
+  "slow-blobs": "Slow blobs",
+  "lost-blobs": "Lost blobs",
+  gaps: "Empty slots",
+};
+
+/** The length of a sentence that fits on one line of the first screen. */
+const SENTENCE = 130;
+/** The section Why has all lines. */
+const MOST_LINES = 4;
+
+/** Returns the verdict's reason in one sentence. @param failures the most important first */
+export function sentenceOf(record: RunRecord, failures: readonly Failure[], trouble: readonly string[]): string {
+  const { report } = record;
+  const [first, ...others] = failures;
+  if (!report || !first || !["failed", "error", "inconclusive"].includes(report.verdict)) return report?.why ?? "";
+  const [worst] = worstFirst(record);
+  const broken = worst?.outcome === "failed" && isAbout(first, worst) ? brokenLimits(worst) : [];
+  const machine = report.verdict === "inconclusive" ? trouble[0] : undefined;
+  const text = machine ?? (broken.map(limitSentence).join("; ") || first.title);
+  const more = others.filter(({ outcome }) => outcome === "failed").length;
+  return firstClauses(shortIds(text), SENTENCE) + (more === 0 ? "" : ` (and ${counted(more, "more failure")})`);
+}
+
+function isAbout({ title }: Failure, { expectation }: JudgedExpectation): boolean {
+  return title.startsWith(`${expectation}: `);
+}
+
+/** Returns what the first screen says about the most important failure. */
+export function shownFailure(
+  record: RunRecord,
+  [first]: readonly Failure[],
+  reasons: RunData["reasons"],
+  history: History,
+): ShownFailure | null {
+  if (!first) return null;
+  const { facts = [], quoted = [], source } = first;
+  const step = stepText(history);
+  const [worst] = worstFirst(record);
+  const tally = (worst?.outcome === "failed" && isAbout(first, worst) ? talliesOf(worst, () => history) : []).find(
+    ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
+  );
+  // The facts have a step's first two lines, and the bars have the first line of a tally.
+  const told = [
+    ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
+    tally && tallyText(tally, history)[0],
+  ];
+  // What a workload threw has no findings, and the run's extremes don't explain it.
+  const causes = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
+  // The verdict's sentence has only the first clauses of a long title.
+  const lines = causes.length === 0 && first.title.length > SENTENCE ? [shortIds(first.title)] : causes;
+  return {
+    title: tally ? `${COUNTED[tally.topic]}, by cause` : step ? "The step that failed" : "What went wrong",
+    counts: tally?.culprits.map((culprit) => [causeText(culprit, history), culprit.count] as const) ?? [],
+    facts,
+    quoted,
+    source: source ? { ...source, code: keptLines(record.folder, source.file)?.[source.line - 1]?.trim() ?? "" } : null,
+    lines: lines.filter((line) => !told.includes(line)).slice(0, MOST_LINES),
+  };
+}
