@@ -1,6 +1,8 @@
+import { REFUSALS } from "../../chain/http/refusal.ts";
 import { type Duration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
+import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { isPlainObject, readDuration } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
@@ -57,8 +59,17 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
   const titled = ({ method, path }: NodeRequest) => ({ title: `${method} ${path} on ${name}`, nodes: [name] });
   const failure = ({ method, path }: NodeRequest, seen: string) =>
     new StepFailure({ nodes: [name], expected: `${name} to answer ${method} ${path} with success`, seen });
-  const refused = (request: NodeRequest, { status, text }: NodeResponse) =>
-    failure(request, `status ${status}: ${text.length > QUOTED ? `${text.slice(0, QUOTED)}...` : text || "no text"}`);
+  const refused = (request: NodeRequest, { status, text }: NodeResponse) => {
+    const [route = ""] = request.path.split("?");
+    if (tools.ctx.nodeKind.name === DEFAULT_NODE_KIND && text === REFUSALS.noRoute.text(route)) {
+      const hint = "Correct the path, or run real nodes with --node-bin. docs/embedded-node.md lists the routes.";
+      return wrongUse(`${DEFAULT_NODE_KIND} nodes such as ${name} have no route ${route}`, hint);
+    }
+    return failure(
+      request,
+      `status ${status}: ${text.length > QUOTED ? `${text.slice(0, QUOTED)}...` : text || "no text"}`,
+    );
+  };
 
   const send = async <T>(request: NodeRequest, work: (transport: Transport) => Promise<T>): Promise<T> => {
     try {

@@ -45,12 +45,12 @@ test("a stream yields each line once, the same for a seed, and is closed when th
 
 const FAILING: Readonly<Record<string, readonly [StepsFunction, expected: RegExp, seen: RegExp]>> = {
   "a get that is refused": [
-    ({ nodes: [a] }) => a.get("/no", { a: "b c" }),
-    /^validator-0 to answer GET \/no\?a=b%20c with success$/,
-    /^status 404: /,
+    ({ nodes: [a] }) => a.get("/cryptarchia/headers", { from: "b c" }),
+    /^validator-0 to answer GET \/cryptarchia\/headers\?from=b%20c with success$/,
+    /^status 400: /,
   ],
   "a post that is refused": [({ nodes: [a] }) => a.post("/mantle/status", 5), /POST \/mantle/, /^status 4\d\d: /],
-  "a stream that is refused": [({ nodes: [a] }) => a.stream("/no"), /GET \/no with success$/, /^status 404: /],
+  "a stream that is refused": [({ nodes: [a] }) => a.stream("/mantle/status"), /status with success$/, /^status 405: /],
   "a request to a stopped node": [
     ({ nodes: [a] }) => a.stop().then(() => a.request("/cryptarchia/info")),
     /GET \/cryptarchia\/info/,
@@ -80,6 +80,7 @@ for (const [what, [steps, expected, seen]] of Object.entries(FAILING)) {
 
 const WRONG: readonly (readonly [StepsFunction, RegExp])[] = [
   [({ nodes: [a] }) => a.get("cryptarchia/info"), /^"cryptarchia\/info" is not the path of a route$/],
+  [({ nodes: [a] }) => a.get("/no", { a: 1 }), /^reference nodes such as validator-0 have no route \/no$/],
   [({ nodes: [a] }) => a.get("/a b"), /is not the path of a route$/],
   [({ nodes: [a] }) => a.get("/a", { list: [1] as never }), /^the query's list is /],
   [({ nodes: [a] }) => a.post("/a", () => 1), /^the body is a function/],
