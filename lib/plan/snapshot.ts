@@ -107,7 +107,13 @@ function differences(saved: Manifest["network"], planned: Manifest["network"]): 
     if (theirs !== ours) found.push({ code: FIT, path, message, hint });
   };
   const leaveOut = "Leave the setting out. The snapshot then supplies it.";
-  compare("seed", "the seed", shown(saved.seed), shown(planned.seed), `All keys derive from the seed. ${leaveOut}`);
+  compare(
+    "seed",
+    "the seed",
+    shown(saved.seed),
+    shown(planned.seed),
+    "All keys derive from the seed. Leave out the seed, and --repeat, which changes it.",
+  );
   for (const key of CONSENSUS) {
     const path = `consensus.${key}`;
     compare(path, path, String(saved.consensus[key]), String(planned.consensus[key]), leaveOut);
