@@ -1,0 +1,77 @@
+/* The parts of the first screen. */
+
+import type { Progress, ShownFailure, ShownFigure } from "../page/data.ts";
+import { box, gauge, h, type Links, linked, list, note, type Summary, state } from "./dom.ts";
+import { codeOf, factsOf } from "./steps.ts";
+
+export const verdict: Summary = (run) => [
+  h("h1", {}, state(run.verdict), " ", run.name),
+  run.progress ? progressOf(run.progress) : h("p", { className: "sentence", title: run.why }, run.why),
+  h(
+    "dl",
+    { className: "description", ariaLabel: "What was tested" },
+    ...run.description.map(({ name, text, detail }) =>
+      h(
+        "div",
+        { title: `${text}\n${detail}` },
+        h("dt", {}, name),
+        h("dd", {}, text),
+        h("dd", { className: "dim" }, detail),
+      ),
+    ),
+  ),
+];
+
+function progressOf({ text, time }: Progress): HTMLElement {
+  // Without a value, the bar only shows that something is going on.
+  const done = time && { max: time.wholeMs, value: time.wholeMs - time.leftMs };
+  return box("sentence", text, h("progress", { ...done, ariaLabel: "Progress" }));
+}
+
+function tile({ name, text, limit }: ShownFigure): HTMLElement {
+  return box(
+    `card tile ${limit?.isBroken ? "broken" : ""}`,
+    h("div", { className: "dim", title: name }, name),
+    h("strong", {}, text),
+    ...(limit ? [box("dim", gauge(limit), limit.text)] : []),
+  );
+}
+
+export const keyFigures: Summary = (run) => run.keyFigures.map(tile);
+
+/** Maximum number of causes that get a bar. */
+const MOST_BARS = 5;
+
+function causesOf({ title, counts, facts, quoted, source, lines }: ShownFailure, links: Links): readonly HTMLElement[] {
+  const total = counts.reduce((sum, [, count]) => sum + count, 0);
+  const rest = counts.slice(MOST_BARS).reduce((sum, [, count]) => sum + count, 0);
+  const bars = [...counts.slice(0, MOST_BARS), ...(rest > 0 ? [["for other reasons", rest] as const] : [])].map(
+    ([cause, count]) =>
+      box(
+        "cause",
+        h("strong", {}, String(count)),
+        box("", ...linked(cause, links), h("i", { style: `width: ${(100 * count) / total}%` })),
+      ),
+  );
+  const parts = [
+    ...bars,
+    ...(facts.length > 0 ? [factsOf(facts, links)] : []),
+    ...(quoted.length > 0 ? [h("pre", {}, quoted.join("\n"))] : []),
+    ...(source ? [codeOf(source, source.code)] : []),
+    ...(lines.length > 0 ? [list(lines, links)] : []),
+  ];
+  return parts.length === 0 ? [] : [h("div", { className: "causes", tabIndex: 0 }, h("h2", {}, title), ...parts)];
+}
+
+/** The causes of the verdict in short, and a mark for each expectation. */
+export const findings: Summary = (run, links) => {
+  const passed = run.expectations.filter(({ outcome }) => outcome === "passed");
+  const marks = run.expectations.map(({ name, outcome, summary }) =>
+    h("div", { className: `mark ${outcome}`, title: `${outcome}: ${summary}` }, name, box("dim", summary)),
+  );
+  const judged =
+    marks.length === 0
+      ? [h("h2", {}, "Expectations"), note(run.progress ? "They are judged at the end." : "Nothing has been judged.")]
+      : [h("h2", {}, `${passed.length} of ${marks.length} checks passed`), box("marks", ...marks)];
+  return [...(run.failure ? causesOf(run.failure, links) : []), box("judged", ...judged)];
+};
