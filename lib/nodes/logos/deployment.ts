@@ -22,6 +22,8 @@ const BLEND_WORK = {
   damping_num: 1,
   damping_den_offset: 1,
 };
+/** With Blend, each node mines a few solutions in every epoch. At the usual difficulty, that keeps a core busy. */
+const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
 /** Disables proof-of-work rewards, so that only stake produces blocks and income. */
 const NO_REWARD = {
   reward_pool_genesis: 1_000_000_000,
@@ -116,7 +118,10 @@ function consensusOf(dialect: Dialect, { consensus: { k, f }, chain }: NetworkPl
     sdp_config: { service_params: { BN: service }, min_stake: { threshold: 1, timestamp: 0 } },
     ...((deployment === "uncles" || hasRewards(dialect)) && {
       uncle_reference_window_in_block: UNCLE_WINDOW,
-      pow_config: { blend: BLEND_WORK, ...(hasRewards(dialect) && { reward: NO_REWARD }) },
+      pow_config: {
+        blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK,
+        ...(hasRewards(dialect) && { reward: NO_REWARD }),
+      },
     }),
   };
 }

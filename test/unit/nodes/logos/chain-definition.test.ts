@@ -71,6 +71,7 @@ test("the settings of Blend and epochs, and the patch, reach the deployment file
     epoch: { stakeStabilization: 1, nonceBuffer: 2 },
     deploymentPatch: { cryptarchia: { learning_rate: 0.1 } },
   }).deployment;
+  assert.equal(cryptarchia.pow_config.blend.base_difficulty, 8);
   assert.equal(blend.common.num_blend_layers, 3);
   assert.equal(blend.common.minimum_network_size, 3);
   assert.equal(blend.core.scheduler.delayer.maximum_release_delay_in_rounds, 4);
