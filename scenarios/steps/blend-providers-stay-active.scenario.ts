@@ -2,8 +2,8 @@ import { scenario } from "nomos-run";
 
 /** Providers from the genesis prove their activity by themselves, so they stay declared and are paid. */
 export default scenario("blend-providers-stay-active")
-  // With equal stakes, Blend's delay can make a fork that is longer than so small a k.
-  .topologyWith((t) => t.validators(2).securityParam(4).activeSlotCoeff(0.5).stake(0, 9_000))
+  // One node makes nearly all blocks. Behind Blend, two leaders would fork often, and forks lose proofs of activity.
+  .topologyWith((t) => t.validators(2).securityParam(4).activeSlotCoeff(0.5).stake(0, 4_000_000))
   .chainWith({
     blend: { providers: 2, layers: 2, inactivityEpochs: 2 },
     epoch: { stakeStabilization: 1, nonceBuffer: 1, nonceStabilization: 1 },
@@ -22,6 +22,7 @@ export default scenario("blend-providers-stay-active")
     const left = await a.declarations();
     expect(left.length, "the number of declarations").toBeGreaterThan(0);
     for (const { activeEpoch } of left) expect(activeEpoch, "a provider's active epoch").toBeGreaterThan(first);
-    expect(await rewards(), "the providers' balance").toBeGreaterThan(before);
+    // An epoch's reward comes from its fees, and is paid two epochs later.
+    await expect(rewards, "the providers' balance").toBeGreaterThan(before);
   })
   .build();
