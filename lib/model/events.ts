@@ -65,7 +65,7 @@ export const EVENT_SCHEMAS = {
     process: v.optional(nodeProcess),
     by: v.picklist(["run", "fault", "foreign"]),
   }),
-  /** A step gave the node these peers. With `atStart`, it has no others. */
+  /** A step gave the node these peers. With `atStart`, it dials no others. */
   "node.dialled": v.object({ node: id, peers: v.array(id), atStart: v.boolean() }),
   /** The stopped node got the state that `snapshot` has of the node `of`, which last showed `height`. */
   "node.restored": v.object({

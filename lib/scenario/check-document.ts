@@ -6,6 +6,7 @@ import { knownWorkloads } from "../plan/pieces.ts";
 import { within } from "../plan/problem.ts";
 import { roster } from "../plan/topology.ts";
 import type { Draft } from "./draft.ts";
+import { checkStepsJudged } from "./steps.ts";
 import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 
 const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
@@ -21,6 +22,7 @@ export function checkDocument(draft: Draft): Objection[] {
     ...(accepted("wallets") ? checkFunds(wallets) : []),
     ...checkNames(document, BUILT_IN),
     ...checkWithout(document, BUILT_IN),
+    ...checkStepsJudged(draft),
     ...(accepted("nodeControl") ? checkNodeControl(draft) : []),
     ...knownWorkloads(document, BUILT_IN)
       .filter(({ kind }) => accepted(...kind.reads))

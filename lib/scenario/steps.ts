@@ -1,5 +1,6 @@
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
 import { STEPS } from "../model/steps.ts";
+import type { Objection } from "../model/workload.ts";
 import { available } from "../plan/nearest.ts";
 import { asText, shown } from "../plan/shown.ts";
 import type { Draft } from "./draft.ts";
@@ -36,4 +37,17 @@ export function allowFaults(draft: Draft, methods: readonly FaultMethod[], at: S
     draft.document.allowed = [...new Set([...(draft.document.allowed ?? []), ...FAULT_KINDS[kind].needs])];
   }
   part.wrote();
+}
+
+/** Without the expectation `steps`, a run would pass although a step has failed. */
+export function checkStepsJudged({ document, steps }: Draft): Objection[] {
+  if (!steps) return [];
+  const code = "NR-PLAN-EXPECTATION";
+  if (document.without.includes(STEPS)) {
+    const message = "the expectation steps can't be switched off, because it reports the steps that fail";
+    return [{ code, path: `without.${STEPS}`, message, hint: "Remove the call to without." }];
+  }
+  if (!document.expectations.some(({ name, custom }) => custom && name === STEPS)) return [];
+  const message = "a scenario with steps can't have a custom expectation named steps";
+  return [{ code, path: `expectations.${STEPS}`, message, hint: "Give it another name, such as my-steps." }];
 }

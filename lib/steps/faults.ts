@@ -77,7 +77,7 @@ export function stepFaults(tools: StepTools): StepFaults {
       const nodes = faults.flatMap(({ targets }) => targets);
       const time = !isOpen && "forMs" in options ? ` for ${formatDuration(options.forMs)}` : "";
       const title = `inject ${kind} of ${nodes.length > 0 ? nodesText(nodes) : "the newest leader"}${time}`;
-      return tools.step({ title, nodes }, async () => {
+      return tools.step({ title, nodes, isGroup: meanwhile !== undefined }, async () => {
         for (const [i, fault] of faults.entries()) {
           if (i > 0 && "pauseMs" in options) await tools.ctx.clock.sleep(options.pauseMs, tools.ctx.signal);
           await inject(tools, fault, meanwhile && { run: meanwhile, isOpen });

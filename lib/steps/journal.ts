@@ -28,9 +28,8 @@ export class Journal {
     this.signal = AbortSignal.any([host.ctx.signal, this.#failed.signal]);
   }
 
-  /** @param isGroup true if the steps that begin meanwhile are part of this one */
-  step<T>(about: StepTitle, work: () => Promise<T>, isGroup = false): Promise<T> {
-    const result = this.signal.aborted ? Promise.reject(this.signal.reason) : this.#run(about, work, isGroup);
+  step<T>(about: StepTitle, work: () => Promise<T>): Promise<T> {
+    const result = this.signal.aborted ? Promise.reject(this.signal.reason) : this.#run(about, work);
     // The failure is recorded even if nobody awaits the step, so it must not also crash the process.
     result.catch(() => undefined);
     return result;
@@ -70,7 +69,8 @@ export class Journal {
     else this.#cancelAll();
   }
 
-  async #run<T>(about: StepTitle, work: () => Promise<T>, isGroup: boolean): Promise<T> {
+  async #run<T>(about: StepTitle, work: () => Promise<T>): Promise<T> {
+    const { isGroup } = about;
     const open = this.#begin(about, this.#host.sourceOf());
     if (isGroup) this.#groups.push(open);
     try {
@@ -81,7 +81,7 @@ export class Journal {
     } catch (thrown) {
       if (this.signal.aborted) throw this.signal.reason;
       // The line that threw says more than that of the group around it.
-      throw isGroup ? this.thrown(thrown) : this.#fail(open, thrown);
+      throw isGroup && !(thrown instanceof StepFailure) ? this.thrown(thrown) : this.#fail(open, thrown);
     } finally {
       if (isGroup) this.#groups.splice(this.#groups.indexOf(open), 1);
     }

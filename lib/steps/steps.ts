@@ -62,7 +62,7 @@ export class StepRunner {
       expect: createExpect(tools),
       faults: stepFaults(tools),
       snapshots: stepSnapshots(tools),
-      step: (title, steps) => journal.step({ title: String(title), nodes: [] }, steps, true),
+      step: (title, steps) => journal.step({ title: String(title), nodes: [], isGroup: true }, steps),
       sleep(time) {
         const ms = argument(readDuration("sleep", time));
         return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>

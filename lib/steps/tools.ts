@@ -13,6 +13,8 @@ export interface StepTitle {
   readonly title: string;
   readonly nodes: readonly string[];
   readonly withinMs?: number;
+  /** True if the steps that begin meanwhile are part of this one. */
+  readonly isGroup?: boolean;
 }
 
 /** What a run lends to its steps. */

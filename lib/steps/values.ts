@@ -81,6 +81,11 @@ function isAmount(value: unknown): value is Amount {
   return typeof value === "number" || typeof value === "bigint";
 }
 
+function isSameAmount(a: Amount, b: Amount): boolean {
+  const exact = (one: Amount) => (Number.isInteger(one) ? BigInt(one) : one);
+  return exact(a) === exact(b);
+}
+
 /** Any comparison with another value is false, so its `not` would pass without testing anything. */
 function amount(value: unknown): Amount {
   if (isAmount(value) && !Number.isNaN(value)) return value;
@@ -99,7 +104,7 @@ function contains(all: string | readonly unknown[], item: unknown): boolean {
 /** @param isWhole false if objects may have more members than expected */
 function matches(value: unknown, expected: unknown, isWhole: boolean): boolean {
   if (Object.is(value, expected)) return true;
-  if (isAmount(value) && isAmount(expected)) return value >= expected && value <= expected;
+  if (isAmount(value) && isAmount(expected)) return isSameAmount(value, expected);
   const [own, other] = [contentOf(value), contentOf(expected)];
   if (!own || !other || Array.isArray(own) !== Array.isArray(other)) return false;
   if (Array.isArray(own) && own.length !== other["length"]) return false;
@@ -110,7 +115,8 @@ function matches(value: unknown, expected: unknown, isWhole: boolean): boolean {
 /** Returns what an object holds; undefined for other values, and for objects that hide it. */
 function contentOf(value: unknown): Readonly<Record<string, unknown>> | undefined {
   if (typeof value !== "object" || value === null) return undefined;
-  if (value instanceof Date || value instanceof RegExp) return { text: value.valueOf().toString() };
+  if (value instanceof Date) return { time: value.getTime() };
+  if (value instanceof RegExp) return { pattern: String(value) };
   const content = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value;
   const isOpen = Array.isArray(content) || isPlainObject(content) || Object.keys(content).length > 0;
   return isOpen ? (content as Record<string, unknown>) : undefined;

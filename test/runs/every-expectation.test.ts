@@ -114,6 +114,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     inconclusive: { run: runs.quiet, says: /no fault was started/ },
     tighter: "it has no limit",
   },
+  steps: {
+    passes: { run: runs.stepped, says: /1 step passed/ },
+    fails: { run: runs.misstepped, says: /step 1 .* last seen: (validator-0) has 1 peer/ },
+    inconclusive: { run: runs.quiet, says: /no step ran/ },
+    tighter: "it has no limit",
+  },
   "keep-up": {
     passes: { run: runs.hiccup, says: /^3 nodes kept up: one was more than 2 blocks behind for/ },
     fails: { run: runs.notRecovered, says: /^(validator-3) stayed at height \d+ while others reached \d+/ },

@@ -64,6 +64,14 @@ export const quiet = simulated("quiet", (written) =>
   written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("20s"),
 );
 
+/** Steps that wait for this many peers, of which there is one. */
+const awaitingPeers = (count: number) =>
+  simulated("stepped", (written) =>
+    written.topologyWith((t) => t.validators(2)).steps(({ nodes: [a], expect }) => expect(a).toHavePeers(count)),
+  );
+export const stepped = awaitingPeers(1);
+export const misstepped = awaitingPeers(2);
+
 /** A network whose endpoints are measured. */
 export const benched = simulated("benched", (written) =>
   written

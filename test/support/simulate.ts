@@ -53,7 +53,11 @@ export async function simulate(written: WrittenPlan, options: Options): Promise<
   const { seed, profile, interrupt, listener } = options;
   const deployer = createSimulationDeployer(options);
   const registry = registryOf([deployer]);
-  const resolved = resolve(written, { seed, drawnSeed: "", deployer: "sim", profile, snapshot: options.snapshot }, registry);
+  const resolved = resolve(
+    written,
+    { seed, drawnSeed: "", deployer: "sim", profile, snapshot: options.snapshot },
+    registry,
+  );
   const folder = options.folder ?? mkdtempSync(join(tmpdir(), "nomos-run-sim-"));
   const lines: string[] = [];
   const events: RunEvent[] = [];

@@ -13,12 +13,12 @@ export function foldSteps(events: readonly RunEvent[]): readonly StepLife[] {
   const steps = new Map<number, StepLife>();
   for (const event of events) {
     if (event.type === "step.started") {
-      const { v, seq, type, t, ...started } = event;
+      const { v: _v, seq: _seq, type: _type, t, ...started } = event;
       steps.set(event.step, { ...started, startedAt: t, ended: null });
     } else if (event.type === "step.ended") {
-      const { v, seq, type, t, step, ...ended } = event;
+      const { step, outcome, ms, failure } = event;
       const life = steps.get(step);
-      if (life) steps.set(step, { ...life, ended });
+      if (life) steps.set(step, { ...life, ended: { outcome, ms, ...(failure && { failure }) } });
     }
   }
   return [...steps.values()];

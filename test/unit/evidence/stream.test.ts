@@ -155,7 +155,7 @@ const DAMAGES: readonly (readonly [what: string, content: string | Buffer, code:
   ],
   ["a missing seal", text(lines), "NR-EVIDENCE-CUT", new RegExp(`line ${last - 1}, the last, is run.verdict`)],
   ["a file of zeros", Buffer.alloc(10_000), "NR-EVIDENCE-CUT", /line 1 is unfinished/],
-  ["Windows line endings", text(sealed).replaceAll("\n", "\r\n"), "NR-EVIDENCE-ALTERED", /doesn't seal the stream/],
+  ["Windows line endings", text(sealed).replaceAll("\n", "\r\n"), "NR-EVIDENCE-ALTERED", /changed to CRLF/],
   ["a line after the seal", text([...sealed, edit(last, { seq: last })]), "NR-EVIDENCE-ALTERED", /follows run\.ended/],
 ];
 

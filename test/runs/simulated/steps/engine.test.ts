@@ -133,3 +133,10 @@ test("nodes that only steps start need steps", async () => {
     .build();
   assert.match(wrongUseIn(await simulate(plan, { seed: "1" })).message, /the scenario has none/);
 });
+
+test("nothing can switch off the judgement of steps", () => {
+  const stepped = () => mesh().steps(({ sleep }) => sleep("1s"));
+  const judge = () => ({ outcome: "passed", summary: "", figures: {}, limits: {}, findings: [] }) as const;
+  assert.throws(() => stepped().without("steps").build(), /can't be switched off/);
+  assert.throws(() => stepped().withExpectation({ name: "steps", judge }).build(), /custom expectation named steps/);
+});

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { foldFaults } from "../../../../lib/evidence/folds/faults.ts";
+import { foldSteps } from "../../../../lib/evidence/folds/steps.ts";
 import { leaders, one } from "../../../../lib/faults/targets.ts";
 import type { Steps } from "../../../../lib/steps/steps.ts";
 import { assertPassed, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
@@ -42,6 +43,10 @@ test("a fault lasts as long as the steps that run meanwhile", async () => {
     expect(b.chain().height).toBeGreaterThan(12);
   });
   assertPassed(run);
+  assert.deepEqual(
+    foldSteps(run.events).map(({ parent }) => parent),
+    [undefined, 1, 1, undefined],
+  );
 });
 
 test("a step is refused a fault that can't work, and told what would", async () => {

@@ -7,13 +7,14 @@ import { importScenario } from "../../../support/scenario-file.ts";
 import { simulate } from "../../../support/simulate.ts";
 
 const SEEDS = 50;
-/** These need Blend, fees or routes that only real nodes have. */
+/** These need Blend, fees, arguments or routes that only real nodes have. */
 const REAL_ONLY: readonly string[] = [
   "blend-edge-nodes",
   "blend-providers-stay-active",
   "block-ranges",
   "exact-fee",
   "pending-over-restart",
+  "restart-with-arguments",
 ];
 
 for (const path of globSync(join(import.meta.dirname, "../../../../scenarios/steps/*.scenario.ts")).toSorted()) {
