@@ -26,12 +26,12 @@ const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
-  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export)\.))/;
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps)\.))/;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights)\.test\.ts$/;
+const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights|steps)\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take minutes. One that started last would leave processors idle. */

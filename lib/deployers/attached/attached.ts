@@ -2,7 +2,7 @@ import { CodedError, errorText, must } from "../../core/errors.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { DeployContext, Deployer, Deployment, FoundChain } from "../../model/deployer.ts";
-import type { NodeClient, Transport } from "../../model/node-client.ts";
+import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { otherKind } from "../../nodes/other-kind.ts";
 import { AttachedCluster, type AttachedNode, type OwnRun } from "./cluster.ts";
@@ -147,8 +147,20 @@ function attachedClient(client: NodeClient, node: string, allowWrites: boolean):
       hint: "Use --allow-writes to let the run change the network.",
     });
   };
+  const { transport } = client;
+  const open = transport.open?.bind(transport);
+  // Nothing shows whether an unknown route changes the network, so only GET counts as reading.
+  const onlyGet =
+    <Answer>(send: (request: NodeRequest) => Promise<Answer>) =>
+    (request: NodeRequest) =>
+      request.method === "GET" ? send(request) : refuse(`${request.method} ${request.path}`)();
   return {
     ...reading,
+    transport: {
+      request: onlyGet((request) => transport.request(request)),
+      ...(open && { open: onlyGet(open) }),
+      close: () => transport.close(),
+    },
     submit: refuse("a transaction"),
     disperse: refuse("a blob"),
     ...(client.wallet && { wallet: { pay: refuse("a transfer"), inscribe: refuse("an inscription") } }),

@@ -24,8 +24,9 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     scenario(
       "watch",
       `.withWorkload({ name: "sly", async start(ctx) {
-      const { wallet, ledger } = ctx.cluster.running()[0]!.client;
-      const writes = [wallet!.pay, wallet!.inscribe, ledger!.sign, ledger!.submit] as ((what: never) => Promise<unknown>)[];
+      const { wallet, ledger, transport } = ctx.cluster.running()[0]!.client;
+      const post = () => transport.request({ server: "api", method: "POST", path: "/mempool/add/tx", timeoutMs: 5_000 });
+      const writes = [wallet!.pay, wallet!.inscribe, ledger!.sign, ledger!.submit, post] as ((what: never) => Promise<unknown>)[];
       const tried = await Promise.allSettled(writes.map((write) => write({} as never)));
       const codes = tried.map((each) => each.status === "rejected" && each.reason.code);
       ctx.events.emit("observation", { by: "sly", data: { codes } });
@@ -57,7 +58,7 @@ export default scenario("${name}").topologyWith((t) => t.networkFull().validator
     const foreign = await run("attach", "watch.scenario.ts", ...nodes, "--node-kind", "logos");
     assert.equal(foreign.code, 0, foreign.stdout + foreign.stderr);
     const sly = readEvents(latestRun(cwd)).find((event) => event.type === "observation");
-    assert.deepEqual(sly?.data, { codes: Array.from({ length: 4 }, () => "NR-ATTACH-READ-ONLY") });
+    assert.deepEqual(sly?.data, { codes: Array.from({ length: 5 }, () => "NR-ATTACH-READ-ONLY") });
     writeFileSync(
       join(cwd, "keys.json"),
       JSON.stringify([{ secret: "ab".repeat(32), note: "cd".repeat(32), value: "7" }]),

@@ -1,0 +1,15 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { latestRun, nomosRun, readReport, scenario } from "../../../support/program.ts";
+import { undisturbed } from "../../../support/undisturbed.ts";
+import { thingsInEngine } from "./engine-world.ts";
+
+test("steps start and connect containers, and pay through them", (t) =>
+  undisturbed(t, async (cwd) => {
+    const args = [scenario("steps/late-joiner"), "--deployer", "compose", "--set", "consensus.slotMs=1000"];
+    const { code, stdout, stderr } = await nomosRun(t, args, { cwd });
+    assert.equal(code, 0, stdout + stderr);
+    const { runId, expectations } = readReport(latestRun(cwd));
+    assert.equal(expectations.find(({ kind }) => kind === "steps")?.figures["passed"], 7);
+    assert.deepEqual(await thingsInEngine(runId), []);
+  }));
