@@ -58,6 +58,8 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
   const listeners = handled.map((name) => [name, () => onSignal(name)] as const);
   for (const [name, listener] of listeners) process.on(name, listener);
   const removeUncaughtHandler = world.onUncaught((error) => {
+    // A failed step rejects all steps beside it. Once it has its line, it is recorded, and decides the verdict.
+    if (error instanceof CodedError && error.code.startsWith("NR-STEP-") && error.at !== undefined) return;
     if (first.signal.aborted) world.errors.write(renderError(error, { debug: true }));
     const message = `uncaught error: ${errorText(error)}`;
     first.abort(new CodedError("NR-CORE-INTERNAL", message, { cause: error }));

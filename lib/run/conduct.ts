@@ -41,9 +41,20 @@ export async function conduct(run: Run): Promise<Conducted> {
   return await judge(run, window);
 }
 
-/** Waits until the nodes have formed a network. Blockchain nodes must agree on a first block. */
-async function baseline({ stages }: Run, { health }: Network): Promise<void> {
-  await stages.run("baseline", (signal, timeoutMs) => health.baseline(timeoutMs, signal));
+/**
+ * Waits until the nodes have formed a network. Blockchain nodes must agree on a first block.
+ * @throws CodedError NR-RUN-NODE-DIED as soon as all nodes have exited
+ */
+async function baseline({ stages }: Run, { cluster, health }: Network): Promise<void> {
+  const died = new AbortController();
+  const unsubscribe = cluster.onEnd(({ node, why }) => {
+    if (cluster.running().length === 0) died.abort(diedError(cluster, node, why));
+  });
+  try {
+    await stages.run("baseline", (signal, ms) => health.baseline(ms, AbortSignal.any([signal, died.signal])));
+  } finally {
+    unsubscribe();
+  }
 }
 
 /**

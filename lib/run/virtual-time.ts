@@ -73,7 +73,7 @@ function realWaitHook(caller: Caller, outside: AbortController) {
     const what = OUTSIDE[type];
     if (!who || what === undefined || outside.signal.aborted) return;
     const hint =
-      "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep and read files while the scenario loads, or run it with --deployer local.";
+      "In a simulation only ctx.clock makes time pass. Wait with ctx.clock.sleep, or sleep in steps, and read files while the scenario loads, or run it with --deployer local.";
     outside.abort(new CodedError("NR-SIM-OUTSIDE", `${who} waits for ${what}`, { hint }));
   };
   // Tracking every promise would halve the simulation's speed, and promises themselves do no I/O.

@@ -114,6 +114,8 @@ class Watch {
     for (;;) {
       const wrong = await this.#wrong(deadline);
       if (wrong.length === 0) return;
+      const crashes = this.#crashes();
+      if (crashes.length > 0) throw this.#failure(expected, crashes);
       const left = deadline - clock.now();
       if (left <= 0 || wrong.some(({ isFinal }) => isFinal)) throw this.#failure(expected, wrong);
       await clock.sleep(Math.min(this.#tools.lookMs, left), signal);
@@ -141,6 +143,18 @@ class Watch {
       const stalled = { holds: null, seen: `the chain still lacked ${counted(lacking, "block")}` };
       throw this.#failure(expected, wrong.length > 0 ? wrong : [stalled], after);
     }
+  }
+
+  /** Returns the crashes that make waiting pointless: of a watched node, or of all nodes that were running. */
+  #crashes(): readonly Sight[] {
+    const { ctx, dead, leftDown } = this.#tools;
+    const isAnyUp = dead.size > 0 && ctx.cluster.running().length > 0;
+    return [...dead].flatMap((name) => {
+      const node = ctx.cluster.node(name);
+      const matters = !leftDown.has(name) && (!isAnyUp || this.#condition.nodes.includes(name));
+      if (node.state === "running" || !matters) return [];
+      return [{ holds: null, seen: `${name} has ended: ${node.why}`, nodes: [name] }];
+    });
   }
 
   /** Returns the greatest height of the watched nodes. */

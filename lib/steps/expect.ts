@@ -1,3 +1,4 @@
+import { available } from "../plan/nearest.ts";
 import { checker } from "./check.ts";
 import { wrongUse } from "./failure.ts";
 import { isStepNode, type NodeWaits, nodeWaits, type StepNode } from "./nodes/node.ts";
@@ -45,7 +46,27 @@ export function createExpect(tools: StepTools): Expect {
       subject.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
       throw wrongUse("expect was given a promise", "Await it first, or pass a function that returns it.");
     }
-    return { ...checksOf(subject, label, true), not: checksOf(subject, label, false) };
+    const onCheck = tools.promiseCheck();
+    const not = guarded(checksOf(subject, label, false), onCheck);
+    return guarded({ ...checksOf(subject, label, true), not }, onCheck);
   };
   return expect as Expect;
+}
+
+/** Notices when a check is made, and refuses one that the subject doesn't have. Scenario files may lack a type check. */
+function guarded(checks: object, onCheck: () => void): object {
+  return new Proxy(checks, {
+    get(target, name) {
+      const member: unknown = Reflect.get(target, name);
+      if (member === undefined && typeof name === "string" && /^to[A-Z][a-z]/.test(name)) {
+        const known = Object.keys(target).filter((key) => key !== "not");
+        throw wrongUse(`expect has no check ${name} for this subject`, available(name, known));
+      }
+      if (typeof member !== "function") return member;
+      return (...args: unknown[]) => {
+        onCheck();
+        return Reflect.apply(member, target, args) as unknown;
+      };
+    },
+  });
 }

@@ -1,5 +1,7 @@
 import { CodedError, errorText } from "../core/errors.ts";
+import { counted, names } from "../evidence/text.ts";
 import type { EventData } from "../model/events.ts";
+import type { Plan } from "../model/plan.ts";
 import type { Read } from "../plan/read.ts";
 import type { StepTitle } from "./tools.ts";
 
@@ -21,10 +23,23 @@ export function wrongUse(message: string, hint: string): CodedError {
   return new CodedError("NR-STEP-USE", message, { hint });
 }
 
-/** Returns the value of an argument. @throws CodedError NR-STEP-USE if it was refused */
+/**
+ * Returns the value of an argument. What a plan only warns about is refused here: `staysFor: 30` would pass after 30 ms.
+ * @throws CodedError NR-STEP-USE
+ */
 export function argument<T>(read: Read<T>): T {
-  if ("value" in read) return read.value;
-  throw wrongUse(read.refusal.message, read.refusal.hint);
+  if ("refusal" in read) throw wrongUse(read.refusal.message, read.refusal.hint);
+  if (read.warning) throw wrongUse(read.warning.message, read.warning.hint);
+  return read.value;
+}
+
+/** Turns an error of the language into a wrong use, because the nodes are not to blame for a typo. */
+export function asWrongUse(thrown: unknown, { topology, wallets }: Plan): unknown {
+  if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return thrown;
+  const named = wallets.named?.map(({ name }) => name) ?? [];
+  const owners = named.length === 0 ? "has no named wallets" : `its wallets are ${names(named)}`;
+  const hint = `Check the names in this line. The network has ${counted(topology.nodes.length, "node")}, and ${owners}.`;
+  return wrongUse(`the steps have a mistake: ${thrown.message}`, hint);
 }
 
 /** Errors that show how a node behaved. Any other coded error is about the scenario, the backend or the machine. */

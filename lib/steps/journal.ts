@@ -1,6 +1,6 @@
 import { CodedError } from "../core/errors.ts";
 import type { EventData } from "../model/events.ts";
-import { countsAsFailure, type Failure, failureOf, StepFailure } from "./failure.ts";
+import { asWrongUse, countsAsFailure, type Failure, failureOf, StepFailure, wrongUse } from "./failure.ts";
 import type { Source, StepHost, StepTitle } from "./tools.ts";
 
 interface OpenStep extends StepTitle {
@@ -18,6 +18,7 @@ export class Journal {
   readonly #host: StepHost;
   readonly #open = new Set<OpenStep>();
   readonly #groups: OpenStep[] = [];
+  readonly #promised = new Set<{ readonly source: Source | undefined }>();
   readonly #failed = new AbortController();
   #count = 0;
   /** Aborts when the drive ends, or with the error of the first step that fails. */
@@ -46,6 +47,12 @@ export class Journal {
     this.#end(open, { outcome: "passed" });
   }
 
+  promiseCheck(): () => void {
+    const promised = { source: this.#host.sourceOf() };
+    this.#promised.add(promised);
+    return () => void this.#promised.delete(promised);
+  }
+
   /** Records an error that the user's code threw between steps. Returns the error that ends the steps. */
   thrown(thrown: unknown): unknown {
     if (this.signal.aborted) return this.signal.reason;
@@ -53,12 +60,17 @@ export class Journal {
     return this.#fail(this.#begin(BETWEEN, source), thrown);
   }
 
-  /** @throws CodedError NR-STEP-USE if a step still runs, which means that nobody waits for it */
+  /** @throws CodedError NR-STEP-USE if nobody waits for a step that still runs, or a check was never made */
   checkAllEnded(): void {
+    const [unmade] = this.#promised;
+    if (unmade) {
+      const idle = wrongUse("this expect(...) checks nothing", "Call one of its checks, such as .toBeOnline().");
+      throw this.#fail(this.#begin(BETWEEN, unmade.source), idle);
+    }
     const [open] = this.#open;
     if (!open) return;
     const message = `the steps ended while this one was still running: ${open.title}`;
-    throw this.#fail(open, new CodedError("NR-STEP-USE", message, { hint: "Put await before it." }));
+    throw this.#fail(open, wrongUse(message, "Put await before it."));
   }
 
   /** Ends the open steps after the drive has ended. @param failure set if the steps themselves took too long */
@@ -110,7 +122,8 @@ export class Journal {
   }
 
   /** Fails a step and the groups around it. Returns the error with the step's line. */
-  #fail(open: OpenStep, thrown: unknown): CodedError {
+  #fail(open: OpenStep, cause: unknown): CodedError {
+    const thrown = asWrongUse(cause, this.#host.ctx.plan);
     const failure = failureOf(thrown, open);
     for (let step: OpenStep | undefined = open; step; step = step.parent) {
       this.#end(step, { outcome: "failed", failure });

@@ -52,6 +52,7 @@ export class StepRunner {
       ctx,
       step: (about, work) => journal.step(about, work),
       instant: (about, work) => journal.instant(about, work),
+      promiseCheck: () => journal.promiseCheck(),
     };
     const nodes = ctx.plan.topology.nodes.map(({ name }) => stepNode(tools, name));
     this.#host = host;

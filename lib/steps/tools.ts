@@ -51,4 +51,6 @@ export interface StepTools extends StepHost {
   step<T>(about: StepTitle, work: () => Promise<T>): Promise<T>;
   /** Like `step`, for work that takes no time. */
   instant(about: StepTitle, work: () => void): void;
+  /** Notes that the present call must lead to a check before the steps end. Returns the function that says it has. */
+  promiseCheck(): () => void;
 }

@@ -1,6 +1,6 @@
 import type { SeenBlock } from "../../model/feed.ts";
 import type { Check } from "../check.ts";
-import { StepFailure } from "../failure.ts";
+import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
 import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
@@ -14,7 +14,7 @@ import { type NodeRoutes, nodeRoutes } from "./routes.ts";
 import { type ServiceReads, serviceReads } from "./services.ts";
 import { type StateWaits, stateWaits } from "./state-waits.ts";
 import { type NodeTime, nodeTime, type TimeWaits, timeWaits } from "./time.ts";
-import { finalHeight, viewOf } from "./views.ts";
+import { finalHeight } from "./views.ts";
 
 /** A node's chain at one moment. */
 export interface NodeChainState {
@@ -34,7 +34,7 @@ export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, Res
   readonly isRunning: boolean;
   /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
   readonly wallet: StepWallet;
-  /** Returns the node's chain as it last showed it. */
+  /** Returns the node's chain as it last showed it, even if it has stopped since. */
   chain(): NodeChainState;
 }
 
@@ -76,8 +76,8 @@ export function isStepNode(value: unknown): value is StepNode {
 
 function chainOf(tools: StepTools, name: string): NodeChainState {
   const { feed } = tools.ctx;
-  const view = viewOf(tools, name);
-  if ("holds" in view) throw new StepFailure({ nodes: [name], expected: `${name} to show its chain`, seen: view.seen });
+  const view = tools.recorded.findLast((event) => event.type === "chain.view" && event.node === name);
+  if (view?.type !== "chain.view") throw wrongUse(`${name} has never shown a chain`, "Start it first.");
   const blocks: SeenBlock[] = [];
   for (let block = feed.block(view.tip); block; block = feed.block(block.parent)) blocks.push(block);
   const { height, tip, lib } = view;

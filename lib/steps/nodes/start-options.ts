@@ -40,7 +40,8 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   }
   const { downloadFrom: sources, ...earlier } = startsOf(tools, call).settingsOf(name);
   const given = (option: "peers" | "downloadFrom") =>
-    options[option] === undefined ? undefined : peerNames(tools, option, name, options[option]);
+    // A node that the network lacks is undefined, and must not count as no peers.
+    option in options ? peerNames(tools, option, name, options[option]) : undefined;
   const apart = ctx.plan.topology.startedBySteps && known.includes("peers") ? [] : undefined;
   const dialled = given("peers") ?? earlier.peers ?? apart;
   // Earlier sources would be peers again, so new peers replace them too.

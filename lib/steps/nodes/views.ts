@@ -25,11 +25,10 @@ function downText(name: string, why: string | undefined): string {
 }
 
 /** Returns a node's present view of its chain, or the sight that says why there is none. */
-export function viewOf({ ctx: { cluster, feed }, dead }: StepHost, name: string): NodeView | Sight {
+export function viewOf({ ctx: { cluster, feed } }: StepHost, name: string): NodeView | Sight {
   const node = cluster.node(name);
   const unknown = (seen: string) => ({ holds: null, seen, nodes: [name] });
-  // Waiting for a node that has crashed would only delay the failure.
-  if (node.state === "stopped") return { ...unknown(downText(name, node.why)), isFinal: dead.has(name) };
+  if (node.state === "stopped") return unknown(downText(name, node.why));
   const view = feed.views().find((one) => one.node === name && one.start === node.start);
   if (view?.silence !== undefined) return unknown(`${name} doesn't answer: ${view.silence}`);
   return view ?? unknown(`${name} has not shown its chain since it started`);
@@ -59,6 +58,6 @@ export function allViews(
 }
 
 /** Returns the height of a node's last final block. */
-export function finalHeight({ ctx: { feed } }: StepHost, { lib }: NodeView): number {
+export function finalHeight({ ctx: { feed } }: StepHost, { lib }: Pick<NodeView, "lib">): number {
   return feed.block(lib)?.height ?? 0;
 }

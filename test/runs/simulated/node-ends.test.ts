@@ -67,3 +67,30 @@ test("a network passes a restart and a power cut of all its nodes", async () => 
   assert.match(judged(run, "transaction-inclusion")?.summary ?? "", /\d+ more found no node during a planned outage/);
   assert.match(judged(run, "coverage")?.summary ?? "", /as planned, no node was up for 6/);
 });
+
+test("a run whose nodes all crash before their first block ends at once, with the cause", async () => {
+  const slow = network().topologyWith((t) => t.slotDuration("20s"));
+  const { report, events } = await simulate(slow.build(), {
+    seed: "early",
+    begin: (cluster, clock) =>
+      clock.at(5_000, () => {
+        for (const { planned } of cluster.nodes()) cluster.end(planned.name, false, "exit code 101, not by us");
+      }),
+  });
+  assert.equal(report.errors[0]?.code, "NR-RUN-NODE-DIED", report.why);
+  assert.equal(report.errors[0].stage, "baseline");
+  assert.match(report.why, /exit code 101/);
+  assert.ok((events.at(-1)?.t ?? 0) < 6_000);
+});
+
+test("a step that waits for a node fails as soon as that node crashes", async () => {
+  const waiting = scenario("waiting")
+    .topologyWith((t) => t.validators(2))
+    .steps(({ nodes, expect }) => expect(nodes).toHavePeers(5, { within: "10m" }));
+  const { report, events } = await simulate(waiting.build(), {
+    seed: "crash",
+    begin: (cluster, clock) => clock.at(30_000, () => cluster.end("validator-1", false, "exit code 101, not by us")),
+  });
+  assert.match(report.why, /^steps: .* last seen: validator-1 has ended: exit code 101/);
+  assert.ok((events.at(-1)?.t ?? 0) < 31_000);
+});
