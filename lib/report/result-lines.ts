@@ -126,7 +126,8 @@ function restLine(what: string, { source, quoted = [], outcome }: Failure, { pai
 
 function quotedLines(failure: Failure, room: number, view: View): string[] {
   const { quoted = [], outcome } = failure;
-  const all = quoted.map((line) => printableOutput(line));
+  // The indent sets a quoted log apart from the hint below it.
+  const all = quoted.map((line) => (outcome === "error" ? "  " : "") + printableOutput(line));
   const isChange = (line: string) => outcome !== "error" && /^[+-] /.test(line);
   // The end of a log says the most, and so do the changed lines of a diff.
   const ranked = [...all.entries()].toSorted(([i, a], [k, b]) =>

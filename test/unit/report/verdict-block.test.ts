@@ -79,7 +79,7 @@ test("a long diff keeps its changed lines, and a long log its end", () => {
   const message = `it died:\n${same}\n    panicked`;
   const errors = [{ code: "NR-RUN-NODE-DIED", message, hint: "Look.", stage: "ready" }];
   const log = block({ verdict: "error", expectations: [], errors });
-  assert.match(log, /\n {4}panicked\n {4}… \d+ more lines: nomos-run why run-1\n {4}Look\.\n/);
+  assert.match(log, /\n {6}panicked\n {4}… \d+ more lines: nomos-run why run-1\n {4}Look\.\n/);
   assert.match(
     log,
     /\nERROR {2}conformance, 90s: NR-RUN-NODE-DIED in ready\n {2}next +nomos-run explain NR-RUN-NODE-DIED\n$/,
