@@ -76,9 +76,10 @@ export class Claims {
       if ((await client.info(options)).tip !== view.tip) return;
       lost = lost.filter((_, index) => statuses[index]?.type === "unknown");
     }
-    this.#transactions = this.#transactions.filter((tx) => !lost.includes(tx));
-    for (const id of lost.flatMap(spentBy))
-      this.#notes.set(id, this.#notes.get(id)?.filter((tx) => !lost.includes(tx)) ?? []);
+    const gone = new Set(lost);
+    const isKept = (tx: Issued) => !gone.has(tx);
+    this.#transactions = this.#transactions.filter(isKept);
+    for (const id of lost.flatMap(spentBy)) this.#notes.set(id, this.#notes.get(id)?.filter(isKept) ?? []);
   }
 }
 

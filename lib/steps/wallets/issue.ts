@@ -51,8 +51,9 @@ export interface Request extends Purpose {
 /** Builds, signs and perhaps submits a transaction, as one step. It waits until the wallets have free notes for it. */
 export function issue(tools: StepTools, request: Request): Promise<StepTransaction> {
   const { sender, payer, via, verb, noun, message, defect, isSent } = request;
-  const label = `${sender.name}'s ${noun}`;
-  const title = isSent ? `let ${sender.name} ${verb} via ${via}` : `prepare ${label}`;
+  const label = `${sender.name}'s ${defect ? `invalid ${noun} (${defect})` : noun}`;
+  const order = defect ? `send an invalid ${noun} (${defect})` : verb;
+  const title = isSent ? `let ${sender.name} ${order} via ${via}` : `prepare ${label}`;
   const node = sender.keeper ?? payer?.keeper ?? via;
   const claims = claimsOf(tools);
   const turns = [sender.key, ...(payer ? [payer.key] : []), ...(message ? [message.channel] : [])];
@@ -111,7 +112,7 @@ async function tryFunding(tools: StepTools, request: Request, node: string): Pro
   return funded;
 }
 
-function shortageOf(
+export function shortageOf(
   tools: StepTools,
   { sender, payer, inputs }: Request,
   { owner, needs }: Shortage,
@@ -142,7 +143,7 @@ function unknownNote({ ctx }: StepTools, { sender, outputs }: Request): OwnedNot
   return { id, pk: sender.key, value: total(outputs) + UNKNOWN_SPARE };
 }
 
-function checkSize(tools: StepTools, { draft: { inputs, outputs } }: Funded): void {
+export function checkSize(tools: StepTools, { draft: { inputs, outputs } }: Funded): void {
   const { maxInputs } = walletChain(tools);
   if (inputs.length > maxInputs) {
     const message = `the transaction would spend ${inputs.length} notes, but these nodes allow ${maxInputs}`;

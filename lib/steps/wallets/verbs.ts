@@ -10,12 +10,15 @@ import { checkKeys } from "../check.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf, NEEDS_LOGOS } from "./arguments.ts";
+import type { Batch } from "./batch.ts";
 import { total } from "./funding.ts";
 import type { Account, Purpose } from "./issue.ts";
 import { walletChain } from "./reading.ts";
 
 /** One output stays free for the change. */
 const MAX_OUTPUTS = MAX_COUNT - 1;
+/** A step makes at most this many notes or payments, so that a wrong number doesn't exhaust the memory. */
+const MOST_AT_ONCE = 100_000;
 /** Titles count recipients instead of naming them if there are more than this. */
 const MOST_NAMED = 3;
 export const HEX_32 = /^[0-9a-f]{64}$/;
@@ -30,11 +33,27 @@ export function payment(payments: readonly { readonly to: Account; readonly amou
 }
 
 export function split({ key }: Account, count: number, value: number): Purpose {
-  argument(readWhole("the number of notes of split", count, 1, MAX_OUTPUTS));
+  argument(readWhole("the number of notes of split", count, 1, MOST_AT_ONCE));
   argument(readWhole("the value of split", value, 1));
   const what = `${amountOf(count, "note")} of ${amountOf(value)}`;
   const outputs = Array.from({ length: count }, () => ({ pk: key, value }));
   return { verb: `split off ${what}`, noun: `split into ${what}`, outputs };
+}
+
+/** Divides outputs among as few chained transactions as possible. */
+export function chainFor({ outputs }: Purpose): Batch {
+  const parts = Array.from({ length: Math.ceil(outputs.length / MAX_OUTPUTS) }, (_, index) =>
+    outputs.slice(index * MAX_OUTPUTS, (index + 1) * MAX_OUTPUTS),
+  );
+  return { parts, isChained: true };
+}
+
+/** Each of its outputs is meant for a transaction of its own. */
+export function manyPayments(count: number, to: Account, amount: number, isChained: boolean): Purpose {
+  argument(readWhole("the number of payments of payMany", count, 1, MOST_AT_ONCE));
+  const output = { pk: to.key, value: argument(readWhole("the amount of payMany", amount, 1)) };
+  const noun = `${amountOf(count, isChained ? "chained payment" : "payment")} of ${amountOf(amount)} to ${to.name}`;
+  return { verb: `make ${noun}`, noun, outputs: Array.from({ length: count }, () => output) };
 }
 
 export function join({ key }: Account): Purpose {

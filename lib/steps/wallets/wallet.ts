@@ -7,11 +7,23 @@ import { timeForBlocks } from "../deadline.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { NEEDS_LOGOS, type NodeRef, oneNode, readFee, runningNames } from "./arguments.ts";
+import { asLast, asList, issueBatch, type StepTransactions } from "./batch.ts";
 import { type Fee, total } from "./funding.ts";
-import { type Account, DEFECTS, issue, type Purpose } from "./issue.ts";
+import { type Account, DEFECTS, issue, type Purpose, type Request } from "./issue.ts";
 import { notesOn, patiently, walletChain } from "./reading.ts";
 import type { StepTransaction } from "./transaction.ts";
-import { type Content, deposit, HEX_32, inscription, join, payment, split, sweep } from "./verbs.ts";
+import {
+  type Content,
+  chainFor,
+  deposit,
+  HEX_32,
+  inscription,
+  join,
+  manyPayments,
+  payment,
+  split,
+  sweep,
+} from "./verbs.ts";
 
 /** A note of a wallet. Its value is in the chain's smallest units. */
 export interface WalletNote {
@@ -38,6 +50,11 @@ export interface TransactionOptions {
 export interface PaymentOptions extends TransactionOptions {
   /** Makes a payment that no chain may include. */
   readonly invalid?: (typeof DEFECTS)[number];
+}
+
+export interface ManyOptions extends Pick<TransactionOptions, "via" | "fee" | "within"> {
+  /** Lets each payment spend the change of the one before. By default, each spends a note of its own. */
+  readonly chained?: boolean;
 }
 
 export interface ChannelOptions extends TransactionOptions {
@@ -73,9 +90,28 @@ export class Spender {
     return this.#issue("pay", payment(payments), options as PaymentOptions | undefined, ["invalid"]);
   }
 
-  /** Pays the wallet itself `count` notes of this value. */
+  /** Pays an amount `count` times, each in a transaction of its own, as one step. */
+  payMany(count: number, to: Recipient, amount: number, options: ManyOptions = {}): Promise<StepTransactions> {
+    checkKeys("payMany", options, ["via", "fee", "within", "chained"]);
+    const { chained: isChained = false, ...others } = options;
+    if (typeof isChained !== "boolean") {
+      throw wrongUse(`chained needs true or false, not ${shown(isChained)}`, "Write { chained: true }.");
+    }
+    const purpose = manyPayments(count, recipientOf(to), amount, isChained);
+    const parts = purpose.outputs.map((output) => [output]);
+    return issueBatch(this.#tools, this.#request("payMany", purpose, others), { parts, isChained }, asList);
+  }
+
+  /**
+   * Pays the wallet itself `count` notes of this value. More than 254 notes take several chained transactions. The
+   * result is then the last one, with the `fee` of all, and its `submit` sends all.
+   */
   split(count: number, value: number, options?: TransactionOptions): Promise<StepTransaction> {
-    return this.#issue("split", split(this.#account(), count, value), options);
+    const request = this.#request("split", split(this.#account(), count, value), options);
+    const batch = chainFor(request);
+    if (batch.parts.length === 1) return issue(this.#tools, request);
+    if (!request.payer) return issueBatch(this.#tools, request, batch, asLast);
+    throw wrongUse("a split that takes several transactions can't have a feePayer", "Split at most 254 notes at once.");
   }
 
   /** Turns all notes, or those of `spend`, into one. */
@@ -100,7 +136,11 @@ export class Spender {
     return this.#issue("deposit", purpose, options, ["channel"]);
   }
 
-  #issue(call: string, purpose: Purpose, options: PaymentOptions = {}, own: readonly string[] = []) {
+  #issue(call: string, purpose: Purpose, options?: PaymentOptions, own?: readonly string[]) {
+    return issue(this.#tools, this.#request(call, purpose, options, own));
+  }
+
+  #request(call: string, purpose: Purpose, options: PaymentOptions = {}, own: readonly string[] = []): Request {
     const tools = this.#tools;
     checkKeys(call, options, ["via", "feePayer", "fee", "spend", "within", ...own]);
     const { invalid, spend, within } = options;
@@ -110,7 +150,7 @@ export class Spender {
       throw wrongUse(`invalid: there is no defect ${shown(invalid)}`, `Write "${DEFECTS.join('" or "')}".`);
     }
     const usual = sender.keeper ?? payer?.keeper ?? runningNames(tools)[0];
-    return issue(tools, {
+    return {
       ...purpose,
       sender,
       payer,
@@ -120,7 +160,7 @@ export class Spender {
       defect: invalid,
       withinMs: within === undefined ? undefined : argument(readDuration("within", within)),
       isSent: this.#isSent,
-    });
+    };
   }
 }
 

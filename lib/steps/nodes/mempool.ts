@@ -1,0 +1,17 @@
+import type { StepTools } from "../tools.ts";
+import { runningNode } from "./views.ts";
+
+/** What a node tells about its mempool. */
+export interface MempoolReads {
+  /** Returns the number of transactions in the node's mempool. */
+  pendingCount(): Promise<number>;
+}
+
+export function mempoolReads(tools: StepTools, name: string): MempoolReads {
+  return {
+    async pendingCount() {
+      const { client } = runningNode(tools, name);
+      return (await client.mempool({ signal: tools.ctx.signal })).pendingItems;
+    },
+  };
+}
