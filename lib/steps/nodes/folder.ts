@@ -1,0 +1,19 @@
+import { wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+
+/** Where a node has its own files. */
+export interface NodeFolder {
+  /** The absolute path of the folder with its configuration and state. Only local processes have one. */
+  readonly folder: string;
+}
+
+/** Adds the property `folder`. It isn't enumerable, so that printing or comparing the node doesn't throw. */
+export function withFolder<Node extends { readonly name: string }>(tools: StepTools, node: Node): Node & NodeFolder {
+  const get = () => {
+    const folder = tools.folderOf(node.name);
+    if (folder !== undefined) return folder;
+    const message = `${node.name} has no folder on this machine with the backend ${tools.ctx.plan.deployer}`;
+    throw wrongUse(message, "Run the nodes as local processes, with --deployer local.");
+  };
+  return Object.defineProperty(node, "folder", { get }) as Node & NodeFolder;
+}
