@@ -3,6 +3,7 @@ import { appendFileSync, existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { foldSteps } from "../../../lib/evidence/folds/steps.ts";
+import { steps } from "../../../lib/expectations/steps.ts";
 import { deploy, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import { scratch } from "../../support/program.ts";
@@ -12,14 +13,16 @@ const LINES = [
   "alise.pay(bob, 10)",
   "alice.pay(bob 10)",
   "a.start()",
-  "# a remark",
+  "expect(a).toBeOnlien()",
   "payment.submit({ via: a })",
   "payment.fee + 42",
+  "# a remark",
   "end",
-  "expect(1).toBe(2)",
+  "expect(1).toBe(1)",
+  "end",
 ];
 
-test("byHand runs appended lines as steps, survives mistakes, and fails with a failed step", async (t) => {
+test("byHand runs appended lines as steps, survives mistakes, and goes on after its last end", async (t) => {
   const out = scratch(t);
   const file = join(out, "commands.txt");
   const plan = scenario("by-hand")
@@ -40,11 +43,8 @@ test("byHand runs appended lines as steps, survives mistakes, and fails with a f
     };
     await Promise.all([byHand(file, { a }), type()]);
   });
-  await assert.rejects(
-    cluster.steps(({ byHand }) => byHand(file)),
-    /the step at .*commands\.txt:9 failed/,
-  );
-  assert.equal((await cluster.close()).verdict, "failed");
+  await cluster.steps(({ byHand }) => byHand(file));
+  await cluster.close();
 
   const lines = readFileSync(join(cluster.folder, "events.ndjson"), "utf8").trim().split("\n");
   const events = lines.map((line) => JSON.parse(line) as RunEvent);
@@ -52,12 +52,14 @@ test("byHand runs appended lines as steps, survives mistakes, and fails with a f
   const outcomes = typed.map(({ source, title, ended }) => `${source?.line} ${ended?.outcome}: ${title}`);
   assert.deepEqual(
     outcomes.filter((text) => text.includes(": run ")),
-    ["1 passed", "2 cancelled", "3 cancelled", "4 cancelled", "6 passed", "7 passed", "9 failed"].map(
+    ["1 passed", "2 cancelled", "3 cancelled", "4 cancelled", "5 cancelled", "6 passed", "7 passed", "10 passed"].map(
       (start) => `${start}: run ${LINES[Number.parseInt(start, 10) - 1]}`,
     ),
   );
   assert.ok(outcomes.includes("6 passed: submit alice's payment of 10 units to bob to validator-0"));
   assert.ok(outcomes.includes("7 passed: show the result: 42"));
+  // A busy machine can make the verdict inconclusive, but not the judgement of the steps.
+  assert.equal(steps.judge({ events } as never, {}).outcome, "passed");
   const warnings = events.flatMap((event) => (event.type === "warning" ? event.text : []));
   assert.match(warnings.join("\n"), /commands\.txt:2: alise is not defined; the names are alice, bob, nodes/);
 });

@@ -65,7 +65,7 @@ test("a wait for many transactions says how many are missing, and where they are
     const payments = await alice.prepare.payMany(12, bob, 1, { chained: true });
     // The fourth stays unsent, so the two after it can't be included.
     for (const index of [0, 1, 2, 4, 5]) await payments[index]?.submit({ via: b });
-    await expect(payments).toBeIncluded({ on: b, within: "1m" });
+    await expect(payments).toBeIncluded({ on: b, within: "20s" });
   });
   assert.match(
     failureIn(missing).seen,
