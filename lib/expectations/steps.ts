@@ -30,7 +30,10 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
       const { expected, seen } = failed.ended.failure;
       return result("failed", `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`);
     }
-    const open = all.findLast((step) => !passed.includes(step));
+    // byHand cancels a line with a mistake, goes on, and passes.
+    const settled = new Set(passed.map(({ step }) => step));
+    for (const { step, parent, ended } of all) if (ended && parent && settled.has(parent)) settled.add(step);
+    const open = all.findLast(({ step }) => !settled.has(step));
     if (open) return result("inconclusive", `the run ended during ${stepText(open)}: ${open.title}`);
     const [first] = all;
     if (!first) return result("inconclusive", "no step ran, so nothing was tested");

@@ -13,6 +13,9 @@ interface OpenStep extends StepTitle {
 /** Stands for the user's code between two steps. */
 const BETWEEN: StepTitle = { title: "run the scenario's own code", nodes: [] };
 
+/** Errors of a call that was written wrongly, or that doesn't fit whether its node runs. */
+const MISTAKES = ["NR-STEP-USE", "NR-NODE-STATE"];
+
 /** Records steps as events. The first failure ends all steps, even if the user's code catches it. */
 export class Journal {
   readonly #host: StepHost;
@@ -42,7 +45,7 @@ export class Journal {
     try {
       work();
     } catch (thrown) {
-      throw this.#fail(open, thrown);
+      throw this.#forgives(open, thrown) ? thrown : this.#fail(open, thrown);
     }
     this.#end(open, { outcome: "passed" });
   }
@@ -92,16 +95,20 @@ export class Journal {
       return result;
     } catch (thrown) {
       if (this.signal.aborted) throw this.signal.reason;
+      if (this.#forgives(open, thrown)) throw thrown;
       // The line that threw says more than that of the group around it.
       throw isGroup && !(thrown instanceof StepFailure) ? this.thrown(thrown) : this.#fail(open, thrown);
     } finally {
       if (isGroup) this.#groups.splice(this.#groups.indexOf(open), 1);
+      // A check with a typo in its name was never made, and the person has been told.
+      if (about.forgivesMistakes) this.#promised.clear();
     }
   }
 
-  #begin(about: StepTitle, source: Source | undefined): OpenStep {
+  #begin(about: StepTitle, called: Source | undefined): OpenStep {
     const { clock, events } = this.#host.ctx;
     const parent = this.#groups.at(-1);
+    const source = about.source ?? called;
     const open = { ...about, step: ++this.#count, parent, source, startedAt: clock.now() };
     this.#open.add(open);
     events.emit("step.started", {
@@ -119,6 +126,14 @@ export class Journal {
     if (!this.#open.delete(open)) return;
     const { clock, events } = this.#host.ctx;
     events.emit("step.ended", { step: open.step, ms: clock.now() - open.startedAt, ...result });
+  }
+
+  /** Cancels a step and returns true if its error is a mistake in a line that a person typed. */
+  #forgives(open: OpenStep, thrown: unknown): boolean {
+    const isTyped = (step: OpenStep | undefined): boolean => !!step && (step.forgivesMistakes ?? isTyped(step.parent));
+    if (!isTyped(open) || (thrown instanceof CodedError && !MISTAKES.includes(thrown.code))) return false;
+    this.#end(open, { outcome: "cancelled" });
+    return true;
   }
 
   /** Fails a step and the groups around it. Returns the error with the step's line. */

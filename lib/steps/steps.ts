@@ -2,6 +2,7 @@ import { type Duration, formatDuration } from "../core/duration.ts";
 import { orAbort } from "../core/wait.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { readDuration } from "../plan/read.ts";
+import { type ByHand, byHand } from "./by-hand.ts";
 import { createExpect, type Expect } from "./expect.ts";
 import { argument } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
@@ -28,6 +29,8 @@ export interface Steps<Wallets extends object = object> {
   readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
   /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
   readonly sleep: (time: Duration) => Promise<void>;
+  /** Keeps the network up while a person appends commands to a file, until a line `end`. */
+  readonly byHand: ByHand;
   /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
   readonly ctx: RunContext;
 }
@@ -70,6 +73,7 @@ export class StepRunner {
           ctx.clock.sleep(ms, ctx.signal),
         );
       },
+      byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
       ctx,
     };
   }

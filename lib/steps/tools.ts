@@ -1,8 +1,10 @@
 import type { Capability } from "../model/capability.ts";
 import type { EventData, RunEvent } from "../model/events.ts";
+import type { SealedTx } from "../model/ledger.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { SnapshotStore } from "../model/snapshot.ts";
+import type { CommandFile } from "./by-hand.ts";
 
 /** A call in the user's file. */
 export type Source = NonNullable<EventData<"step.started">["source"]>;
@@ -15,6 +17,10 @@ export interface StepTitle {
   readonly withinMs?: number;
   /** True if the steps that begin meanwhile are part of this one. */
   readonly isGroup?: boolean;
+  /** Its place, if that isn't the present call. */
+  readonly source?: Source | undefined;
+  /** True if a mistake in this step, or in one of its parts, cancels only that step. */
+  readonly forgivesMistakes?: boolean;
 }
 
 /** What a run lends to its steps. */
@@ -36,6 +42,12 @@ export interface StepHost {
   readonly lookMs: number;
   /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
   outside<T>(work: () => Promise<T>): Promise<T>;
+  /** Returns the absolute path of a node's folder, if the node runs on this machine's own files. */
+  folderOf(node: string): string | undefined;
+  /** Returns the id that the last output of a transaction will have. */
+  lastOutputId(tx: SealedTx): string;
+  /** Opens the file of `byHand`. Absent in a simulation. */
+  readonly openCommands?: (file: string) => Promise<CommandFile>;
   /** Only for backends and nodes that have snapshots. */
   snapshots(): SnapshotStore;
   /** Returns the innermost call in the user's own files that led to this error, or to the present call. */

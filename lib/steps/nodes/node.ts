@@ -5,9 +5,11 @@ import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
 import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
+import { type NodeFolder, withFolder } from "./folder.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
+import { type MempoolReads, mempoolReads } from "./mempool.ts";
 import { type StartWaits, startWaits } from "./refusal.ts";
 import { type Restorable, restorable } from "./restore.ts";
 import { type NodeRoutes, nodeRoutes } from "./routes.ts";
@@ -28,7 +30,15 @@ export interface NodeChainState {
 }
 
 /** A node of the network, whether it runs or not. */
-export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, Restorable, ServiceReads {
+export interface StepNode
+  extends Lifecycle,
+    Identity,
+    MempoolReads,
+    NodeFolder,
+    NodeRoutes,
+    NodeTime,
+    Restorable,
+    ServiceReads {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
@@ -42,8 +52,9 @@ export interface StepNode extends Lifecycle, Identity, NodeRoutes, NodeTime, Res
 export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits {}
 
 export function stepNode(tools: StepTools, name: string): StepNode {
-  const node: StepNode = withIdentity(tools, {
+  const known = withIdentity(tools, {
     ...lifecycle(tools, name),
+    ...mempoolReads(tools, name),
     ...restorable(tools, name),
     ...nodeRoutes(tools, name),
     ...nodeTime(tools, name),
@@ -55,6 +66,7 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     wallet: feeWallet(tools, name),
     chain: () => chainOf(tools, name),
   });
+  const node: StepNode = withFolder(tools, known);
   STEP_NODES.set(node, name);
   return node;
 }

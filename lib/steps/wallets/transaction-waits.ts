@@ -15,6 +15,7 @@ import {
   runningNames,
   someNodes,
 } from "./arguments.ts";
+import { MOST_DESCRIBED, watchMany } from "./many-waits.ts";
 import { blocksToInclude, blocksWith, walletChain } from "./reading.ts";
 import { hasOutlivedNodes, type Issued, issuedOf, offer, type StepTransaction } from "./transaction.ts";
 
@@ -75,8 +76,14 @@ export function transactionWaits(
   const toInclude = () => blocksToInclude(tools) + Math.floor(txs.length / TXS_PER_BLOCK);
   const wait = (state: "pending" | "included" | "final", blocks: number, options: OnOptions | undefined) => {
     const nodes = watchedNodes(tools, options);
+    const ids = transactions.map(({ id }) => id);
+    const looks = nodes.map((node) =>
+      ids.length > MOST_DESCRIBED
+        ? watchMany(tools, node, ids, state, isWanted)
+        : () => lookOn(tools, node, txs, state),
+    );
     const look = async () => {
-      const sights = (await Promise.all(nodes.map((node) => lookOn(tools, node, txs, state)))).flat();
+      const sights = (await Promise.all(looks.map((one) => one()))).flat();
       if (state === "pending" && isWanted && sights.every(({ holds }) => holds === false)) checkKept(tools, txs);
       return sights;
     };
