@@ -185,7 +185,7 @@ const FAILING: Readonly<Record<string, readonly [WalletSteps, expected: RegExp, 
   ],
   "a refused payment": [
     ({ wallets: { bob, carol } }) => carol.pay(bob, 1, { invalid: "no-inputs" }),
-    /^validator-0 to accept carol's payment of 1 unit to bob$/,
+    /^validator-0 to accept carol's invalid payment of 1 unit to bob \(no-inputs\)$/,
     /^it refused: .*inputs 0/,
   ],
   "an accepted payment": [
