@@ -1,6 +1,7 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
 import type { LedgerClient } from "./ledger.ts";
-import type { NodeClient } from "./node-client.ts";
+import type { NodeClient, Transport } from "./node-client.ts";
+import type { ServiceClient } from "./node-services.ts";
 import type { Plan } from "./plan.ts";
 
 export type Consensus = Readonly<Plan["consensus"]>;
@@ -71,6 +72,8 @@ export interface NodeChain {
   keptWallets?(plan: Plan): KeptWallets;
   /** Returns the wallets of steps. Absent if steps can't use any on this chain. */
   namedWallets?(plan: Plan): NamedWallets;
+  /** Returns the calls of steps to a node's own wallet and services. Absent if nodes have none. */
+  readonly services?: (node: string, transport: Transport, signal: AbortSignal) => ServiceClient;
   /** Maps the leader key in block headers to the node's name. Absent if headers don't identify the leader. */
   leaders?(plan: Plan): ReadonlyMap<string, string>;
   /**

@@ -3,6 +3,7 @@ import { must } from "../../core/errors.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
+import { createLogosServices } from "./client.ts";
 import { nodeKeys } from "./keys.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 
@@ -35,4 +36,6 @@ export const logosChain: NodeChain = {
     feeKeyOf: (name) => nodeKeys(seed, name).fees.public,
     at: (client) => must(client.ledger, "the ledger of a logos node"),
   }),
+  // The client is loaded on first access, which a plan must not cause.
+  services: (node, transport, signal) => createLogosServices(node, transport, signal),
 };

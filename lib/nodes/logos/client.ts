@@ -3,15 +3,15 @@ import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../model/node-client.ts";
+import type { ServiceClient } from "../../model/node-services.ts";
 import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
-import { inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
+import { fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
+import { servicesOf } from "./service-client.ts";
 import { definitionCalls } from "./services.ts";
 import { transactionHash } from "./transaction.ts";
 
-/** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
-const MAX_FEE = 100_000_000;
 /** Added to the fee, because the price may rise while the transaction waits for a block. */
 const PRIORITY_PERCENT = 12;
 /** Releases 0.2 take that reserve in units. One for each byte covers a rise by one; this is for all but the message. */
@@ -62,6 +62,10 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   };
 }
 
+export function createLogosServices(node: string, transport: Transport, signal: AbortSignal): ServiceClient {
+  return servicesOf(new Caller(node, transport), signal);
+}
+
 function walletOf(caller: Caller): NodeWallet {
   return {
     async pay({ from, to, amount }, options) {
@@ -82,18 +86,8 @@ function walletOf(caller: Caller): NodeWallet {
       const parent = existing?.tip_message ?? known;
       const op = inscribeOp({ channel, parent, inscription });
       const fund = {
-        tip: null,
-        tx_builder: {
-          mantle_tx: { ops: [op] },
-          ledger_inputs: [],
-          pending_transfer: { inputs: [], outputs: [] },
-          channel_multi_sig_proofs: {},
-        },
-        change_public_key: from,
-        funding_public_keys: [from],
-        max_tx_fee: MAX_FEE,
-        // Each release reads one of these two, and ignores the other.
-        priority_fee_percent: PRIORITY_PERCENT,
+        ...fundRequest({ from, ops: [op], outputs: [], reservePercent: PRIORITY_PERCENT }),
+        // Each release reads either this reserve or the one in percent, and ignores the other.
         priority_fee: PRIORITY_UNITS + inscription.length,
       };
       const funded = await caller.tryCall(LOGOS_ROUTES.fund, fund, { timeoutMs: WALLET_TIMEOUT_MS, ...options });

@@ -3,7 +3,7 @@ import type { NotePublicKey } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
-import type { LedgerClient, OwnedNote, TxDraft } from "../../model/ledger.ts";
+import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/node-client.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
@@ -12,6 +12,9 @@ import { INPUTS_PER_TRANSFER } from "./wallets.ts";
 
 /** The node proves that it owns the notes before it responds, which takes up to a second. */
 export const WALLET_TIMEOUT_MS = 15_000;
+
+/** The maximum fee, in units. The price rises every epoch; this covers the longest inscription after 80 epochs. */
+const MAX_FEE = 100_000_000;
 
 /** The execution gas of each operation, and its size with the opcode and the proof, but without its lists. */
 const TRANSFER = { gas: 590, bytes: 131 };
@@ -75,7 +78,7 @@ function transferCount({ inputs }: TxDraft): number {
   return Math.max(1, Math.ceil(inputs.length / INPUTS_PER_TRANSFER));
 }
 
-function costOf(draft: TxDraft): { readonly gas: number; readonly bytes: number } {
+export function costOf(draft: TxDraft): { readonly gas: number; readonly bytes: number } {
   const { inputs, outputs, message, deposit } = draft;
   const ops = [
     ...Array.from({ length: transferCount(draft) }, () => TRANSFER),
@@ -121,6 +124,30 @@ function partsOf(draft: TxDraft, author: NotePublicKey): Part[] {
 export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft["message"]>): InscribeOp {
   const payload = { channel_id: channel, inscription: bytesToHex(inscription), parent, signer: channelSigner().key };
   return { opcode: 17, payload };
+}
+
+interface Unfunded {
+  readonly from: NotePublicKey;
+  readonly ops: readonly LogosOp[];
+  readonly outputs: readonly Output[];
+  readonly reservePercent: number;
+}
+
+/** Returns the request that makes a node add a transfer, which pays for the outputs and the fee. */
+export function fundRequest({ from, ops, outputs, reservePercent }: Unfunded): object {
+  return {
+    tip: null,
+    tx_builder: {
+      mantle_tx: { ops },
+      ledger_inputs: [],
+      pending_transfer: { inputs: [], outputs },
+      channel_multi_sig_proofs: {},
+    },
+    change_public_key: from,
+    funding_public_keys: [from],
+    max_tx_fee: MAX_FEE,
+    priority_fee_percent: reservePercent,
+  };
 }
 
 const errorSchema = v.pipe(v.string(), v.parseJson(), v.object({ message: v.string() }));

@@ -69,7 +69,7 @@ const blockSchema: v.GenericSchema<unknown, BlockOutline> = v.pipe(
 );
 
 /** A transaction to which the node has added a transfer that pays the fee, and the proof for that transfer. */
-const fundedSchema = v.object({
+export const fundedSchema = v.object({
   funded_tx: v.object({ ops: v.array(v.any() as v.GenericSchema<unknown, LogosOp>) }),
   transfer_proof: v.unknown(),
 });

@@ -1,4 +1,5 @@
 import { CodedError, errorText } from "../../core/errors.ts";
+import { blendDelaySlots } from "../../model/chain-definition.ts";
 import type { NodeView, SeenBlock } from "../../model/feed.ts";
 import { shown } from "../../plan/shown.ts";
 import { type Check, checkKeys, type Sight, type WaitOptions } from "../check.ts";
@@ -16,7 +17,7 @@ import {
   someNodes,
 } from "./arguments.ts";
 import { blocksToInclude, blocksWith, walletChain } from "./reading.ts";
-import { hasOutlivedNodes, type Issued, issuedOf, offer, type StepTransaction } from "./transaction.ts";
+import { hasOutlivedNodes, type Issued, type KnownTransaction, offer, type Watched, watchedOf } from "./transaction.ts";
 
 export interface OnOptions extends WaitOptions {
   /** The nodes whose own chains and mempools count; by default all that run. */
@@ -30,14 +31,18 @@ export interface RefusalOptions {
   readonly reason?: string | RegExp;
 }
 
-/** The waits for a transaction, or for each of several. */
-export interface TransactionWaits {
+/** The waits for a transaction, or for each of several. Its hash is enough for them. */
+export interface InclusionWaits {
   /** Waits until it is in each node's mempool. The next block may take it out again. */
   toBePending(options?: OnOptions): Promise<void>;
   /** Waits until it is in a block of each node's chain. */
   toBeIncluded(options?: OnOptions): Promise<void>;
   /** Waits until it is in a final block of each node's chain. */
   toBeFinal(options?: OnOptions): Promise<void>;
+}
+
+/** The waits for a signed transaction, or for each of several. */
+export interface TransactionWaits extends InclusionWaits {
   /** Submits a prepared transaction, and expects the node to refuse it at once. */
   toBeRefused(options?: RefusalOptions): Promise<void>;
 }
@@ -57,6 +62,8 @@ interface Place {
 
 /** The blocks of both kinds of node hold this many transactions. */
 const TXS_PER_BLOCK = 1_024;
+/** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
+const BLEND_WORK_MS = 120_000;
 
 export function watchedNodes(tools: StepTools, options: OnOptions | undefined): readonly string[] {
   const isGiven = typeof options === "object" && options !== null && "on" in options;
@@ -66,11 +73,11 @@ export function watchedNodes(tools: StepTools, options: OnOptions | undefined): 
 /** @param isWanted false for `not` */
 export function transactionWaits(
   tools: StepTools,
-  transactions: readonly StepTransaction[],
+  transactions: readonly KnownTransaction[],
   check: Check,
   isWanted: boolean,
 ): TransactionWaits {
-  const txs = transactions.map(issuedOf);
+  const txs = transactions.map(watchedOf);
   const subject = txs.length === 1 && txs[0] ? txs[0].label : `${txs.length} transactions`;
   const toInclude = () => blocksToInclude(tools) + Math.floor(txs.length / TXS_PER_BLOCK);
   const wait = (state: "pending" | "included" | "final", blocks: number, options: OnOptions | undefined) => {
@@ -81,7 +88,10 @@ export function transactionWaits(
       return sights;
     };
     const verb = `be ${state} on ${nodesText(nodes)}`;
-    return check({ subject, verb, nodes, blocks, options, ownOptions: ["on"], look });
+    const { plan } = tools.ctx;
+    const isBlended = txs.some(({ issued }) => issued?.wasBlended);
+    const extraMs = isBlended ? BLEND_WORK_MS + blendDelaySlots(plan) * plan.consensus.slotMs : 0;
+    return check({ subject, verb, nodes, blocks, extraMs, options, ownOptions: ["on"], look });
   };
   return {
     // It takes no block to enter a mempool, but one to leave it.
@@ -96,36 +106,44 @@ export function transactionWaits(
         throw wrongUse(`reason needs a text or a pattern, not ${shown(reason)}`, "Write { reason: /input/ }.");
       }
       const given = "via" in options ? someNodes(tools, "via", options.via as NodeRef) : undefined;
-      const nodes = given ?? [...new Set(txs.map(({ via }) => via))];
+      const signed = txs.map(({ issued, label }) => {
+        if (issued) return issued;
+        throw wrongUse(
+          `toBeRefused can't submit ${label}, because only its hash is known`,
+          "Prepare one with a wallet.",
+        );
+      });
+      const nodes = given ?? [...new Set(signed.map(({ via }) => via))];
       const send = (tx: Issued) =>
         askEach(tools, given ?? [tx.via], async ({ planned: { name } }) => {
           const said = await offer(tools, tx, name);
-          if (said === null) return { holds: false, seen: `${name} accepted ${nameOf(tx)}`, isFinal: true };
+          if (said === null) return { holds: false, seen: `${name} accepted ${nameOf(tx.sealed)}`, isFinal: true };
           const holds = typeof reason === "string" ? said.includes(reason) : said.search(reason) !== -1;
-          return { holds, seen: `${name} refused ${nameOf(tx)}: ${said}`, isFinal: true };
+          return { holds, seen: `${name} refused ${nameOf(tx.sealed)}: ${said}`, isFinal: true };
         });
       const why = reason === "" ? "" : ` with ${reason instanceof RegExp ? reason : shown(reason)}`;
-      const look = async () => (await Promise.all(txs.map(send))).flat();
+      const look = async () => (await Promise.all(signed.map(send))).flat();
       return check({ subject, verb: `be refused by ${nodesText(nodes)}${why}`, nodes, blocks: 0, options: {}, look });
     },
   };
 }
 
 /** Refuses to blame nodes for a mempool that they were never meant to keep. */
-function checkKept(tools: StepTools, txs: readonly Issued[]): void {
-  if (walletChain(tools).keepsMempool || !txs.every((tx) => hasOutlivedNodes(tools, tx))) return;
+function checkKept(tools: StepTools, txs: readonly Watched[]): void {
+  const haveOutlived = txs.every(({ issued }) => issued && hasOutlivedNodes(tools, issued));
+  if (!haveOutlived || walletChain(tools).keepsMempool) return;
   throw wrongUse("embedded nodes keep their mempools only in memory, and all have restarted", NEEDS_LOGOS);
 }
 
 async function lookOn(
   tools: StepTools,
   node: string,
-  txs: readonly Issued[],
+  txs: readonly Watched[],
   state: "pending" | "included" | "final",
 ): Promise<readonly Sight[]> {
   const view = viewOf(tools, node);
   if ("holds" in view) return [view];
-  const ids = txs.map(({ sealed }) => sealed.id);
+  const ids = txs.map(({ id }) => id);
   const blocks = blocksWith(tools, view.tip, ids);
   // The other waits ask the mempool only to say where a missing transaction is.
   const asked = state === "pending" ? ids : ids.filter((id) => !blocks.has(id));
@@ -139,28 +157,32 @@ async function lookOn(
     return [{ holds: null, seen: errorText(thrown), nodes: [node] }];
   }
   return txs.map((tx) => {
-    const block = blocks.get(tx.sealed.id);
+    const block = blocks.get(tx.id);
     const isFinal = block !== undefined && block.height <= finalHeight(tools, view);
-    const place = { block, isFinal, isPending: pending.has(tx.sealed.id) };
+    const place = { block, isFinal, isPending: pending.has(tx.id) };
     const holds = { pending: place.isPending, included: block !== undefined, final: isFinal }[state];
     return { holds, seen: placeText(tools, tx, view, place), nodes: [node], isFinal: isFinal && !place.isPending };
   });
 }
 
-function placeText(tools: StepTools, tx: Issued, view: NodeView, { block, isFinal, isPending }: Place): string {
+function placeText(tools: StepTools, tx: Watched, view: NodeView, { block, isFinal, isPending }: Place): string {
   const has = `${view.node} has ${nameOf(tx)}`;
   if (block) {
     const final = isFinal ? "which is final" : `and is final up to height ${finalHeight(tools, view)}`;
     return `${has} ${isPending ? "in its mempool and " : ""}in the block at height ${block.height}, ${final}`;
   }
   const where = isPending ? "in its mempool, but not in its chain" : "neither in its mempool nor in its chain";
-  const unsent = tx.sentDuring ? "" : `, and it was ${tx.wasRefused ? "refused" : "never submitted"}`;
-  const cheap = tx.fee < tx.minFee ? `, and its fee lacks ${amountOf(tx.minFee - tx.fee)}` : "";
-  return `${has} ${where} of height ${view.height}${unsent}${cheap}`;
+  return `${has} ${where} of height ${view.height}${tx.issued ? historyText(tx.issued) : ""}`;
 }
 
-function nameOf({ sealed }: Issued): string {
-  return `transaction ${sealed.id.slice(0, 8)}`;
+function historyText(tx: Issued): string {
+  const unsent = tx.sentDuring ? "" : `, and it was ${tx.wasRefused ? "refused" : "never submitted"}`;
+  const cheap = tx.fee < tx.minFee ? `, and its fee lacks ${amountOf(tx.minFee - tx.fee)}` : "";
+  return `${unsent}${tx.wasBlended ? ", and it was sent through Blend" : ""}${cheap}`;
+}
+
+function nameOf({ id }: { readonly id: string }): string {
+  return `transaction ${id.slice(0, 8)}`;
 }
 
 export function mempoolWaits(tools: StepTools, nodes: readonly string[], check: Check): MempoolWaits {

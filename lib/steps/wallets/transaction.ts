@@ -1,7 +1,12 @@
 import type { SeenBlock } from "../../model/feed.ts";
 import type { SealedTx } from "../../model/ledger.ts";
+import type { LedgerEvent } from "../../model/node-services.ts";
+import { readFlag } from "../../plan/read.ts";
 import { checkKeys } from "../check.ts";
-import { StepFailure } from "../failure.ts";
+import { argument, StepFailure } from "../failure.ts";
+import { blockReads } from "../nodes/blocks.ts";
+import type { Loose } from "../nodes/bodies.ts";
+import { checkBlend, servicesFor } from "../nodes/service-calls.ts";
 import { nodesText, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
@@ -19,14 +24,62 @@ export interface Issued extends Funded {
   sentDuring?: ReadonlyMap<string, number>;
   /** True if a node has refused it. */
   wasRefused?: boolean;
+  /** True if a node has taken it to send it through Blend. */
+  wasBlended?: boolean;
 }
 
-const issued = new WeakMap<StepTransaction, Issued>();
+const labels = new WeakMap<KnownTransaction, string>();
+const issued = new WeakMap<KnownTransaction, Issued>();
 
-/** A signed transaction of a wallet. */
-export class StepTransaction {
+/** A transaction of which the steps know at least the hash. */
+export class KnownTransaction {
   /** The hash by which nodes and blocks know it. */
   readonly id: string;
+  readonly #tools: StepTools;
+
+  /** @internal */
+  constructor(tools: StepTools, id: string, label: string) {
+    this.id = id;
+    this.#tools = tools;
+    labels.set(this, label);
+  }
+
+  /** Returns the block that has it in a node's chain, by default the first running node's. */
+  block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
+    return this.#blockOn(this.#nodeOf("block", options));
+  }
+
+  /** Returns its events in a `logos` node's chain, by default the first running node's. It must be included there. */
+  async events(options: { readonly on?: NodeRef } = {}): Promise<readonly LedgerEvent<Loose>[]> {
+    servicesFor(this.#tools, "events");
+    const node = this.#nodeOf("events", options);
+    const block = this.#blockOn(node);
+    if (block) return (await blockReads(this.#tools, node).events(block)).filter(({ tx }) => tx === this.id);
+    const expected = `${node} to tell the events of ${labels.get(this)}`;
+    throw new StepFailure({ nodes: [node], expected, seen: "it is not in that node's chain" });
+  }
+
+  #nodeOf(call: string, options: { readonly on?: NodeRef }): string {
+    checkKeys(call, options, ["on"]);
+    return "on" in options ? oneNode(this.#tools, "on", options.on as NodeRef) : runningNames(this.#tools)[0];
+  }
+
+  #blockOn(node: string): SeenBlock | undefined {
+    const view = viewOf(this.#tools, node);
+    if ("tip" in view) return blocksWith(this.#tools, view.tip, [this.id]).get(this.id);
+    throw new StepFailure({ nodes: [node], expected: `${node} to show its chain`, seen: view.seen });
+  }
+}
+
+export interface SubmitOptions {
+  /** The nodes that get it; by default the one that it was built on. */
+  readonly via?: NodeRef | readonly NodeRef[];
+  /** With true, `logos` nodes send it through Blend instead of adding it to their own mempools. */
+  readonly blend?: boolean;
+}
+
+/** A signed transaction of a wallet. */
+export class StepTransaction extends KnownTransaction {
   /** The units that it pays as its fee. */
   readonly fee: number;
   /** The least fee that the chain asked for when it was built. */
@@ -37,7 +90,7 @@ export class StepTransaction {
 
   /** @internal */
   constructor(tools: StepTools, tx: Issued) {
-    this.id = tx.sealed.id;
+    super(tools, tx.sealed.id, tx.label);
     this.fee = tx.fee;
     this.minFee = tx.minFee;
     this.channel = (tx.draft.message ?? tx.draft.deposit)?.channel;
@@ -46,29 +99,30 @@ export class StepTransaction {
   }
 
   /** Sends it to a node, or to each of several; by default to the one that it was built on. It can be sent again. */
-  submit(options: { readonly via?: NodeRef | readonly NodeRef[] } = {}): Promise<void> {
+  submit(options: SubmitOptions = {}): Promise<void> {
     const tools = this.#tools;
-    const tx = issuedOf(this);
-    checkKeys("submit", options, ["via"]);
+    const tx = issued.get(this) as Issued;
+    checkKeys("submit", options, ["via", "blend"]);
     const nodes = "via" in options ? someNodes(tools, "via", options.via as NodeRef) : [tx.via];
-    return tools.step({ title: `submit ${tx.label} to ${nodesText(nodes)}`, nodes }, async () => {
-      await Promise.all(nodes.map((node) => submit(tools, tx, node)));
+    const isBlended = argument(readFlag("blend", options.blend ?? false));
+    if (isBlended) checkBlend(tools, "submit({ blend: true })");
+    const title = `submit ${tx.label} ${isBlended ? "through Blend on" : "to"} ${nodesText(nodes)}`;
+    return tools.step({ title, nodes }, async () => {
+      await Promise.all(nodes.map((node) => submit(tools, tx, node, isBlended)));
     });
-  }
-
-  /** Returns the block that has it in a node's chain, by default the first running node's. */
-  block(options: { readonly on?: NodeRef } = {}): SeenBlock | undefined {
-    const tools = this.#tools;
-    checkKeys("block", options, ["on"]);
-    const node = "on" in options ? oneNode(tools, "on", options.on as NodeRef) : runningNames(tools)[0];
-    const view = viewOf(tools, node);
-    if ("tip" in view) return blocksWith(tools, view.tip, [this.id]).get(this.id);
-    throw new StepFailure({ nodes: [node], expected: `${node} to show its chain`, seen: view.seen });
   }
 }
 
-export function issuedOf(transaction: StepTransaction): Issued {
-  return issued.get(transaction) as Issued;
+/** What the waits know about a transaction. */
+export interface Watched {
+  readonly id: string;
+  readonly label: string;
+  /** Absent if the steps have only its hash. */
+  readonly issued: Issued | undefined;
+}
+
+export function watchedOf(transaction: KnownTransaction): Watched {
+  return { id: transaction.id, label: labels.get(transaction) as string, issued: issued.get(transaction) };
 }
 
 /** Returns true if a transaction was sent, and every node that ran then has started again since. */
@@ -81,17 +135,20 @@ export function hasOutlivedNodes({ ctx: { cluster } }: StepTools, { sentDuring }
 }
 
 /** Sends a transaction once. Returns the node's reason if it refuses it. */
-export async function offer(tools: StepTools, tx: Issued, node: string): Promise<string | null> {
+export async function offer(tools: StepTools, tx: Issued, node: string, isBlended = false): Promise<string | null> {
   const { cluster, signal } = tools.ctx;
-  const reason = await ledgerOn(tools, node).submit(tx.sealed, signal);
+  const reason = isBlended
+    ? await servicesFor(tools, "submit")(node).disperse(tx.sealed)
+    : await ledgerOn(tools, node).submit(tx.sealed, signal);
+  if (reason === null && isBlended) tx.wasBlended = true;
   if (reason === null) tx.sentDuring = new Map(cluster.running().map(({ planned, start }) => [planned.name, start]));
   else tx.wasRefused = true;
   return reason;
 }
 
 /** @throws StepFailure if the node refuses the transaction */
-export async function submit(tools: StepTools, tx: Issued, node: string): Promise<void> {
-  const reason = await offer(tools, tx, node);
+export async function submit(tools: StepTools, tx: Issued, node: string, isBlended = false): Promise<void> {
+  const reason = await offer(tools, tx, node, isBlended);
   if (reason === null) return;
   throw new StepFailure({ nodes: [node], expected: `${node} to accept ${tx.label}`, seen: `it refused: ${reason}` });
 }

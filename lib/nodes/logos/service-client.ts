@@ -1,0 +1,141 @@
+import * as v from "valibot";
+import type { Route } from "../../chain/http/route.ts";
+import { hex32Schema, u64Schema } from "../../chain/json.ts";
+import { ZERO_ID } from "../../chain/types.ts";
+import { channelSigner } from "../../chain/wallet.ts";
+import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
+import type { TxDraft } from "../../model/ledger.ts";
+import type { FundingOrder, LedgerEvent, NodeFunded, Reply, ServiceClient } from "../../model/node-services.ts";
+import type { Caller } from "../client/node-client.ts";
+import { get, post } from "../real/client.ts";
+import { quic } from "../real/network.ts";
+import { costOf, fundRequest, inscribeOp, reasonOf } from "./ledger.ts";
+import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
+import { inscriptionId, transactionHash } from "./transaction.ts";
+
+/** The node makes one or two proofs before it answers, and several requests wait for each other. */
+const PROVING_MS = 30_000;
+/** The node has no codes for its errors. These say that its wallet lacks a voucher, a free note or the latest block. */
+const EARLY = /No claimable voucher|does not have enough funds|wallet state for unknown block/;
+
+const OPERATIONS: Readonly<Record<number, string>> = {
+  0: "transfer",
+  16: "channel-config",
+  17: "inscribe",
+  18: "deposit",
+  19: "channel-withdraw",
+  20: "channel-transfer",
+  32: "declare",
+  33: "withdraw",
+  34: "activity",
+  48: "leader-claim",
+  64: "work-claim",
+};
+
+/** An object whose only key names the event. */
+const variantSchema = v.pipe(
+  v.record(v.string(), v.record(v.string(), v.unknown())),
+  v.transform((variant) => Object.entries(variant).map(([type, fields]) => ({ type, fields }))),
+  v.length(1),
+);
+const eventSchema: v.GenericSchema<unknown, LedgerEvent[]> = v.union([
+  v.pipe(
+    v.object({ Tx: v.object({ tx_hash: hex32Schema, payload: variantSchema }) }),
+    v.transform(({ Tx }) => Tx.payload.map((event) => ({ ...event, tx: Tx.tx_hash }))),
+  ),
+  v.pipe(
+    v.object({ Header: variantSchema }),
+    v.transform(({ Header }) => Header.map((event) => ({ ...event, tx: null }))),
+  ),
+]);
+const mantleSchema = v.object({ hash: hex32Schema, ops: v.array(v.object({ opcode: v.number() })) });
+const pricesSchema = v.object({ tip: hex32Schema, execution_base_gas_price: u64Schema, storage_gas_price: u64Schema });
+
+const ROUTES = {
+  fund: post("/wallet/fund", v.object({ ...fundedSchema.entries, tip: hex32Schema })),
+  claim: post("/leader/claim", v.object({ tx_hash: hex32Schema })),
+  join: post("/blend/join", hex32Schema),
+  withdraw: post("/sdp/withdrawal", v.null()),
+  disperse: post("/blend/transactions/disperse", hex32Schema),
+  prices: get("/mantle/gas-prices", pricesSchema),
+  block: get("/cryptarchia/blocks/{id}", v.object({ transactions: v.array(v.object({ mantle_tx: mantleSchema })) })),
+  events: get("/cryptarchia/blocks/{id}/events", v.array(eventSchema)),
+} as const;
+
+export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
+  const ask = async <Q, A>(route: Route<Q, A>, request: Q): Promise<Reply<A>> => {
+    const answer = await caller.tryCall(route, request, { signal, timeoutMs: PROVING_MS });
+    if ("value" in answer) return answer;
+    const reason = reasonOf(answer.refused);
+    return { refusal: reason || `status ${answer.refused.status} for ${route.path}`, isEarly: EARLY.test(reason) };
+  };
+
+  async function fund({ from, outputs, message, reservePercent }: FundingOrder): Promise<Reply<NodeFunded>> {
+    const leastFee = async (draft: TxDraft, at: { tip?: string }) => {
+      const prices = await caller.call(ROUTES.prices, at, { signal });
+      const { gas, bytes } = costOf(draft);
+      return gas * prices.execution_base_gas_price + bytes * prices.storage_gas_price;
+    };
+    const op = message && inscribeOp(message);
+    const request = fundRequest({ from, ops: op ? [op] : [], outputs, reservePercent });
+    // Releases 0.2 take the reserve in units, so it is estimated for one input and its change.
+    const note = { id: ZERO_ID, value: 1, pk: from };
+    const likely = await leastFee({ inputs: [note], outputs: [...outputs, note], ...(message && { message }) }, {});
+    const reply = await ask(ROUTES.fund, { ...request, priority_fee: Math.ceil((likely * reservePercent) / 100) });
+    if ("refusal" in reply) return reply;
+
+    const { tip, funded_tx, transfer_proof } = reply.value;
+    const transfer = funded_tx.ops.find((one) => one.opcode === 0)?.payload;
+    if (!transfer || !transfer_proof) throw caller.malformed(ROUTES.fund, "no transfer with a proof");
+    // The answer has neither the fee nor the values of the inputs.
+    const { notes } = await caller.call(LOGOS_ROUTES.notes, { pk: from, tip }, { signal, timeoutMs: PROVING_MS });
+    const inputs = transfer.inputs.map((id) => {
+      const value = notes[id];
+      if (value !== undefined) return { id, value, pk: from };
+      throw caller.malformed(ROUTES.fund, `it spends the note ${id}, which the wallet doesn't have`);
+    });
+    const made = transfer.outputs.map(({ value, pk }) => ({ value: Number(value), pk }));
+    const draft = { inputs, outputs: made, ...(message && { message }) };
+    const id = transactionHash(funded_tx.ops);
+    const signatures = op ? [{ Ed25519Sig: bytesToHex(channelSigner().sign(hexToBytes(id))) }] : [];
+    const body = { mantle_tx: funded_tx, ops_proofs: [...signatures, transfer_proof] };
+    const sealed = { id, body, ...(op && { message: inscriptionId(op) }) };
+    return { value: { sealed, draft, minFee: await leastFee(draft, { tip }) } };
+  }
+
+  return {
+    fund,
+
+    async claimReward() {
+      const reply = await ask(ROUTES.claim, {});
+      return "value" in reply ? { value: reply.value.tx_hash } : reply;
+    },
+
+    // Each release reads one of the two names of the note, and ignores the other.
+    declare: ({ host, testingPort }, note) =>
+      ask(ROUTES.join, { locator: quic(host, testingPort), locked_note_id: note, service_note_id: note }),
+
+    withdraw: (declaration) => ask(ROUTES.withdraw, declaration),
+
+    async disperse({ body }) {
+      const reply = await ask(ROUTES.disperse, body);
+      return "value" in reply ? null : reply.refusal;
+    },
+
+    async gasPrices(tip) {
+      const prices = await caller.find(ROUTES.prices, tip === undefined ? {} : { tip }, { signal });
+      if (!prices) return null;
+      return { block: prices.tip, execution: prices.execution_base_gas_price, storage: prices.storage_gas_price };
+    },
+
+    async operations(id) {
+      const block = await caller.find(ROUTES.block, { id }, { signal });
+      if (!block) return null;
+      return block.transactions.flatMap(({ mantle_tx: { hash, ops } }) =>
+        ops.map(({ opcode }) => ({ tx: hash, type: OPERATIONS[opcode] ?? "unknown", opcode })),
+      );
+    },
+
+    events: async (id) => (await caller.find(ROUTES.events, { id }, { signal }))?.flat() ?? null,
+  };
+}

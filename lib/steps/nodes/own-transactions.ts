@@ -1,0 +1,129 @@
+import type { Duration } from "../../core/duration.ts";
+import { epochSlots } from "../../model/chain-definition.ts";
+import { occupancyOf } from "../../plan/forecast.ts";
+import { readFlag, readWhole } from "../../plan/read.ts";
+import { shown } from "../../plan/shown.ts";
+import { checkKeys } from "../check.ts";
+import { slotsForBlocks, timeForBlocks } from "../deadline.ts";
+import { argument, wrongUse } from "../failure.ts";
+import type { StepTools } from "../tools.ts";
+import { claimsOf } from "../wallets/claims.ts";
+import { total } from "../wallets/funding.ts";
+import type { Account, Purpose } from "../wallets/issue.ts";
+import { blocksToInclude, NotYet } from "../wallets/reading.ts";
+import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
+import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
+import { accountOf, checkKnownOn, feeWallet, type Recipient, recipientOf, StepWallet } from "../wallets/wallet.ts";
+import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
+
+export interface FundingOptions {
+  /** The wallet from which the node takes the notes; by default `node.wallet`. */
+  readonly from?: StepWallet;
+  /** What the node pays beyond the least fee. By default 100, which is enough after an epoch has raised the prices. */
+  readonly reservePercent?: number;
+  /** With false, the transaction is only prepared. */
+  readonly submit?: boolean;
+  /** How long to wait for free notes. By default, it is what the lottery all but surely allows. */
+  readonly within?: Duration;
+}
+
+/** Transactions that a node makes itself. */
+export interface OwnTransactions {
+  /** Returns the transaction with this hash, whoever made it, for `expect`. */
+  transaction(hash: string): KnownTransaction;
+  /** Claims the reward for a block that the node made. It waits until the node has one to claim. */
+  claimReward(options?: { readonly within?: Duration }): Promise<KnownTransaction>;
+  /** Lets the node choose the notes for a payment and prove it, and then submits it. */
+  fundPayment(to: Recipient, amount: number, options?: FundingOptions): Promise<StepTransaction>;
+  /** Lets the node add and prove the fee of a channel's next message, and then signs and submits it. */
+  fundInscription(content: Content, options?: FundingOptions & { readonly channel?: string }): Promise<StepTransaction>;
+}
+
+const FUNDING_OPTIONS = ["from", "reservePercent", "submit", "within"];
+/** A price of 1 can double at the end of an epoch. */
+const RESERVE_PERCENT = 100;
+
+export function ownTransactions(tools: StepTools, name: string): OwnTransactions {
+  return {
+    transaction(hash) {
+      if (typeof hash !== "string" || !HEX_32.test(hash)) {
+        throw wrongUse(`${shown(hash)} is not the hash of a transaction`, "Pass 64 hex digits in lower case.");
+      }
+      return new KnownTransaction(tools, hash, `transaction ${hash.slice(0, 8)}`);
+    },
+
+    claimReward(options = {}) {
+      const at = servicesFor(tools, "claimReward");
+      checkKeys("claimReward", options, ["within"]);
+      const withinMs = readWithin(options.within) ?? timeForReward(tools, name);
+      const verb = "claim a leader's reward";
+      return tools.step({ title: `let ${name} ${verb}`, nodes: [name], withinMs }, async () => {
+        const hash = await onceAble(tools, { node: name, verb, withinMs }, () => at(name).claimReward());
+        return new KnownTransaction(tools, hash, `${name}'s claim of a reward`);
+      });
+    },
+
+    fundPayment(to, amount, options = {}) {
+      checkKeys("fundPayment", options, FUNDING_OPTIONS);
+      return fund(tools, name, "fundPayment", options, () => payment([{ to: recipientOf(to), amount }]));
+    },
+
+    fundInscription(content, options = {}) {
+      checkKeys("fundInscription", options, [...FUNDING_OPTIONS, "channel"]);
+      const purposeOf = (sender: Account) => inscription(tools, content, options.channel ?? sender.name);
+      return fund(tools, name, "fundInscription", options, purposeOf);
+    },
+  };
+}
+
+/** The node must make a block, whose reward it can claim at most two epochs later. */
+function timeForReward(tools: StepTools, name: string): number {
+  const { cluster, nodeKind, plan } = tools.ctx;
+  // Half of its blocks may be lost to forks.
+  const toLead = slotsForBlocks(1, occupancyOf([cluster.node(name).planned], plan, nodeKind) / 2);
+  return (toLead + 2 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
+}
+
+function fund(
+  tools: StepTools,
+  node: string,
+  call: string,
+  options: FundingOptions,
+  purposeOf: (sender: Account) => Purpose,
+): Promise<StepTransaction> {
+  const at = servicesFor(tools, call);
+  const wallet = "from" in options ? options.from : feeWallet(tools, node);
+  if (!(wallet instanceof StepWallet)) {
+    throw wrongUse(
+      `from: ${shown(wallet)} is not a wallet`,
+      "Pass a wallet that the scenario names with .wallet(...).",
+    );
+  }
+  const sender = accountOf(wallet);
+  checkKnownOn(sender, [node]);
+  const { noun, outputs, message } = purposeOf(sender);
+  const reservePercent = argument(readWhole("reservePercent", options.reservePercent ?? RESERVE_PERCENT, 0));
+  const isSent = argument(readFlag("submit", options.submit ?? true));
+  const within = readWithin(options.within);
+  const label = `${sender.name}'s ${noun}`;
+  const claims = claimsOf(tools);
+
+  const ask = async () => {
+    const order = { from: sender.key, outputs, reservePercent };
+    if (!message) return await at(node).fund(order);
+    const parent = claims.parentIn(message.channel, node);
+    return parent instanceof NotYet ? parent : await at(node).fund({ ...order, message: { ...message, parent } });
+  };
+  const work = async () => {
+    // The node may keep the notes of an earlier transaction reserved until that is final.
+    const withinMs = within ?? timeForBlocks(tools, [node], blocksToInclude(tools) + tools.ctx.plan.consensus.k);
+    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, ask);
+    const tx: Issued = { ...funded, fee: total(funded.draft.inputs) - total(funded.draft.outputs), label, via: node };
+    claims.add(tx);
+    if (isSent) await submit(tools, tx, node);
+    return new StepTransaction(tools, tx);
+  };
+  const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
+  const turns = [sender.key, ...(message ? [message.channel] : [])];
+  return tools.step({ title, nodes: [node] }, () => claims.inTurn(turns, work));
+}
