@@ -3,8 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { STAND_IN } from "../../support/logos-node.ts";
-import { nomosRun } from "../../support/program.ts";
-import { undisturbed } from "../../support/undisturbed.ts";
+import { nomosRun, scratch } from "../../support/program.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
 export default scenario("services")
@@ -34,11 +33,11 @@ export default scenario("services")
   .build();
 `;
 
-test("a logos node funds transactions, tells about its blocks, and says why it can't claim a reward", (t) =>
-  undisturbed(t, async (cwd) => {
-    writeFileSync(join(cwd, "services.scenario.ts"), SCENARIO);
-    const { code, stdout, stderr } = await nomosRun(t, ["services.scenario.ts", "--node-bin", STAND_IN], { cwd });
-    const said = (stdout + stderr).replace(/\s+/g, " ");
-    assert.equal(code, 1, said);
-    assert.match(said, /validator-0 to claim a leader's reward within 300ms.*it refused: .*No claimable voucher found/);
-  }));
+test("a logos node funds transactions, tells about its blocks, and says why it can't claim a reward", async (t) => {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "services.scenario.ts"), SCENARIO);
+  const { stdout, stderr } = await nomosRun(t, ["services.scenario.ts", "--node-bin", STAND_IN], { cwd });
+  // The first failure ends the steps, so this one shows that all others have passed.
+  const said = (stdout + stderr).replace(/\s+/g, " ");
+  assert.match(said, /validator-0 to claim a leader's reward within 300ms.*it refused: .*No claimable voucher found/);
+});

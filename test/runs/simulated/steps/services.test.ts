@@ -2,22 +2,22 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import type { StepsFunction } from "../../../../lib/steps/steps.ts";
 import type { StepTransaction } from "../../../../lib/steps/wallets/transaction.ts";
+import { simulate } from "../../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../../support/steps.ts";
 
 const HASH = "ab".repeat(32);
 const funded = () => mesh().wallet("alice", { notes: [1_000, 1_000] });
 
 test("a transaction that is known by its hash has the usual waits, also beside a wallet's", async () => {
-  const run = await simulateSteps(async ({ nodes: [a, b], wallets: { alice }, expect }) => {
-    assert.ok(alice);
+  const steps = funded().steps(async ({ nodes: [a, b], wallets: { alice }, expect }) => {
     const [first, second] = [await alice.prepare.split(1, 5), await alice.split(1, 5)];
     const known = b.transaction(first.id);
     await expect(known).not.toBeIncluded({ staysFor: { blocks: 1 } });
     await first.submit({ via: a });
     await expect([known, second]).toBeFinal();
     assert.ok(known.block()?.txs.includes(first.id));
-  }, funded());
-  assertPassed(run);
+  });
+  assertPassed(await simulate(steps.build(), { seed: "steps" }));
 });
 
 test("a failed wait for a hash doesn't claim that it was never submitted", async () => {
@@ -30,6 +30,17 @@ test("a failed wait for a hash doesn't claim that it was never submitted", async
 });
 
 const needsLogos = (call: string) => `${call} needs logos nodes, but these are reference nodes`;
+
+test("embedded nodes refuse to send a transaction through Blend", async () => {
+  const steps = funded().steps(async ({ wallets: { alice } }) => {
+    await (await alice.prepare.split(1, 5)).submit({ blend: true });
+  });
+  assert.equal(
+    wrongUseIn(await simulate(steps.build(), { seed: "steps" })).message,
+    needsLogos("submit({ blend: true })"),
+  );
+});
+
 const REFUSED: readonly (readonly [StepsFunction, string])[] = [
   [({ nodes: [a] }) => a.claimReward(), needsLogos("claimReward")],
   [({ nodes: [a] }) => a.fundPayment(HASH, 1), needsLogos("fundPayment")],
@@ -40,10 +51,6 @@ const REFUSED: readonly (readonly [StepsFunction, string])[] = [
   [({ nodes: [a] }) => a.gasPrices(), needsLogos("gasPrices")],
   [({ nodes: [a] }) => a.operations(HASH), needsLogos("operations")],
   [({ nodes: [a] }) => a.transaction(HASH).events(), needsLogos("events")],
-  [
-    async ({ wallets: { alice } }) => (await alice?.prepare.split(1, 5))?.submit({ blend: true }),
-    needsLogos("submit({ blend: true })"),
-  ],
   [async ({ nodes: [a] }) => a.transaction("abc"), '"abc" is not the hash of a transaction'],
   [
     ({ nodes: [a], expect }) => expect(a.transaction(HASH) as StepTransaction).toBeRefused(),
@@ -52,6 +59,6 @@ const REFUSED: readonly (readonly [StepsFunction, string])[] = [
 ];
 for (const [steps, message] of REFUSED) {
   test(`steps end with the error: ${message}`, async () => {
-    assert.equal(wrongUseIn(await simulateSteps(steps, funded())).message, message);
+    assert.equal(wrongUseIn(await simulateSteps(steps)).message, message);
   });
 }
