@@ -4,8 +4,8 @@ import { wrongUse } from "./failure.ts";
 import { isStepNode, type NodeWaits, nodeWaits, type StepNode } from "./nodes/node.ts";
 import type { StepTools } from "./tools.ts";
 import { type ValueAssertions, type ValueWaits, valueAssertions, valueWaits } from "./values.ts";
-import { StepTransaction } from "./wallets/transaction.ts";
-import { type TransactionWaits, transactionWaits } from "./wallets/transaction-waits.ts";
+import { KnownTransaction, type StepTransaction } from "./wallets/transaction.ts";
+import { type InclusionWaits, type TransactionWaits, transactionWaits } from "./wallets/transaction-waits.ts";
 import { StepWallet } from "./wallets/wallet.ts";
 import { type WalletWaits, walletWaits } from "./wallets/wallet-waits.ts";
 
@@ -20,6 +20,8 @@ export interface Expect {
   (nodes: StepNode | readonly StepNode[]): Negatable<NodeWaits>;
   /** Waits for a transaction, or for each of several. */
   (transactions: StepTransaction | readonly StepTransaction[]): Negatable<TransactionWaits>;
+  /** Waits for a transaction that a node made, or for each of several. */
+  (transactions: KnownTransaction | readonly KnownTransaction[]): Negatable<InclusionWaits>;
   /** Waits for a wallet, or for each of several. */
   (wallets: StepWallet | readonly StepWallet[]): Negatable<WalletWaits>;
   /** Calls a function again and again, until its result passes. @param label names the value in the evidence */
@@ -33,8 +35,8 @@ export function createExpect(tools: StepTools): Expect {
     const check = checker(tools, isWanted);
     if (typeof subject === "function") return valueWaits(subject as () => unknown, label, check);
     const all: readonly unknown[] = Array.isArray(subject) && subject.length > 0 ? subject : [subject];
-    if (all.every(isStepNode)) return nodeWaits(tools, all, check);
-    if (all.every((one) => one instanceof StepTransaction)) return transactionWaits(tools, all, check, isWanted);
+    if (all.every(isStepNode)) return nodeWaits(tools, all, check, isWanted);
+    if (all.every((one) => one instanceof KnownTransaction)) return transactionWaits(tools, all, check, isWanted);
     if (all.every((one) => one instanceof StepWallet)) return walletWaits(tools, all, check);
     if (all.some(isStepNode)) {
       throw wrongUse("expect was given a list of nodes with something else in it", "Is the network too small?");

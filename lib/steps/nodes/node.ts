@@ -4,12 +4,18 @@ import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
 import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
+import { type BlockReads, blockReads } from "./blocks.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
 import { type NodeFolder, withFolder } from "./folder.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
+<<<<<<< Updated upstream
 import { type MempoolReads, mempoolReads } from "./mempool.ts";
+=======
+import { type OwnTransactions, ownTransactions } from "./own-transactions.ts";
+import { type Provider, type ProviderWaits, provider, providerWaits } from "./providers.ts";
+>>>>>>> Stashed changes
 import { type StartWaits, startWaits } from "./refusal.ts";
 import { type Restorable, restorable } from "./restore.ts";
 import { type NodeRoutes, nodeRoutes } from "./routes.ts";
@@ -33,12 +39,22 @@ export interface NodeChainState {
 export interface StepNode
   extends Lifecycle,
     Identity,
+<<<<<<< Updated upstream
     MempoolReads,
     NodeFolder,
     NodeRoutes,
     NodeTime,
     Restorable,
     ServiceReads {
+=======
+    NodeRoutes,
+    NodeTime,
+    Restorable,
+    ServiceReads,
+    BlockReads,
+    OwnTransactions,
+    Provider {
+>>>>>>> Stashed changes
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
@@ -49,7 +65,7 @@ export interface StepNode
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits {}
+export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits, ProviderWaits {}
 
 export function stepNode(tools: StepTools, name: string): StepNode {
   const known = withIdentity(tools, {
@@ -59,6 +75,9 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     ...nodeRoutes(tools, name),
     ...nodeTime(tools, name),
     ...serviceReads(tools, name),
+    ...blockReads(tools, name),
+    ...ownTransactions(tools, name),
+    ...provider(tools, name),
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
@@ -71,7 +90,7 @@ export function stepNode(tools: StepTools, name: string): StepNode {
   return node;
 }
 
-export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check): NodeWaits {
+export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: Check, isWanted: boolean): NodeWaits {
   const names = nodes.map(({ name }) => name);
   return {
     ...chainWaits(tools, names, check),
@@ -79,6 +98,7 @@ export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: C
     ...startWaits(tools, names, check),
     ...mempoolWaits(tools, names, check),
     ...timeWaits(tools, names, check),
+    ...providerWaits(tools, names, check, isWanted),
   };
 }
 

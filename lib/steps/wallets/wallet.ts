@@ -238,7 +238,7 @@ export function feeWallet(tools: StepTools, node: string): StepWallet {
   return new StepWallet(tools, `${node}.wallet`, keyOf, node);
 }
 
-function recipientOf(to: unknown): Account {
+export function recipientOf(to: unknown): Account {
   if (to instanceof StepWallet) return accountOf(to);
   if (typeof to === "string" && HEX_32.test(to)) return { name: `the key ${to.slice(0, 8)}`, key: to };
   const hint = "Pass a wallet that the scenario names with .wallet(...), or a public key of 64 hex digits.";
