@@ -60,10 +60,6 @@ export type { Query } from "./steps/nodes/routes.ts";
 export type { NodeStream } from "./steps/nodes/stream.ts";
 export type { Snapshot } from "./steps/snapshots.ts";
 export type { Steps } from "./steps/steps.ts";
-<<<<<<< Updated upstream
 export type { StepTransactions } from "./steps/wallets/batch.ts";
-export type { StepTransaction } from "./steps/wallets/transaction.ts";
-=======
 export type { KnownTransaction, StepTransaction } from "./steps/wallets/transaction.ts";
->>>>>>> Stashed changes
 export type { StepWallet } from "./steps/wallets/wallet.ts";

@@ -50,9 +50,9 @@ function each(files: readonly string[], atOnce = 1): Lane {
   return { groups: slowFirst.map((file) => [file]), atOnce };
 }
 
-/** Divides files into a group for each processor, so that the sources are loaded and optimised only once in each. */
-function together(files: readonly string[], processors: number): Group[] {
-  return Object.values(Object.groupBy(files, (_, index) => index % processors)).map((group) => group ?? []);
+/** Divides files into groups, so that the sources are loaded and optimised only once in each. */
+function together(files: readonly string[], groups: number): Group[] {
+  return Object.values(Object.groupBy(files, (_, index) => index % groups)).map((group) => group ?? []);
 }
 
 /** Returns the phase of the short tests that only compute. */
@@ -75,7 +75,9 @@ function machinePhases(files: readonly string[], processors: number): Phase[] {
   const [paced, unpaced] = split(busy, PACED);
   const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
   const [components, processes] = split(outsideBrowser, /^test\/needs\//);
-  const shared = split(computed, LONG).flatMap((some) => together(some, processors));
+  const [long, short] = split(computed, LONG);
+  // At low priority, half of the long tests would come close to the time limit of one process.
+  const shared = [...together(long, 4 * processors), ...together(short, processors)];
   const groups = [...shared, ...inChildren.map((file) => [file])];
   return [
     [each(alone)],

@@ -10,12 +10,9 @@ import { type NodeFolder, withFolder } from "./folder.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
-<<<<<<< Updated upstream
 import { type MempoolReads, mempoolReads } from "./mempool.ts";
-=======
 import { type OwnTransactions, ownTransactions } from "./own-transactions.ts";
 import { type Provider, type ProviderWaits, provider, providerWaits } from "./providers.ts";
->>>>>>> Stashed changes
 import { type StartWaits, startWaits } from "./refusal.ts";
 import { type Restorable, restorable } from "./restore.ts";
 import { type NodeRoutes, nodeRoutes } from "./routes.ts";
@@ -39,22 +36,15 @@ export interface NodeChainState {
 export interface StepNode
   extends Lifecycle,
     Identity,
-<<<<<<< Updated upstream
     MempoolReads,
     NodeFolder,
     NodeRoutes,
     NodeTime,
-    Restorable,
-    ServiceReads {
-=======
-    NodeRoutes,
-    NodeTime,
-    Restorable,
-    ServiceReads,
     BlockReads,
     OwnTransactions,
-    Provider {
->>>>>>> Stashed changes
+    Provider,
+    Restorable,
+    ServiceReads {
   /** A name such as `validator-0`. */
   readonly name: string;
   readonly isRunning: boolean;
