@@ -61,5 +61,5 @@ export type { NodeStream } from "./steps/nodes/stream.ts";
 export type { Snapshot } from "./steps/snapshots.ts";
 export type { Steps } from "./steps/steps.ts";
 export type { StepTransactions } from "./steps/wallets/batch.ts";
-export type { StepTransaction } from "./steps/wallets/transaction.ts";
+export type { KnownTransaction, StepTransaction } from "./steps/wallets/transaction.ts";
 export type { StepWallet } from "./steps/wallets/wallet.ts";
