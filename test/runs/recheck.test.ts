@@ -179,7 +179,7 @@ describe("recheck", { concurrency: 2 }, () => {
     rmSync(join(folder, "run.json"));
     const none = await recheck(t, folder);
     assert.equal(none.code, 3);
-    assert.match(none.stderr, /^error NR-EVIDENCE-CUT: there is no such file: the run was cut off/);
+    assert.match(none.stderr, /^error NR-EVIDENCE-CUT: run\.json is missing: the events show that the run finished/);
 
     const lock = JSON.parse(readFileSync(join(folder, "plan.lock.json"), "utf8"));
     lock.plan.wallets.count = 21;

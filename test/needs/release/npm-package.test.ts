@@ -78,7 +78,7 @@ export const wrong: string = plan;
     });
     assert.match(
       stdout,
-      /^types\.mts\(3,14\): error TS2322: Type 'WrittenPlan' is not assignable to type 'string'\.\s*$/,
+      /^types\.mts\(3,14\): error TS2322: Type 'WrittenPlan<object>' is not assignable to type 'string'\.\s*$/,
     );
   });
 
