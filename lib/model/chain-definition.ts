@@ -1,6 +1,12 @@
 import * as v from "valibot";
 import type { Json, Plan } from "./plan.ts";
 
+// The type is annotated because the inferred one would expand infinitely in declaration files.
+const patch: v.GenericSchema<unknown, Json> = v.custom<Json>(
+  (value) => typeof value === "object" && value !== null && !Array.isArray(value),
+  "an object",
+);
+
 const from = (least: number) => v.pipe(v.number(), v.integer(), v.minValue(least));
 
 /** Blend needs this many providers. With fewer, nodes spread their blocks by plain gossip. */
@@ -35,9 +41,7 @@ export const ChainDefinitionSchema = v.object({
   /** Time from the reservation of the addresses to slot 0. No profile scales it. */
   genesisInMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
   /** Patch that is merged into the deployment file of all nodes. */
-  deploymentPatch: v.optional(
-    v.custom<Json>((value) => typeof value === "object" && value !== null && !Array.isArray(value), "an object"),
-  ),
+  deploymentPatch: v.optional(patch),
 });
 export type ChainDefinition = v.InferOutput<typeof ChainDefinitionSchema>;
 
