@@ -20,7 +20,7 @@ export interface TxDraft {
   readonly deposit?: { readonly channel: ChannelId; readonly note: OwnedNote };
 }
 
-/** What a transaction costs. */
+/** A transaction's fees. */
 export interface Fees {
   /** The least fee at the present prices. */
   readonly least: number;
@@ -35,6 +35,8 @@ export interface SealedTx {
   readonly message?: MessageId;
   /** The transaction in the form of its node kind. */
   readonly body: unknown;
+  /** Returns the id of its last output, which another transaction can spend at once. Absent if a node built it. */
+  lastOutputId?(): NoteId;
 }
 
 /** The ledger as one node shows it. Its methods throw as those of the node's client do. */

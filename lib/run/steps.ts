@@ -2,7 +2,6 @@ import { must } from "../core/errors.ts";
 import { nodeFolder } from "../deployers/managed/node-files.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Workload } from "../model/workload.ts";
-import { lastOutputId } from "../nodes/note-ids.ts";
 import { StepFailure } from "../steps/failure.ts";
 import { StepRunner, type StepsFunction } from "../steps/steps.ts";
 import { openCommands } from "./command-file.ts";
@@ -35,7 +34,6 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
     outside: outside ?? ((work) => work()),
     folderOf: (node) => (deployer.name === "local" ? nodeFolder(folder.path, node) : undefined),
-    lastOutputId: (tx) => lastOutputId(plan.nodeKind, tx),
     ...(!deployer.simulate && { openCommands }),
     snapshots: () => snapshotStore(run, network),
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),

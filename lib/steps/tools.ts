@@ -1,6 +1,5 @@
 import type { Capability } from "../model/capability.ts";
 import type { EventData, RunEvent } from "../model/events.ts";
-import type { SealedTx } from "../model/ledger.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { SnapshotStore } from "../model/snapshot.ts";
@@ -9,7 +8,7 @@ import type { CommandFile } from "./by-hand.ts";
 /** A call in the user's file. */
 export type Source = NonNullable<EventData<"step.started">["source"]>;
 
-/** What the evidence says about a step before it ends. */
+/** The facts that are recorded when a step begins. */
 export interface StepTitle {
   /** An order in lower case, such as `start validator-1`. */
   readonly title: string;
@@ -23,7 +22,7 @@ export interface StepTitle {
   readonly forgivesMistakes?: boolean;
 }
 
-/** What a run lends to its steps. */
+/** The services that a run lends to its steps. */
 export interface StepHost {
   readonly ctx: RunContext;
   /** The nodes' kind, bound to their addresses. */
@@ -44,8 +43,6 @@ export interface StepHost {
   outside<T>(work: () => Promise<T>): Promise<T>;
   /** Returns the absolute path of a node's folder, if the node runs on this machine's own files. */
   folderOf(node: string): string | undefined;
-  /** Returns the id that the last output of a transaction will have. */
-  lastOutputId(tx: SealedTx): string;
   /** Opens the file of `byHand`. Absent in a simulation. */
   readonly openCommands?: (file: string) => Promise<CommandFile>;
   /** Only for backends and nodes that have snapshots. */
@@ -54,7 +51,7 @@ export interface StepHost {
   sourceOf(error?: Error): Source | undefined;
 }
 
-/** What every kind of step is built from. `ctx.signal` also aborts when a step fails. */
+/** The tools that every kind of step is built from. `ctx.signal` also aborts when a step fails. */
 export interface StepTools extends StepHost {
   /**
    * Records `work` as a step. Call it before the first `await`, so that the stack still shows the user's line. The step

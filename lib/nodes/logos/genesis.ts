@@ -1,14 +1,12 @@
 import { Writer } from "../../chain/encoding.ts";
 import { type HeaderId, type Hex32, type TxHash, ZERO_ID } from "../../chain/types.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { must } from "../../core/errors.ts";
-import { elementFromHex, elementHex, elementOf } from "../real/keys.ts";
-import { FIELD, poseidon2 } from "../real/poseidon2.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { KeyedNode } from "./config.ts";
 import { DECLARE_OPCODE, declarationOf, encodeDeclaration } from "./declarations.ts";
 import type { GenesisForm } from "./dialect.ts";
+import { noteId } from "./note-id.ts";
 import { domainHash } from "./transaction.ts";
 
 export interface GenesisBlock {
@@ -44,7 +42,7 @@ export function genesisBlock(
     parent: ZERO_ID,
     signer: ZERO_ID,
   };
-  const declared = providers.map((node, index) => ({ node, note: noteId(notes, index) }));
+  const declared = providers.map((node, index) => ({ node, note: noteId({ inputs: [], outputs: notes }, index) }));
   const ops = [
     { opcode: 0, payload: transfer },
     { opcode: 17, payload: { ...message, inscription: bytesToHex(message.inscription) } },
@@ -102,15 +100,6 @@ export function genesisId({ isVersioned }: Pick<GenesisForm, "isVersioned">, roo
   const parentAndSlot = new Uint8Array(32 + 8);
   const leadership = new Uint8Array(32 + 32 + 128 + 32);
   return domainHash("BLOCK_ID_V1", version, parentAndSlot, hexToBytes(root), leadership);
-}
-
-/** Returns the id of one of the genesis's notes. */
-function noteId(notes: readonly JsonNote[], index: number): Hex32 {
-  const { value, pk } = must(notes[index], `note ${index} of the genesis`);
-  const operation = elementFromHex(domainHash("OPERATION_ID_V1", encodeLedgerTx({ inputs: [], outputs: notes })));
-  return elementHex(
-    poseidon2([elementOf("NOTE_ID_V1"), operation % FIELD, BigInt(index), BigInt(value), elementFromHex(pk)]),
-  );
 }
 
 function parametersOf({ lengthBytes, timeBytes }: GenesisForm, chain: string, startS: number): Uint8Array {

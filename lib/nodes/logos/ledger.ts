@@ -2,10 +2,11 @@ import * as v from "valibot";
 import type { NotePublicKey } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, must } from "../../core/errors.ts";
 import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledger.ts";
 import type { NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/node-client.ts";
+import { noteId } from "./note-id.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { type InscribeOp, inscriptionId, type LogosOp, transactionHash } from "./transaction.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
@@ -64,7 +65,15 @@ export function ledgerOf(caller: Caller): LedgerClient {
       }
       const message = ops.find((op) => op.opcode === 17);
       const body = { mantle_tx: { ops }, ops_proofs: proofs };
-      return { id, body, ...(message && { message: inscriptionId(message) }) };
+      const lastOutputId = () => {
+        // The last transfer has all outputs.
+        const { payload } = must(
+          ops.findLast((op) => op.opcode === 0),
+          "the last transfer",
+        );
+        return noteId(payload, payload.outputs.length - 1);
+      };
+      return { id, body, lastOutputId, ...(message && { message: inscriptionId(message) }) };
     },
 
     async submit({ body }, signal) {

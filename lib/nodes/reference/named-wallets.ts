@@ -53,7 +53,8 @@ function seal({ inputs, outputs, message }: TxDraft, { signer }: Wallet): Sealed
     outputs: outputs.map(({ value, pk }) => ({ value: BigInt(value), pk })),
   };
   const body = signTx(op ? [op] : [], channelSigner(), ledger, signer);
-  return { id: txHash(body.tx), body, ...(op && { message: messageId(op) }) };
+  const lastOutputId = () => must(outputNotes(body.tx.ledger).at(-1), "the last output").id;
+  return { id: txHash(body.tx), body, lastOutputId, ...(op && { message: messageId(op) }) };
 }
 
 /** The node has no route that lists notes, so this follows those of some keys through its blocks. */

@@ -23,7 +23,7 @@ export interface StepTransactions extends ReadonlyArray<StepTransaction> {
   submit(options?: Via): Promise<void>;
 }
 
-/** How a request is divided into transactions. */
+/** The division of a request into transactions. */
 export interface Batch {
   /** The outputs of each transaction. */
   readonly parts: readonly (readonly Output[])[];
@@ -56,7 +56,7 @@ export function issueBatch<Result>(
     const txs: Issued[] = [];
     for (const funded of all) {
       const own = `transaction ${txs.length + 1} of ${label}`;
-      const draft = { ...funded.draft, inputs: inputsAfter(tools, funded, txs.at(-1)) };
+      const draft = { ...funded.draft, inputs: inputsAfter(funded, txs.at(-1)) };
       const sign = () => ledgerOn(tools, node).sign(draft, sender.key, signal);
       const sealed = await patiently(tools, { ...limit, expected: `${node} to sign ${own} ${within}` }, sign);
       txs.push({ ...funded, draft, sealed, label: own, via });
@@ -90,9 +90,11 @@ async function tryFunding(
   return new NotYet(`on ${node}, ${has}, and needs one for each; split first, or pass chained: true`);
 }
 
-function inputsAfter(tools: StepTools, { draft }: Funded, before: Issued | undefined) {
+function inputsAfter({ draft }: Funded, before: Issued | undefined) {
   return draft.inputs.map((note) =>
-    before && note.id === EARLIER_CHANGE ? { ...note, id: tools.lastOutputId(before.sealed) } : note,
+    before && note.id === EARLIER_CHANGE
+      ? { ...note, id: must(before.sealed.lastOutputId?.(), "the id of the change") }
+      : note,
   );
 }
 
