@@ -8,7 +8,7 @@ export interface Pipeline {
   readonly file: string;
   /** @param scenarios the folder of the scenarios, relative to the root of the repository */
   text(scenarios: string): string;
-  /** Where the file goes if the repository has another `file` already, and how to switch it on there. */
+  /** The path to use if the repository has another `file` already, and the way to switch it on there. */
   readonly beside?: { readonly file: string; readonly advice: string };
 }
 

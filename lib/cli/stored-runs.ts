@@ -4,7 +4,7 @@ import { attempt } from "../host/files/attempt.ts";
 import { isRunFolder } from "../host/run-folder/copied-runs.ts";
 import { SHARD_FILE } from "./shard-record.ts";
 
-/** What a folder holds, such as the `--out` of a command or the downloaded artifacts of a pipeline. */
+/** The runs and shards in a folder, such as the `--out` of a command or the downloaded artifacts of a pipeline. */
 export interface Stored {
   /** The paths of the run folders. */
   readonly runs: readonly string[];

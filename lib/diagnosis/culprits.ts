@@ -16,7 +16,7 @@ export interface Culprit {
   readonly fault: string | null;
   /** The number of transactions, blobs, slots, blocks or nodes that it harmed. */
   readonly count: number;
-  /** When it first and last did harm, in ms on the run's clock. */
+  /** The times at which it first and last did harm, in ms on the run's clock. */
   readonly firstAt: number;
   readonly lastAt: number;
   /** Its worst victim, which `why` can look up: `transactions 78`, `validator-1`, `slot 31`. */
@@ -30,7 +30,7 @@ export interface Tally {
   readonly margin: Margin | null;
   /** The latency, lag or gap above which one counts; null if the limit is on something else. */
   readonly above: number | null;
-  /** What a healthy network reaches, in ms, if even that misses the limit; else null. */
+  /** The figure that a healthy network reaches, in ms, if even that misses the limit; else null. */
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
@@ -112,7 +112,7 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
 /** Every run has bad luck, so a fault or node comes first unless chance did this many times its damage. */
 const LUCK = 3;
 
-/** What a healthy node is seen to do now and then, too. */
+/** Behaviour that a healthy node also shows now and then. */
 const CIRCUMSTANTIAL: ReadonlySet<Cause> = new Set(["dropped", "unheard", "slow"]);
 /** Such evidence names a node only if it has at least this share of the worst cause's victims. */
 const TELLING = 0.1;

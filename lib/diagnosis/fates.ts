@@ -64,6 +64,7 @@ export function nodeFate(node: NodeHistory, history: History): string {
   const { name, lag } = node;
   if (!lag) return `${name} was never seen behind the other nodes`;
   const fault = faultBehindLag(node, history);
-  const how = lag.to === history.end ? `still hadn't reached height ${lag.height}` : `reached height ${lag.height}`;
+  const how =
+    lag.to === history.end ? `still hadn't reached height ${lag.height}` : `reached height ${lag.height} only`;
   return `${name} ${how} ${duration(lag.to - lag.from)} after the other nodes had it ${atTime(lag.from)}${during(fault ? [fault] : [])}`;
 }

@@ -68,7 +68,7 @@ const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
   bandwidth: "bandwidth",
 };
 
-/** How much of an effect a link has gained. The events list the links of all faults together, so this tells them apart. */
+/** The strength of an effect that a link has gained. The events list the links of all faults together, so this tells them apart. */
 const GAINS: Readonly<Partial<Record<Harm["effect"], (link: Link, before: Link | undefined) => number>>> = {
   cut: ({ loss }) => Math.floor(loss),
   loss: ({ loss }, before) => (before?.loss === 1 ? 0 : 1 - (1 - loss) / (1 - (before?.loss ?? 0))),

@@ -127,7 +127,7 @@ export interface FaultHistory {
   readonly steps: readonly Step[];
 }
 
-/** What a fault did to the network. */
+/** A fault's effect on the network. */
 export interface Harm {
   readonly effect: "down" | "wiped" | "joining" | "paused" | "clock" | "cut" | "loss" | "delay" | "bandwidth";
   /** The nodes that it took down, and those whose every path to most of the stake it hit. */
@@ -136,7 +136,7 @@ export interface Harm {
   readonly severity: number;
   /** The most that it added to a message's way through the network; null if messages can get lost. */
   readonly delayMs: number | null;
-  /** When it was undone. */
+  /** The time at which it was undone. */
   readonly until: number;
 }
 
@@ -151,7 +151,7 @@ export interface Gap extends Span {
   readonly blames: readonly Blame[];
 }
 
-/** What a node did wrong, although no fault affected it. */
+/** A node's misbehaviour, although no fault affected it. */
 type NodeCause =
   | "away"
   | "ahead"
@@ -166,7 +166,7 @@ type NodeCause =
   | "contradicted"
   | "missed-step";
 
-/** Why something went wrong. `slots` is the usual wait for the next slot, and `limit` a limit that can't be kept. */
+/** The cause of a problem. `slots` is the usual wait for the next slot, and `limit` a limit that can't be kept. */
 export type Cause =
   | "fault"
   | NodeCause
@@ -185,7 +185,7 @@ export interface Blame {
   /** The node to blame, or the first target of the fault. */
   readonly node: string | null;
   readonly fault: string | null;
-  /** When it did the harm. A fault was in force at that time. */
+  /** The time of the harm. A fault was in force at that time. */
   readonly at: number;
 }
 

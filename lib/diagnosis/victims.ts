@@ -18,7 +18,7 @@ import { shortId } from "./words.ts";
 export interface Victim extends Blame {
   /** Its name, which `why` can look up. */
   readonly subject: string;
-  /** How badly it went, to choose the worst example. */
+  /** The size of the harm, to choose the worst example. */
   readonly size: number;
 }
 

@@ -264,7 +264,7 @@ export const EVENT_SCHEMAS = {
     step: int,
     outcome: v.picklist(["passed", "failed", "cancelled"]),
     ms,
-    /** Why it failed. `nodes` are those that didn't do what was expected. */
+    /** The failure. `nodes` are those that didn't do what was expected. */
     failure: v.optional(v.object({ nodes: v.array(id), expected: v.string(), seen: v.string() })),
   }),
   /** A custom workload's `settle` failed, so what it sent may not be ready to judge. */

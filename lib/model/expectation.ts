@@ -80,7 +80,7 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   figures(options: Options): readonly string[];
   /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
-  /** Where to look for the culprits of a failure, besides the topics of its margins. */
+  /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
   describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];
   /**

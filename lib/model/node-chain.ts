@@ -28,7 +28,7 @@ export interface KeptWallets {
   payerOf(node: string): NotePublicKey;
 }
 
-/** How the wallets of steps work on a chain. */
+/** A chain's rules for the wallets of steps. */
 export interface NamedWallets {
   readonly hasFees: boolean;
   /** True if notes can be deposited in channels. */

@@ -15,7 +15,7 @@ export type Reply<T> =
 export interface FundingOrder extends Pick<TxDraft, "outputs" | "message"> {
   /** The key whose notes pay, and that gets the change. */
   readonly from: NotePublicKey;
-  /** What to pay beyond the least fee. */
+  /** The amount to pay beyond the least fee. */
   readonly reservePercent: number;
 }
 
@@ -53,7 +53,7 @@ export interface LedgerEvent<Fields = Readonly<Record<string, unknown>>> {
   readonly fields: Fields;
 }
 
-/** What a node does with its own wallet and services. Its methods throw as those of the node's client do. */
+/** Requests to a node's own wallet and services. Its methods throw as those of the node's client do. */
 export interface ServiceClient {
   fund(order: FundingOrder): Promise<Reply<NodeFunded>>;
   /** Claims the reward for one of the node's blocks. */

@@ -74,7 +74,7 @@ export function networkOfPlan(plan: Plan): Manifest["network"] {
   return { seed, consensus, nodes, wallets, ...(Object.keys(rules).length > 0 && { chain: rules }) };
 }
 
-/** How the nodes of a kind take a copy of a state. */
+/** The rules by which nodes of a kind take a copy of a state. */
 export interface SnapshotSupport {
   /** Makes the copy in a folder fit for this node. */
   handOver?(folder: string, node: string): Promise<void>;

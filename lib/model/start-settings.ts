@@ -1,6 +1,6 @@
 import type { Json } from "./plan.ts";
 
-/** What steps choose for a node's starts, on top of the plan. */
+/** The settings that steps choose for a node's starts, on top of the plan. */
 export interface StartSettings {
   /** The nodes that it dials. By default, these are its neighbours in the layout. */
   readonly peers?: readonly string[];
@@ -12,7 +12,7 @@ export interface StartSettings {
   readonly patch?: Json;
 }
 
-/** How other nodes know a node. */
+/** The identity by which other nodes know a node. */
 export interface NodeIdentity {
   readonly peerId: string;
   /** The multiaddress at which peers dial it, with its peer id. */

@@ -6,7 +6,7 @@ import type { Verdict } from "../model/verdict.ts";
 import { type Difference, documentDifferences } from "./differences.ts";
 import type { KeyFigure } from "./figures.ts";
 
-/** What a comparison needs to know of a run. */
+/** The parts of a run that a comparison needs. */
 export interface Sample {
   readonly runId: string;
   readonly plan: Plan;
@@ -14,7 +14,7 @@ export interface Sample {
   readonly figures: readonly KeyFigure[];
 }
 
-/** How many per cent each figure may get worse. A figure without a tolerance is shown, but not judged. */
+/** The percentage by which each figure may get worse. A figure without a tolerance is shown, but not judged. */
 export type Tolerances = Readonly<Partial<Record<KeyFigure["id"], number>>>;
 
 /** The change of one figure. Its values are the means of each side's runs, and null if no run has the figure. */
@@ -35,7 +35,7 @@ export interface Comparison {
   readonly title: string;
   /** The ids of the runs on each side. `before` is empty if the baseline lacks the scenario. */
   readonly runs: { readonly before: readonly string[]; readonly after: readonly string[] };
-  /** How the plans differ, apart from their seeds. */
+  /** The differences between the plans, apart from their seeds. */
   readonly plan: readonly Difference[];
   /** The number of failed runs on each side. */
   readonly failed: { readonly before: number; readonly after: number };

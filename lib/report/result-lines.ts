@@ -17,7 +17,7 @@ export const STYLES = {
   interrupted: "yellow",
 } as const satisfies Record<Verdict, string>;
 
-/** How the results of one run are shown. */
+/** The settings for showing the results of one run. */
 export interface View {
   readonly paint: Paint;
   readonly columns: number;

@@ -36,7 +36,7 @@ export interface Failure {
   readonly hint?: string | null;
 }
 
-/** What a terminal says about a run, before it is fitted to a screen. Failures are in the order of their importance. */
+/** A run's results for the terminal, before they are fitted to a screen. Failures are in the order of their importance. */
 export interface Results {
   readonly rows: readonly Row[];
   readonly failures: readonly Failure[];

@@ -31,7 +31,7 @@ interface Layout {
   readonly isSpaced: boolean;
   /** True if the expectations that passed share one line. */
   readonly isFolded: boolean;
-  /** How many failures are explained. */
+  /** The number of failures that are explained. */
   readonly most: number;
 }
 

@@ -4,7 +4,7 @@ import { shown } from "../plan/shown.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** What a named wallet owns in the genesis. */
+/** A named wallet's notes in the genesis. */
 export interface WalletOptions {
   /** The value of each note, in the chain's smallest units; or a number of equal notes. None by default. */
   readonly notes?: readonly number[] | { readonly count: number; readonly value: number };

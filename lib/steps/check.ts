@@ -40,7 +40,7 @@ export interface Condition {
   readonly blocks: number;
   /** Further time for the default deadline, in ms. */
   readonly extraMs?: number;
-  /** What the user passed. Keys other than those of {@link WaitOptions} must be in `ownOptions`. */
+  /** The user's options. Keys other than those of {@link WaitOptions} must be in `ownOptions`. */
   readonly options: WaitOptions | undefined;
   readonly ownOptions?: readonly string[];
   /** All sights must hold, or with `not`, none may. If a node doesn't answer, the next look tries again. */

@@ -5,7 +5,7 @@ import type { Plan } from "../model/plan.ts";
 import type { Read } from "../plan/read.ts";
 import type { StepTitle } from "./tools.ts";
 
-/** Why a step failed. `expected` completes "expected ...", and `seen` completes "last seen: ...". */
+/** A step's failure. `expected` completes "expected ...", and `seen` completes "last seen: ...". */
 export type Failure = NonNullable<EventData<"step.ended">["failure"]>;
 
 /** The network didn't do what a step expected. */

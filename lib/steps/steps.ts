@@ -14,7 +14,7 @@ import { namedWallets } from "./wallets/wallet.ts";
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
 
-/** What the steps of a scenario work with. */
+/** The argument of a scenario's steps. */
 export interface Steps<Wallets extends object = object> {
   /** All nodes, validators first. The type has sixteen, so that `nodes: [a, b, c]` needs no further checks. */
   readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];

@@ -29,7 +29,7 @@ export interface ManagedNodeOptions {
 export class ManagedNode extends BackendNode<NodeLife> {
   readonly #options: ManagedNodeOptions;
   #starts = 0;
-  /** What was last written to the node's files. */
+  /** The settings that were last written to the node's files. */
   #rendered = { conditions: CLEAR_CONDITIONS, settings: this.settings };
   /** Aborts when the run is being removed. */
   readonly #removing = new AbortController();

@@ -3,7 +3,7 @@ import { type ChainDefinition, providersOf } from "../../model/chain-definition.
 import type { Objection } from "../../model/workload.ts";
 import type { CheckContext } from "./context.ts";
 
-/** What nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
+/** The feature that nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
 const LACKS: Readonly<Record<keyof ChainDefinition, readonly [lack: string, option: string]>> = {
   blend: ["can't use Blend", "blend"],
   epoch: ["have no epochs", "epoch"],

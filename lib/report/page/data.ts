@@ -23,7 +23,7 @@ export interface RunData {
   readonly verdict: Verdict | "running" | "cut off";
   /** The reason for the verdict, in one sentence. */
   readonly why: string;
-  /** What was tested. */
+  /** The description of the test. */
   readonly description: readonly { readonly name: string; readonly text: string; readonly detail: string }[];
   readonly keyFigures: readonly ShownFigure[];
   /** Set while a live page follows the run. */
@@ -72,7 +72,7 @@ export interface ShownExpectation {
 /** The details of the failure that decided the verdict. */
 export interface ShownFailure {
   readonly title: string;
-  /** How much harm each cause did, the worst first. */
+  /** The harm that each cause did, the worst first. */
   readonly counts: readonly (readonly [cause: string, count: number])[];
   readonly facts: Pairs;
   /** Lines to show as they are: a diff, or the end of a log. */
@@ -120,7 +120,7 @@ export type ChartName =
   | "waits"
   | "histogram";
 
-/** Where the reader should look first. */
+/** The place at which the reader should look first. */
 export interface Focus {
   /** The charts that can explain the verdict, the best first. The page shows the first one that has data. */
   readonly charts: readonly ChartName[];

@@ -15,7 +15,7 @@ import type { RunData, ShownFailure } from "./data.ts";
 import { worstFirst } from "./shown-figures.ts";
 import { keptLines } from "./shown-steps.ts";
 
-/** What the causes of these topics have harmed. The causes of other topics are told in sentences. */
+/** The things that the causes of these topics have harmed. The causes of other topics are told in sentences. */
 const COUNTED: Readonly<Partial<Record<Topic, string>>> = {
   "slow-transactions": "Slow transactions",
   "lost-transactions": "Lost transactions",
@@ -67,7 +67,7 @@ export function shownFailure(
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),
     tally && tallyText(tally, history)[0],
   ];
-  // What a workload threw has no findings, and the run's extremes don't explain it.
+  // A workload's error has no findings, and the run's extremes don't explain it.
   const causes = step || first.findings ? (reasons[0]?.culprits ?? []) : first.hint ? [first.hint] : [];
   // The verdict's sentence has only the first clauses of a long title.
   const lines = causes.length === 0 && first.title.length > SENTENCE ? [shortIds(first.title)] : causes;

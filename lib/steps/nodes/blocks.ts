@@ -9,7 +9,7 @@ import { servicesFor } from "./service-calls.ts";
 /** A block of `node.chain().blocks` or `tx.block()`, or its id. Both can lack a block, which is refused. */
 export type BlockRef = string | { readonly id: string } | undefined;
 
-/** What a `logos` node tells about a block. These calls are no steps, so `expect(() => ...)` can repeat them. */
+/** Reads facts about a block from a `logos` node. These calls are no steps, so `expect(() => ...)` can repeat them. */
 export interface BlockReads {
   /** Returns the prices after a block, by default the tip. A node forgets them for blocks below its last final one. */
   gasPrices(block?: BlockRef): Promise<GasPrices>;

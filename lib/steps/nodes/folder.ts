@@ -1,7 +1,7 @@
 import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 
-/** Where a node has its own files. */
+/** The folder of a node's own files. */
 export interface NodeFolder {
   /** The absolute path of the folder with its configuration and state. Only local processes have one. */
   readonly folder: string;

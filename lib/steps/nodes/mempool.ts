@@ -1,7 +1,7 @@
 import type { StepTools } from "../tools.ts";
 import { runningNode } from "./views.ts";
 
-/** What a node tells about its mempool. */
+/** Reads a node's mempool. */
 export interface MempoolReads {
   /** Returns the number of transactions in the node's mempool. */
   pendingCount(): Promise<number>;

@@ -19,11 +19,11 @@ import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
 export interface FundingOptions {
   /** The wallet from which the node takes the notes; by default `node.wallet`. */
   readonly from?: StepWallet;
-  /** What the node pays beyond the least fee. By default 100, which is enough after an epoch has raised the prices. */
+  /** The percentage to pay beyond the least fee. The default of 100 covers the next epoch's prices. */
   readonly reservePercent?: number;
   /** With false, the transaction is only prepared. */
   readonly submit?: boolean;
-  /** How long to wait for free notes. By default, it is what the lottery all but surely allows. */
+  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
   readonly within?: Duration;
 }
 

@@ -19,7 +19,7 @@ export interface DeclareOptions {
   readonly within?: Duration;
 }
 
-/** How a `logos` node becomes a Blend provider, and stops being one. It pays the fees from `node.wallet`. */
+/** Makes a `logos` node a Blend provider, and withdraws it. It pays the fees from `node.wallet`. */
 export interface Provider {
   /**
    * Lets the node declare itself, and waits until its ledger has the declaration. It locks the largest note of its Blend

@@ -33,7 +33,7 @@ export function readWithin(within: Duration | undefined): number | undefined {
   return within === undefined ? undefined : argument(readDuration("within", within));
 }
 
-/** What a node is asked to do, and how long it may take. */
+/** A request to a node, and its deadline. */
 export interface Errand {
   readonly node: string;
   /** Completes "validator-0 to ...". */

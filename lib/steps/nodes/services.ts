@@ -3,7 +3,7 @@ import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { runningNode } from "./views.ts";
 
-/** What a node knows about the providers of services, such as Blend. */
+/** Reads what a node knows about the providers of services, such as Blend. */
 export interface ServiceReads {
   /** Returns the declarations in the ledger at the node's tip, ordered by their ids. */
   declarations(): Promise<readonly Declaration[]>;

@@ -8,7 +8,7 @@ import type { StepTools } from "../tools.ts";
 import { nodeNames } from "./known.ts";
 import type { StepNode } from "./node.ts";
 
-/** How a node starts. It keeps each option for its later starts, until one of them replaces it. */
+/** The options of a node's start. It keeps each option for its later starts, until one of them replaces it. */
 export interface StartOptions {
   /** The nodes that it dials. By default it dials none after `startedBySteps()`, and else its neighbours. */
   readonly peers?: StepNode | readonly StepNode[];

@@ -21,7 +21,7 @@ export interface Account {
   readonly keeper?: string | undefined;
 }
 
-/** What a transaction is for. */
+/** The purpose of a transaction. */
 export interface Purpose {
   /** Completes "alice ..." as an order, such as `pay 10 units to bob`. */
   readonly verb: string;

@@ -62,7 +62,7 @@ export function blocksToInclude({ ctx }: StepTools): number {
   return 2 + ctx.cluster.running().length;
 }
 
-/** What keeps an attempt from succeeding for now. */
+/** The reason why an attempt can't succeed yet. */
 export class NotYet {
   readonly seen: string;
 

@@ -54,7 +54,7 @@ export interface MempoolWaits {
   toHavePending(count: Quantity, options?: WaitOptions): Promise<void>;
 }
 
-/** Where a node has a transaction. */
+/** The place at which a node has a transaction. */
 interface Place {
   readonly block: SeenBlock | undefined;
   readonly isFinal: boolean;

@@ -113,7 +113,7 @@ export class StepTransaction extends KnownTransaction {
   }
 }
 
-/** What the waits know about a transaction. */
+/** The facts that waits know about a transaction. */
 export interface Watched {
   readonly id: string;
   readonly label: string;

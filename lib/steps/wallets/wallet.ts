@@ -43,7 +43,7 @@ export interface TransactionOptions {
   readonly fee?: Fee;
   /** Spends exactly these notes of the sender, even if another transaction spends them too. */
   readonly spend?: readonly WalletNote[];
-  /** How long to wait for free notes. By default, it is what the lottery all but surely allows. */
+  /** The deadline for finding free notes. By default, it is what the lottery all but surely allows. */
   readonly within?: Duration;
 }
 
