@@ -86,7 +86,9 @@ test("workloads go on after a snapshot without steps, and only the new slots are
 test("a node without a saved state gets the chain from the others", async () => {
   const path = copyOf(({ states }) => states.splice(1));
   const later = network().fromSnapshot(path);
-  assertPassed(await simulateSteps(({ nodes, expect }) => expect(nodes).toReachHeight(20, { within: "1ms" }), later, SEED));
+  assertPassed(
+    await simulateSteps(({ nodes, expect }) => expect(nodes).toReachHeight(20, { within: "1ms" }), later, SEED),
+  );
 });
 
 test("the shipped pair of scenarios saves a node and starts from it", async () => {
