@@ -33,6 +33,10 @@ export interface StartedNode {
   signal(signal: ProcessSignal): Promise<boolean>;
   /** Returns the program's state; null if it has ended. */
   look(): Promise<{ readonly paused: boolean } | null>;
+  /** Appends text to the standard input of a program that takes input. Returns false if the program has ended. */
+  write?(text: string): Promise<boolean>;
+  /** Returns true if the program accepts TCP connections on one of its first two ports. */
+  listens?(port: number): Promise<boolean>;
 }
 
 /** Identifies a start of a node by its number, counted from 1, and by what caused it. */
