@@ -6,8 +6,10 @@ import type { PodProgram } from "./node-images.ts";
 import { POD_PORTS } from "./objects.ts";
 
 /** Returns what a supervisor needs to start a node. @param isLater true if the network already runs */
-export function launchOf({ files, later, args, env }: RenderedNode, { path }: PodProgram, isLater: boolean): Launch {
-  return { program: path, args, env, files: launchFiles([...files, ...((isLater && later?.files) || [])]) };
+export function launchOf(rendered: RenderedNode, { path }: PodProgram, isLater: boolean): Launch {
+  const { later, args, env, takesInput } = rendered;
+  const files = launchFiles([...rendered.files, ...((isLater && later?.files) || [])]);
+  return { program: path, args, env, files, ...(takesInput && { takesInput }) };
 }
 
 /** A node, and the network around it. */

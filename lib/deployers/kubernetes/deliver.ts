@@ -1,9 +1,10 @@
+import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
 import type { KubeObject } from "../../host/kubernetes/resources.ts";
 import type { Launch } from "../../host/supervisor/protocol.ts";
 import { boundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";
-import type { BoundNodes } from "../../model/node-program.ts";
+import type { BoundNodes, PreparedProgram, RenderedNode } from "../../model/node-program.ts";
 import type { DrivenNode } from "../managed/cluster.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
 import { bootOf, launchOf } from "./boot.ts";
@@ -46,6 +47,8 @@ export interface PodNode extends DrivenNode {
 interface Delivery {
   readonly tenancy: Tenancy;
   readonly nodes: BoundNodes;
+  /** The programs that any node may come to run. */
+  readonly programs: readonly PreparedProgram[];
   readonly relays: PodRelays | undefined;
   openLog(node: string): PodLog;
   cutPeers(node: string, links: readonly LinkCondition[]): readonly string[];
@@ -57,21 +60,29 @@ interface Delivery {
  */
 export async function deliverPods(
   context: DeployContext,
-  { tenancy, nodes, relays, openLog, cutPeers }: Delivery,
+  { tenancy, nodes, programs, relays, openLog, cutPeers }: Delivery,
 ): Promise<PodNode[]> {
   const { plan, nodeKind, folder, clock } = context;
   const { binding } = nodes;
   const { release, token } = tenancy;
-  const programOf = podPrograms(release.settings, clock);
+  const find = podPrograms(release.settings, clock);
+  const found = await Promise.all(programs.map(({ executable }) => find(executable)));
+  const images = [...new Map(found.map(({ image }) => [image.name, image])).values()];
+  // A supervisor that was copied into its pod runs under a loader, and can't start itself.
+  const programOf = async ({ program }: RenderedNode) => {
+    const { image, path } = await find(program);
+    return { image, path: path ?? PROGRAM_PATH };
+  };
   await makeFolder(logFolder(folder));
   return await mapConcurrently(plan.topology.nodes, async (node) => {
     const { name, role, joinsLate } = node;
     const rendered = nodes.render(node);
-    const program = await programOf(rendered.program);
+    const program = await programOf(rendered);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
     // The runner starts the nodes of a snapshot, once they all have their states.
     const autostart = joinsLate || context.states ? "never" : "once";
-    const shape: PodShape = { name, role, image: program.image, autostart };
+    const mayChange = rendered.build !== undefined && images.length > 1;
+    const shape: PodShape = { name, role, image: program.image, autostart, ...(mayChange && { images }) };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
     const boot = bootOf({ plan, binding, node }, rendered, program);
@@ -87,7 +98,11 @@ export async function deliverPods(
       pod,
       binding,
       state: rendered.state,
-      launch: (conditions, settings) => withRelay(launchOf(nodes.render(node, conditions, settings), program, true)),
+      async launch(conditions, settings) {
+        const next = nodes.render(node, conditions, settings);
+        const nextProgram = await programOf(next);
+        return { image: nextProgram.image, launch: () => withRelay(launchOf(next, nextProgram, true)) };
+      },
       cutPeers: (links) => cutPeers(name, links),
     });
     return {

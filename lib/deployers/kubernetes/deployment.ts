@@ -7,6 +7,7 @@ import { keepHeapLean } from "../../host/runtime/lean-heap.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext, Deployment } from "../../model/deployer.ts";
+import { type PreparedProgram } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
@@ -50,6 +51,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   const logs: PodLog[] = [];
   let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
   let enforcement: Enforcement = "none";
+  let programs: readonly PreparedProgram[] = [];
   let nodes: readonly PodNode[] = [];
   let cluster: ManagedCluster | undefined;
 
@@ -99,7 +101,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       return withProgress(() => "checking the nodes' program", prepared);
     },
 
-    async reserve(_nodes, signal) {
+    async reserve(prepared, signal) {
+      programs = prepared.programs ?? [];
       await claim(signal);
       const { tenancy, forwards } = must(reserved, "the run's namespace");
       if (needs.includes("link.partition") && !relays?.links) {
@@ -131,7 +134,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const all = plan.topology.nodes.length;
       nodes = await withProgress(
         () => `created ${logs.length} of ${all} StatefulSets`,
-        deliverPods(context, { tenancy, nodes: access, relays, openLog, cutPeers }),
+        deliverPods(context, { tenancy, nodes: access, programs, relays, openLog, cutPeers }),
       );
       const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
       await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
@@ -147,6 +150,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
       const started = checkPodsMeet(tenancy, first, cluster.startAll(signal));
       await withProgress(up, Promise.all([started, ...late.map(({ pod }) => pod.answers())]));
+      if (release.settings.outages === "process")
+        await nodes.find(({ pod }) => pod.shape.images)?.pod.checkImageChange();
       return cluster;
     },
 

@@ -46,6 +46,8 @@ export interface PodShape {
   readonly name: string;
   readonly role: Role | "helper";
   readonly image: PodImage;
+  /** All images that the node may come to run. Absent if it keeps its first one. */
+  readonly images?: readonly PodImage[];
   readonly autostart: Autostart;
 }
 
@@ -168,10 +170,15 @@ export function runnerObjects(release: Release, pod: PodShape): readonly KubeObj
   ];
 }
 
+/** Returns the name of the init container that pulls one of a pod's `images`. */
+export function pullerName(index: number): string {
+  return `image-${index}`;
+}
+
 function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
   const { settings } = release;
   const { ownImage, spread, security } = settings;
-  const isOwn = pod.image.name === ownImage.name;
+  const isOwn = pod.image.name === ownImage.name && !pod.images;
   const isRestricted = security === "restricted";
   const hostPaths = Object.entries(pod.role === "helper" ? {} : settings.hostPaths);
   const container = (name: string, image: PodImage, command: string[]): Readonly<V1Container> => ({
@@ -194,12 +201,14 @@ function podSpecOf(release: Release, pod: PodShape): Readonly<V1PodSpec> {
   const program = isOwn ? [PROGRAM_PATH] : [`${COPY}/ld.so`, "--library-path", COPY, `${COPY}/nomos-run`];
   const supervise = ["supervise", "--start", pod.autostart, "--release", release.name];
   const main = container("node", pod.image, [...program, ...supervise]);
+  // These containers make the machine pull every image before the run, so that an upgrade doesn't wait for a registry.
+  const pulls = (pod.images ?? []).map((image, i) => container(pullerName(i), image, [...program, "--version"]));
   const labelSelector = { matchLabels: { "app.kubernetes.io/instance": release.name } };
   return {
     // There is no liveness probe, which would kill a paused node.
     containers: [{ ...main, readinessProbe: { httpGet: { path: "/ready", port: SUPERVISOR_PORT }, periodSeconds: 1 } }],
     ...(!isOwn && {
-      initContainers: [container("supervisor", ownImage, [PROGRAM_PATH, "supervise", "--install", COPY])],
+      initContainers: [container("supervisor", ownImage, [PROGRAM_PATH, "supervise", "--install", COPY]), ...pulls],
     }),
     volumes: [
       ...(hasClaim(settings, pod) ? [] : [{ name: "state", emptyDir: {} }]),

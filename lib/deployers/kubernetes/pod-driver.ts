@@ -8,6 +8,7 @@ import type { NodeConditions } from "../../model/conditions.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
 import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
+import { type PodImage } from "./node-images.ts";
 import { memoryLimit, policyOf } from "./objects.ts";
 import { fetchState, putState } from "./pod-state.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
@@ -19,8 +20,11 @@ export interface PodDriverOptions {
   readonly binding: Binding;
   /** Paths of the node's state in its folder. */
   readonly state: readonly string[];
-  /** Returns the instructions for restarting the node under these conditions. */
-  launch(conditions: NodeConditions | undefined, settings: StartSettings): Launch;
+  /** Returns the image and the instructions for restarting the node under these conditions. */
+  launch(
+    conditions: NodeConditions | undefined,
+    settings: StartSettings,
+  ): Promise<{ image: PodImage; launch(): Launch }>;
   /** Returns the peers that a NetworkPolicy must cut off from the node. */
   cutPeers(links: readonly LinkCondition[]): readonly string[];
 }
@@ -33,6 +37,8 @@ export class PodDriver implements NodeDriver {
   #settings: StartSettings = {};
   #cut: readonly string[] = [];
   #isRunning = false;
+  #inputs = 0;
+  #lastInput: Promise<unknown> = Promise.resolve();
   /** Resolves when the pod has been removed after the node's last exit. */
   #removal: Promise<void> = Promise.resolve();
 
@@ -47,14 +53,16 @@ export class PodDriver implements NodeDriver {
   }
 
   async start({ start, by }: StartMark): Promise<StartedNode> {
-    const { tenancy, pod, launch } = this.#options;
+    const { tenancy, pod } = this.#options;
     try {
       if (by === "run" && pod.shape.autostart !== "never") await pod.booted();
       else {
+        const { image, launch } = await this.#options.launch(this.#conditions, this.#settings);
         await this.#removal;
+        await pod.changeImage(image);
         if (this.#losesPod) await pod.scale(1);
         await pod.answers();
-        await pod.call("start", { start, launch: launch(this.#conditions, this.#settings) });
+        await pod.call("start", { start, launch: launch() });
       }
     } catch (thrown) {
       // End the run with an error: the cluster failed, not the node, and other nodes may be waiting for this one.
@@ -69,7 +77,17 @@ export class PodDriver implements NodeDriver {
       exited,
       signal: async (signal) => this.#isRunning && (await pod.call("signal", { start, signal })),
       look: () => Promise.race([this.#look(), exited.then(() => null)]),
+      write: (text) => this.#write(start, text),
+      listens: async (port) => (await pod.callIfUp("listens", { port })) ?? false,
     };
+  }
+
+  /** Sends one text at a time, so that they arrive in order. */
+  #write(start: number, text: string): Promise<boolean> {
+    const input = { start, serial: ++this.#inputs, text };
+    const sent = this.#lastInput.then(async () => (await this.#options.pod.callIfUp("input", input)) ?? false);
+    this.#lastInput = sent.catch(() => undefined); // The caller gets the error.
+    return sent;
   }
 
   /** There is nothing to check, because each pod has its own ports. */
@@ -122,7 +140,8 @@ export class PodDriver implements NodeDriver {
   }
 
   async observe(): Promise<ProcessObservation> {
-    return observationOf(await this.#look());
+    const look = await this.#look();
+    return { ...observationOf(look), ...(look && { executable: this.#options.pod.runningImage }) };
   }
 
   async usage(): Promise<ProcessUsage | null> {

@@ -78,10 +78,13 @@ export async function prepareNodes(
   let helper: Awaited<ReturnType<typeof startHelper>> | undefined;
   let output: Buffer[] = [];
   let starts = 0;
-  const runInImage: RunInImage = async (image, program, args, files) => {
+  const run: RunInImage = async (image, program, args, files) => {
     const tenancy = await claimed();
     const collect = async (bytes: Buffer) => void output.push(bytes);
-    helper ??= await startHelper(tenancy, HELPER_PODS.check, namedImage(image, tenancy.release.settings), collect);
+    if (helper?.pod.shape.image.name !== image) {
+      await helper?.remove();
+      helper = await startHelper(tenancy, HELPER_PODS.check, namedImage(image, tenancy.release.settings), collect);
+    }
     const { pod } = helper;
     const start = ++starts;
     output = [];
@@ -90,6 +93,13 @@ export async function prepareNodes(
     const limit = { clock, what, timeoutMs: ANSWER_MS, code: "NR-NODE-PROGRAM" } as const;
     const { code } = await withDeadline(limit, () => pod.exitOf(start));
     return { code, said: Buffer.concat(output).toString() };
+  };
+  // One pod makes all checks, so they take turns.
+  let last: Promise<unknown> = Promise.resolve();
+  const runInImage: RunInImage = (...args) => {
+    const turn = last.then(() => run(...args));
+    last = turn.catch(() => undefined); // The caller gets the error.
+    return turn;
   };
   const prepared = await nodeKind.program.prepare({ plan, runId, runInImage });
   await helper?.remove();

@@ -4,7 +4,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
-import { deleteLabelled, type KubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import { deleteLabelled, type KubeObject, objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
 import {
   type CallBody,
   type CallName,
@@ -13,7 +13,7 @@ import {
   type ProgramState,
 } from "../../host/supervisor/protocol.ts";
 import type { PodImage } from "./node-images.ts";
-import { memberName, type PodShape, secretOf, statefulSetOf } from "./objects.ts";
+import { memberName, type PodShape, pullerName, secretOf, statefulSetOf } from "./objects.ts";
 import { obstacleOf } from "./obstacles.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
@@ -35,7 +35,7 @@ interface Instance {
 
 /** Tracks the pod of a node or helper through the cluster's watch and the pod's supervisor. */
 export class SupervisedPod {
-  readonly shape: PodShape;
+  shape: PodShape;
   /** The name of its StatefulSet or Job. */
   readonly name: string;
   readonly #tenancy: Tenancy;
@@ -72,6 +72,20 @@ export class SupervisedPod {
     return containerOf(this.#instance?.status)
       ?.containerID?.replace(/^.*\/\//, "")
       .slice(0, 12);
+  }
+
+  /** The image that the cluster sees running, and whether it is the wanted one. */
+  get runningImage(): { readonly seen: string; readonly isRendered: boolean } {
+    const { image, images } = this.shape;
+    const status = this.#instance?.status;
+    const { image: seen = "", imageID } = containerOf(status) ?? {};
+    if (!images) return { seen, isRendered: true };
+    // Compare ids, because a cluster may report any name of an image.
+    const puller = pullerName(images.findIndex(({ name }) => name === image.name));
+    return {
+      seen,
+      isRendered: status?.initContainerStatuses?.find(({ name }) => name === puller)?.imageID === imageID,
+    };
   }
 
   get handle(): string {
@@ -112,6 +126,38 @@ export class SupervisedPod {
     const statefulSet = statefulSetOf(this.#tenancy.release, { ...this.shape, autostart: "never" }, replicas);
     await this.create([statefulSet], replicas === 1);
     if (replicas === 0) await this.#until("to end", () => !this.#instance);
+  }
+
+  /** Gives a stopped node another image. An existing pod gets a new container, and keeps its volumes and address. */
+  async changeImage(image: PodImage): Promise<void> {
+    if (image.name === this.shape.image.name) return;
+    this.shape = { ...this.shape, image };
+    const { supervisor, containerId } = this;
+    if (!supervisor) return;
+    const { id } = supervisor.place;
+    await this.#patchImage("");
+    const isReplaced = () => this.containerId !== containerId && supervisor.place.id !== id;
+    await this.#until(`to run ${image.name}`, () => isReplaced() && this.#isUp && this.isConnected);
+  }
+
+  /** @throws CodedError NR-K8S-RIGHTS or NR-K8S-POLICY if `changeImage` would be refused */
+  async checkImageChange(): Promise<void> {
+    await this.#patchImage("?dryRun=All");
+  }
+
+  async #patchImage(query: string): Promise<void> {
+    const { api, place, signal } = this.#tenancy;
+    await api.call(`change the image of ${this.shape.name}`, {
+      method: "PATCH",
+      path: objectPath("Pod", place.namespace, `${this.name}-0`) + query,
+      headers: { "content-type": "application/strategic-merge-patch+json" },
+      body: JSON.stringify({ spec: { containers: [{ name: "node", image: this.shape.image.name }] } }),
+      signal,
+    });
+  }
+
+  get #isUp(): boolean {
+    return containerOf(this.#instance?.status)?.state?.running !== undefined;
   }
 
   /** Waits until the supervisor answers. @throws CodedError NR-K8S-* if the pod can't run */
@@ -202,7 +248,13 @@ export class SupervisedPod {
       const isWaiting = this.isConnected;
       const obstacle =
         this.#isWanted && !isWaiting
-          ? obstacleOf(this.shape.name, instance, warning, [this.shape.image, ownImage], graceMs)
+          ? obstacleOf(
+              this.shape.name,
+              instance,
+              warning,
+              [this.shape.image, ...(this.shape.images ?? []), ownImage],
+              graceMs,
+            )
           : null;
       if (!obstacle) clearAt = now;
       else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;

@@ -61,6 +61,7 @@ export class SupervisorClient {
           this.place = update.place;
           await receive(Buffer.from(update.base64, "base64"), update.state);
         }
+        this.problem = "its supervisor has closed the connection";
       } catch (thrown) {
         this.problem = errorText(thrown);
       }

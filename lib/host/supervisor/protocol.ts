@@ -23,6 +23,8 @@ export interface Launch {
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
   readonly files: readonly { readonly path: string; readonly content: string; readonly encoding: "utf8" | "base64" }[];
+  /** Set if the standard input stays open for the call `input`. */
+  readonly takesInput?: true;
   /** The relay that must be open before the program starts, and the faults in force. */
   readonly relay?: { readonly spec: RelaySpec; readonly faults: RelayFaults };
 }
@@ -74,6 +76,10 @@ interface SupervisorCalls {
   signal(body: { start: number; signal: ProcessSignal }): boolean;
   /** Returns the state of the program's process; null if it isn't running. */
   look(body: null): { paused: boolean; identity: string; usage: ProcessUsage | null } | null;
+  /** Appends text to the standard input, once for each `serial`. Returns false if that start has ended. */
+  input(body: { start: number; serial: number; text: string }): boolean;
+  /** Returns true if this port of the pod accepts TCP connections. */
+  listens(body: { port: number }): boolean;
   /** Returns true if any of these paths exists. */
   has(body: { paths: readonly string[] }): boolean;
   /** Empties the folder. */

@@ -90,6 +90,8 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
     },
     signal: ({ start, signal }) => start === program.state.start && program.signal(signal),
     look: () => program.look(),
+    input: ({ start, serial, text }) => start === program.state.start && program.input(serial, text),
+    listens: ({ port }) => accepts(port),
     has: ({ paths }) => paths.some((path) => existsSync(join(folder, path))),
     wipe() {
       // `lost+found` belongs to the volume's file system.

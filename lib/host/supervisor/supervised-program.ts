@@ -1,6 +1,7 @@
 import { spawn } from "node:child_process";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { type Writable } from "node:stream";
 import { Changes } from "../../core/changes.ts";
 import { systemCode } from "../../core/errors.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
@@ -29,6 +30,8 @@ export class SupervisedProgram {
   #relayOpened: Promise<unknown> | undefined;
   readonly #world: SupervisorWorld;
   #pid: number | undefined;
+  #stdin: Writable | null = null;
+  #lastInput = 0;
 
   constructor(world: SupervisorWorld) {
     this.#world = world;
@@ -46,7 +49,7 @@ export class SupervisedProgram {
   }
 
   /** Writes the files and starts the program. Ignores a repeated request with the same start number. */
-  start(start: number, { program, args, env, files }: Launch): void {
+  start(start: number, { program, args, env, files, takesInput }: Launch): void {
     if (start <= this.state.start) return;
     if (this.isRunning) throw new Error(`start ${this.state.start} is still running`);
     const { folder } = this.#world;
@@ -60,11 +63,13 @@ export class SupervisedProgram {
       cwd: folder,
       env: { ...this.#world.env, ...env },
       detached: true,
-      stdio: ["ignore", "pipe", "pipe"],
+      stdio: [takesInput ? "pipe" : "ignore", "pipe", "pipe"],
     });
     this.#pid = child.pid;
+    // A program may close its input, or exit before it has read all of it.
+    this.#stdin = child.stdin?.on("error", () => undefined) ?? null;
     this.#enter({ start, exit: null });
-    const pipes = [child.stdout, child.stderr];
+    const pipes = [child.stdout, child.stderr].filter((pipe) => pipe !== null);
     for (const pipe of pipes) pipe.on("data", (bytes: Buffer) => this.#print(bytes));
     child.once("error", (error) => this.#print(Buffer.from(`[nomos-run] can't start the program: ${error.message}\n`)));
     child.once("exit", () => {
@@ -87,6 +92,15 @@ export class SupervisedProgram {
       if (systemCode(thrown) === "ESRCH") return false;
       throw thrown;
     }
+  }
+
+  /** Appends text to the program's input. Ignores a repeated request. Returns false if the program has ended. */
+  input(serial: number, text: string): boolean {
+    if (serial <= this.#lastInput) return true;
+    if (this.#pid === undefined) return false;
+    this.#lastInput = serial;
+    this.#stdin?.write(text);
+    return true;
   }
 
   look(): CallResult<"look"> {
