@@ -165,6 +165,8 @@ export interface ProcessObservation {
   readonly paused: boolean;
   /** Identifies the process, and changes with every start. */
   readonly identity: string | null;
+  /** The file or image that the backend sees running, and whether it is the one that was rendered for this start. */
+  readonly executable?: { readonly seen: string; readonly isRendered: boolean };
 }
 
 /** Returns true if one of two neighbours in the layout dials the other. Both do, unless steps chose other peers. */

@@ -21,6 +21,10 @@ const nodeProcess = v.object({ kind: v.picklist(["pid", "container"]), id });
 /** The process or container in which a node runs. */
 export type NodeProcess = v.InferOutput<typeof nodeProcess>;
 
+const programBuild = v.object({ name: v.string(), version: v.string(), sha256: v.optional(v.string()) });
+/** A named program, its version, and the checksum of its file or image. A simulation has no file to take one of. */
+export type ProgramBuild = v.InferOutput<typeof programBuild>;
+
 /** A message on a channel: an inscription, or a blob's reference. */
 const channelMessage = v.object({ channel: id, id, blob: v.nullable(id) });
 
@@ -63,6 +67,8 @@ export const EVENT_SCHEMAS = {
     handle: v.string(),
     /** The process that `handle` names, as a value. Absent if the node is simulated or its process is unknown. */
     process: v.optional(nodeProcess),
+    /** The program of this start, with its version and checksum. Set if the plan names programs. */
+    program: v.optional(programBuild),
     by: v.picklist(["run", "fault", "foreign"]),
   }),
   /** A step gave the node these peers. With `atStart`, it dials no others. */

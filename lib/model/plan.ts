@@ -36,8 +36,20 @@ const plannedNode = v.object({
   joinsLate: v.optional(v.literal(true)),
   /** Patch from `nodeConfigPatch` that is merged into the node's configuration. */
   configPatch: v.optional(json),
+  /** The program that the node starts with. Set if the plan names programs. */
+  program: v.optional(v.string()),
 });
 export type PlannedNode = v.InferOutput<typeof plannedNode>;
+
+const plannedProgram = v.object({
+  name: v.string(),
+  /** A file, an image, or a release that `setup-node` installs. Absent for the program that the run has anyway. */
+  source: v.optional(v.object({ type: v.picklist(["file", "image", "release"]), name: v.string() })),
+  /** Merged into the configuration of the nodes that run it, after their own patch. */
+  configPatch: v.optional(json),
+});
+/** A build or a configuration that nodes can run. */
+export type PlannedProgram = v.InferOutput<typeof plannedProgram>;
 
 /** Minimum memory of a container, in MiB. Docker refuses less. */
 export const LEAST_MEMORY_MIB = 6;
@@ -137,6 +149,8 @@ export const PlanSchema = v.object({
    * no blockchain.
    */
   customNodeKind: v.optional(v.literal(true)),
+  /** The programs that the scenario names. All are of the plan's node kind. */
+  programs: v.optional(v.array(plannedProgram)),
   /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */
   durationMs: ms,
   /** Factor that the scenario's durations were multiplied by: 1, or slot length / 2 s with the profile `fast`. */
