@@ -7,9 +7,10 @@ import type { Genesis, HeaderId } from "../chain/types.ts";
 import type { Binding, BoundNode } from "./binding.ts";
 import type { Capability } from "./capability.ts";
 import type { NodeConditions } from "./conditions.ts";
+import type { ProgramBuild } from "./events.ts";
 import type { BlobCode } from "./node-chain.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
-import type { Json, Plan, PlannedNode } from "./plan.ts";
+import type { Json, Plan, PlannedNode, PlannedProgram } from "./plan.ts";
 import type { SnapshotSupport } from "./snapshot.ts";
 import type { NodeIdentity, StartSettings } from "./start-settings.ts";
 import type { Objection } from "./workload.ts";
@@ -60,6 +61,8 @@ export interface RenderedNode {
   readonly files: readonly RenderedFile[];
   /** The program to run. `self` means nomos-run itself. */
   readonly program: "self" | Executable;
+  /** Set if the plan names programs. */
+  readonly build?: ProgramBuild;
   /** Arguments. Paths are relative to the node's folder, which is the working directory. */
   readonly args: readonly string[];
   readonly env: Readonly<Record<string, string>>;
@@ -100,6 +103,12 @@ export interface FoundProgram {
   readonly version: string;
 }
 
+/** One of the plan's named programs, as it was found. */
+export interface PreparedProgram {
+  readonly build: ProgramBuild;
+  readonly executable: RenderedNode["program"];
+}
+
 /** The quickest chain on which a program's healthy nodes still agree. */
 export interface FastProfile {
   readonly consensus: Readonly<Partial<Pick<Plan["consensus"], "slotMs" | "k" | "f">>>;
@@ -135,6 +144,8 @@ export interface NodeProgram {
   readonly forgetsChain?: true;
   /** Set if a node goes on from a copy of a state. */
   readonly snapshots?: SnapshotSupport;
+  /** The sources that a plan's named programs may have. Absent if the kind can't run programs by name. */
+  readonly programSources?: readonly NonNullable<PlannedProgram["source"]>["type"][];
   /** Set if the genesis contains the nodes' addresses, so that nothing can be rendered with placeholders. */
   readonly genesisHasAddresses?: true;
   /** Validates a configuration patch, except for parts that depend on addresses. Returns null if it is valid. */
@@ -159,6 +170,8 @@ export interface NodeProgram {
 export interface PreparedNodes {
   /** Absent if the nodes are of a custom kind. */
   readonly found?: FoundProgram;
+  /** The plan's named programs, in its order. Any node may come to run any of them. */
+  readonly programs?: readonly PreparedProgram[];
   /** Problems of the plan that only the program can show. Paths start at the plan's root. */
   readonly objections?: readonly Objection[];
   readonly warnings?: readonly Objection[];

@@ -1,6 +1,6 @@
 import type { Json } from "./plan.ts";
 
-/** The settings that steps choose for a node's starts, on top of the plan. */
+/** The settings that steps and upgrades choose for a node's starts, on top of the plan. */
 export interface StartSettings {
   /** The nodes that it dials. By default, these are its neighbours in the layout. */
   readonly peers?: readonly string[];
@@ -10,6 +10,8 @@ export interface StartSettings {
   readonly args?: readonly string[];
   /** Merged into its configuration, after the plan's patch. */
   readonly patch?: Json;
+  /** The name of one of the plan's programs. By default, it is the program that the plan gives the node. */
+  readonly program?: string;
 }
 
 /** The identity by which other nodes know a node. */
