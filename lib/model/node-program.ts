@@ -73,6 +73,8 @@ export interface RenderedNode {
    * unless it handles it.
    */
   readonly stopSignal?: "SIGINT" | "SIGKILL";
+  /** Set if its standard input is a pipe that stays open. By default the input is empty. */
+  readonly takesInput?: true;
   /** How the node starts when the network is already running. Absent if that is the same as its first start. */
   readonly later?: LaterStart;
 }
