@@ -11,6 +11,8 @@ export interface SpawnSpec {
   readonly env: Readonly<Record<string, string>>;
   /** Standard output and error are appended here. */
   readonly logFile: string;
+  /** Set if the standard input stays open for `write`. By default it is empty. */
+  readonly takesInput?: true;
 }
 
 /** How a process ended. */
@@ -50,4 +52,6 @@ export interface Spawner {
   atEnd(args: readonly string[], env: Readonly<Record<string, string>>): Promise<void>;
   /** Sends a signal. Returns whether the process existed. */
   signal(pid: number, signal: ProcessSignal): Promise<boolean>;
+  /** Appends text to the standard input of a process that takes input. Returns whether the process existed. */
+  write(pid: number, text: string): Promise<boolean>;
 }

@@ -13,9 +13,10 @@ import type { Inventory } from "../../model/inventory.ts";
 import type { RenderedFile, RenderedNode } from "../../model/node-program.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
-import { firstTaken } from "../local/listeners.ts";
+import { firstTaken, keepsConnection } from "../local/listeners.ts";
 import { describeTaken } from "../local/reserve.ts";
 import { type NodeDriver, type NodeExit, outOfMemory, type StartedNode, type StartMark } from "../managed/driver.ts";
+import { containerProgram, type ImageOf } from "./node-images.ts";
 import type { RunLinks } from "./run-links.ts";
 
 export interface ContainerDriverOptions {
@@ -27,6 +28,7 @@ export interface ContainerDriverOptions {
   readonly container: NodeContainer;
   readonly inventory: Inventory;
   readonly links: RunLinks;
+  readonly imageOf: ImageOf;
   /**
    * Renders the node for a later start. The run folder keeps the files without conditions, so a network
    * booted from it later has no faults.
@@ -56,14 +58,14 @@ export class ContainerDriver implements NodeDriver {
   }
 
   async redeliver(conditions: NodeConditions, settings: StartSettings): Promise<void> {
-    const { container, render } = this.#options;
-    const { args, files, later } = render(conditions, settings);
-    if (container.setArgs(args) && this.#isCreated) await this.#replace();
-    await container.deliver(files);
-    this.#later = later?.files ?? [];
+    const { container, imageOf, render } = this.#options;
+    const rendered = render(conditions, settings);
+    if (container.setProgram(await containerProgram(imageOf, rendered)) && this.#isCreated) await this.#replace();
+    await container.deliver(rendered.files);
+    this.#later = rendered.later?.files ?? [];
   }
 
-  /** A container's arguments can't change, so the node's folder moves into a new container. */
+  /** A container's image and arguments can't change, so the node's folder moves into a new container. */
   async #replace(): Promise<void> {
     const { container } = this.#options;
     const home = await container.readHome();
@@ -83,6 +85,8 @@ export class ContainerDriver implements NodeDriver {
       exited: exited.then(exitOf, (thrown: unknown) => ({ code: null, signal: null, why: errorText(thrown) })),
       signal: (signal) => container.signal(signal),
       look: () => container.look(),
+      write: (text) => container.write(text),
+      listens: (port) => listensBehindProxy(this.#options.bound, port),
     };
   }
 
@@ -132,7 +136,10 @@ export class ContainerDriver implements NodeDriver {
   }
 
   async observe(): Promise<ProcessObservation> {
-    return observationOf(await this.#options.container.look());
+    const { container } = this.#options;
+    const look = await container.look();
+    const executable = look && (await container.executable());
+    return { ...observationOf(look), ...(executable && { executable }) };
   }
 
   async usage(): Promise<ProcessUsage | null> {
@@ -180,6 +187,14 @@ export class ContainerDriver implements NodeDriver {
     await container.furnish();
     this.#isCreated = true;
   }
+}
+
+/** The engine's proxy accepts every connection to a published port, and closes it within this time if nothing listens. */
+const PROXY_MS = 300;
+
+function listensBehindProxy({ host, apiPort, reach }: BoundNode, port: number): Promise<boolean> {
+  const published = reach && { host: reach.host, port: port === apiPort ? reach.apiPort : reach.testingPort };
+  return keepsConnection(published ?? { host, port }, PROXY_MS);
 }
 
 function exitOf({ memoryBytes, ...exit }: ContainerExit): NodeExit {

@@ -6,7 +6,7 @@ import type { Plan } from "../../model/plan.ts";
 import { type DeliveredNode, deliverFiles } from "../managed/deliver.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import { nodeLog } from "../managed/node-files.ts";
-import type { ImageOf } from "./node-images.ts";
+import { containerProgram, type ImageOf } from "./node-images.ts";
 
 /** Containers run as a user that doesn't exist on this machine, so their files must be world-readable. */
 const READABLE = 0o644;
@@ -27,17 +27,12 @@ export async function deliver(
   return await Promise.all(
     delivered.map(async (node) => {
       const { bound, rendered } = node;
-      const { args, env, files, state, stopSignal } = rendered;
       const spec = {
         runId,
         bound,
         networks,
-        ...(await imageOf(rendered.program)),
-        args,
-        env,
-        files,
-        state,
-        ...(stopSignal && { stopSignal }),
+        ...(await containerProgram(imageOf, rendered)),
+        files: rendered.files,
         ...containerLimits(plan),
         folder,
         logFile: nodeLog(folder, bound.name),

@@ -1,7 +1,7 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { ContainerSpec } from "../../host/docker/containers/container.ts";
+import type { ContainerProgram, ContainerSpec } from "../../host/docker/containers/container.ts";
 import type { Engine } from "../../host/docker/engine/engine.ts";
 import { buildImage, imageNamed } from "../../host/docker/images/image.ts";
 import { imageUser, OWN_USER } from "../../host/docker/images/image-user.ts";
@@ -48,9 +48,16 @@ export function nodeImages(engine: Engine, clock: Clock, runId: string): ImageOf
   };
 }
 
+/** Returns the image and the command of a rendered node. */
+export async function containerProgram(imageOf: ImageOf, rendered: RenderedNode): Promise<ContainerProgram> {
+  const { program, args, env, state, stopSignal, takesInput } = rendered;
+  const image = await imageOf(program);
+  return { ...image, args, env, state, ...(stopSignal && { stopSignal }), ...(takesInput && { takesInput }) };
+}
+
 /**
- * Builds the images of all planned nodes. A node's program doesn't depend on its address, so this can run while the
- * addresses are being reserved.
+ * Builds the images of all planned nodes and programs. A node's program doesn't depend on its address, so this can run
+ * while the addresses are being reserved.
  * @throws CodedError NR-DOCKER-*
  */
 export async function buildImages(
@@ -60,8 +67,9 @@ export async function buildImages(
   signal: AbortSignal,
 ): Promise<void> {
   const binding = { runId, chainStartMs: 0, nodes: [...draftAddresses(runId, plan).nodes] };
-  for (const node of plan.topology.nodes) {
+  const first = plan.topology.nodes.map((node) => nodes.executableOf(node, binding));
+  for (const program of [...first, ...(nodes.programs ?? []).map(({ executable }) => executable)]) {
     signal.throwIfAborted();
-    await imageOf(nodes.executableOf(node, binding));
+    await imageOf(program);
   }
 }

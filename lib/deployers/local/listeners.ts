@@ -36,6 +36,17 @@ export function reach({ host, port }: Address): Promise<void> {
   });
 }
 
+/** Returns true if a program accepts a connection, and either sends something or keeps it open for this time. */
+export function keepsConnection(address: Address, ms: number): Promise<boolean> {
+  const socket = connect({ ...address, timeout: CONNECT_TIMEOUT_MS });
+  return new Promise<boolean>((resolve) => {
+    socket.once("connect", () => (ms === 0 ? resolve(true) : socket.setTimeout(ms)));
+    socket.once("timeout", () => resolve(!socket.connecting));
+    socket.once("data", () => resolve(true));
+    socket.on("error", () => resolve(false)).once("close", () => resolve(false));
+  }).finally(() => socket.destroy());
+}
+
 /** Returns the first of these addresses that is in use, by trying to listen on each; null if all are free. */
 export async function firstTaken(addresses: readonly Address[]): Promise<Address | null> {
   const trials = await Promise.all(

@@ -15,7 +15,7 @@ import type { DeliveredNode } from "../managed/deliver.ts";
 import type { NodeDriver, NodeExit, StartedNode, StartMark } from "../managed/driver.ts";
 import { insideFolder, nodeLog, writeNodeFiles } from "../managed/node-files.ts";
 import { listenAddresses } from "./addresses.ts";
-import { firstTaken } from "./listeners.ts";
+import { firstTaken, keepsConnection } from "./listeners.ts";
 import { describeTaken } from "./reserve.ts";
 
 /** Exit code of a node that could not listen on one of its ports; its log says `NR-NODE-PORT`. */
@@ -58,6 +58,8 @@ export class ProcessDriver implements NodeDriver {
       exited: process.exited.then((exit) => this.#explained(exit)),
       signal: (signal) => spawner.signal(process.pid, signal),
       look: async () => lookAt(process),
+      write: (text) => spawner.write(process.pid, text),
+      listens: (port) => keepsConnection({ host: bound.host, port }, 0),
     };
   }
 
@@ -104,9 +106,10 @@ export class ProcessDriver implements NodeDriver {
   /** Computed for each start, because the executable may have been replaced. @throws CodedError NR-HOST-REPLACED */
   #spec(): SpawnSpec {
     const { name } = this.#node.bound;
-    const { program, args, env } = this.#node.rendered;
+    const { program, args, env, takesInput } = this.#node.rendered;
     const command = program === "self" ? selfCommand(args) : { command: program.path, args };
-    return { name, ...command, cwd: this.#node.home, env, logFile: nodeLog(this.#context.folder, name) };
+    const logFile = nodeLog(this.#context.folder, name);
+    return { name, ...command, cwd: this.#node.home, env, logFile, ...(takesInput && { takesInput }) };
   }
 
   /** Returns the absolute paths of the node's state. */

@@ -6,7 +6,7 @@ import { refuseNarrowLinks } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { plainLines } from "../../model/log-text.ts";
 import { type Transport } from "../../model/node-client.ts";
-import type { NodeAccess, RenderedNode } from "../../model/node-program.ts";
+import type { BoundNodes, RenderedNode } from "../../model/node-program.ts";
 import type { PlannedNode } from "../../model/plan.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { NodeDriver } from "./driver.ts";
@@ -24,7 +24,7 @@ export interface DrivenNode {
 export interface ManagedClusterOptions {
   /** Nodes in the plan's order. */
   readonly nodes: readonly DrivenNode[];
-  readonly access: NodeAccess;
+  readonly access: Pick<BoundNodes, "connect" | "render">;
   openTransport(node: BoundNode): Transport;
   /** Returns the link conditions that the nodes must apply themselves. Set only if drivers filter traffic. */
   ownLinks?(links: readonly LinkCondition[]): readonly LinkCondition[];
@@ -49,7 +49,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   #links: readonly LinkCondition[] = [];
 
   constructor(
-    { folder, events, clock, states }: DeployContext,
+    { plan, folder, events, clock, states }: DeployContext,
     { nodes, access, openTransport, ownLinks, relays }: ManagedClusterOptions,
   ) {
     super(events);
@@ -69,6 +69,7 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
         events,
         clock,
         links: () => ownLinks?.(this.#links) ?? this.#links,
+        buildOf: (settings) => plan.programs && access.render(planned, undefined, settings).build,
         connect: () => access.connect(bound, openTransport(bound)),
         onEnd: (end) => this.ended(end),
       });

@@ -27,6 +27,8 @@ export interface StartedNode {
   /** The backend's name for the process: `pid 4711`, `container 3f2a9c...`. */
   readonly handle: string;
   readonly process?: NodeProcess | undefined;
+  /** The machine that it runs on, if the backend has several. */
+  readonly machine?: string | undefined;
   /** Resolves when the program has ended. Never rejects. */
   readonly exited: Promise<NodeExit>;
   /** Sends a signal. Returns false if the program had already ended. */

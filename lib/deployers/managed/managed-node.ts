@@ -3,9 +3,10 @@ import type { Clock } from "../../core/clock.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { LinkCondition, NodeEnd } from "../../model/cluster.ts";
 import { CLEAR_CONDITIONS, conditionsOf, type NodeConditions } from "../../model/conditions.ts";
-import type { EventSink } from "../../model/events.ts";
+import type { EventSink, ProgramBuild } from "../../model/events.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { PlannedNode } from "../../model/plan.ts";
+import type { StartSettings } from "../../model/start-settings.ts";
 import { wrongState } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
 import type { NodeDriver, NodeExit } from "./driver.ts";
@@ -21,6 +22,8 @@ export interface ManagedNodeOptions {
   readonly clock: Clock;
   /** Returns the current link conditions that the nodes must apply themselves. */
   links(): readonly LinkCondition[];
+  /** Returns the program that these settings choose; undefined if the plan names no programs. */
+  buildOf(settings: StartSettings): ProgramBuild | undefined;
   connect(): NodeClient;
   onEnd(end: NodeEnd): void;
 }
@@ -119,8 +122,10 @@ export class ManagedNode extends BackendNode<NodeLife> {
     const start = this.#starts + 1;
     const started = await this.driver.start({ start, by });
     this.#starts = start;
-    const { handle, process } = started;
-    events.emit("node.started", { node: planned.name, start, handle, ...(process && { process }), by });
+    const { handle, process, machine } = started;
+    const program = this.#options.buildOf(this.#rendered.settings);
+    const known = { ...(process && { process }), ...(machine && { machine }), ...(program && { program }) };
+    events.emit("node.started", { node: planned.name, start, handle, ...known, by });
     const client = this.#options.connect();
     this.life = new NodeLife({
       name: planned.name,

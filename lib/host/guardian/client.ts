@@ -155,6 +155,10 @@ export async function startGuardian(options: GuardianOptions): Promise<Guardian>
       const message = await ask({ type: "signal", pid, signal });
       return message.type === "done" && message.delivered === true;
     },
+    async write(pid, text) {
+      const message = await ask({ type: "write", pid, text });
+      return message.type === "done" && message.delivered === true;
+    },
     async atEnd(args, env) {
       await ask({ type: "at-end", ...(options.self ?? selfCommand)(args), env });
     },

@@ -8,6 +8,7 @@ export type GuardianRequest = RequestBody & { readonly id: number };
 export type RequestBody =
   | ({ readonly type: "spawn" } & SpawnSpec)
   | { readonly type: "signal"; readonly pid: number; readonly signal: ProcessSignal }
+  | { readonly type: "write"; readonly pid: number; readonly text: string }
   /** Run this command during cleanup if the runner has died or the guardian was terminated. */
   | ({ readonly type: "at-end"; readonly env: Readonly<Record<string, string>> } & SelfCommand)
   /** Outlive the runner and keep the nodes running until SIGTERM. */

@@ -42,8 +42,10 @@ export class Children {
         },
         // Use a separate session, so that Ctrl-C in the terminal doesn't reach the child.
         detached: true,
-        stdio: ["ignore", log, log],
+        stdio: [spec.takesInput ? "pipe" : "ignore", log, log],
       });
+      // A program may close its input or exit at any time, which must not end the guardian.
+      started.stdin?.on("error", () => undefined);
       const { pid } = started;
       if (pid === undefined) throw await spawnFailure(started, spec);
       const child = { name: spec.name, pid, process: started };
@@ -64,6 +66,12 @@ export class Children {
   /** Returns whether the process still existed. */
   signal(pid: number, signal: ProcessSignal): boolean {
     return this.#living.get(pid)?.process.kill(signal) ?? false;
+  }
+
+  /** Returns whether the process still existed. */
+  write(pid: number, text: string): boolean {
+    this.#living.get(pid)?.process.stdin?.write(text);
+    return this.#living.has(pid);
   }
 
   /** Signals the process group of each child, which includes the processes that the child started in its session. */

@@ -97,6 +97,8 @@ export async function runGuardian(self: GuardianProcess): Promise<void> {
           }
         case "signal":
           return send({ type: "done", id, delivered: children.signal(request.pid, request.signal) });
+        case "write":
+          return send({ type: "done", id, delivered: children.write(request.pid, request.text) });
         case "at-end":
           atEnd.push(request);
           deputy.forward(request);

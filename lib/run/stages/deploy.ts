@@ -124,6 +124,7 @@ const NO_PROCESSES: Spawner = {
     throw new CodedError("NR-CORE-INTERNAL", `a run without a guardian tried to start a process for ${name}`);
   },
   signal: async () => false,
+  write: async () => false,
   atEnd: async () => undefined,
 };
 

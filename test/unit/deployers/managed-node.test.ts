@@ -45,6 +45,7 @@ test("delays a restart by the node kind's minimum downtime, and cancels it at te
     restMs: 17_000,
     events: { emit: () => undefined },
     clock,
+    buildOf: () => undefined,
     links: () => [],
     connect: () => createNodeClient(place.name, silent),
     onEnd: () => undefined,

@@ -47,6 +47,7 @@ export function containerOptions(spec: ContainerSpec, name: string, carried: Rea
     WorkingDir: IMAGE_HOME,
     Hostname: bound.name,
     ...(stopSignal && { StopSignal: stopSignal }),
+    ...(spec.takesInput && { OpenStdin: true }),
     ExposedPorts: Object.fromEntries(ports.map(([port]) => [port, {}])),
     HostConfig: {
       NetworkMode: networks.control,

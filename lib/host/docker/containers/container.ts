@@ -7,12 +7,12 @@ import { finished } from "node:stream/promises";
 import { isDeepStrictEqual } from "node:util";
 import type Docker from "dockerode";
 import type { BoundNode } from "../../../model/binding.ts";
-import type { ProcessUsage } from "../../../model/cluster.ts";
+import type { ProcessObservation, ProcessUsage } from "../../../model/cluster.ts";
 import type { RenderedFile } from "../../../model/node-program.ts";
 import type { ProcessSignal } from "../../../model/spawner.ts";
 import type { Engine } from "../engine/engine.ts";
 import { ifThere } from "../engine/errors.ts";
-import { homeArchive } from "../images/home-archive.ts";
+import { homeArchive, setOwner } from "../images/home-archive.ts";
 import type { ImageUser } from "../images/image-user.ts";
 import { IMAGE_HOME } from "../images/root-files.ts";
 import { NodeLog } from "../logs/node-log.ts";
@@ -45,6 +45,8 @@ export interface ContainerSpec {
   readonly state: readonly string[];
   /** The signal for a graceful shutdown; SIGTERM by default. */
   readonly stopSignal?: "SIGINT" | "SIGKILL";
+  /** True if the standard input stays open for `write`. */
+  readonly takesInput?: boolean;
   /** Memory limit; the container gets no swap. */
   readonly memoryBytes: number;
   /** Processor limit; none if absent. */
@@ -55,6 +57,12 @@ export interface ContainerSpec {
   /** Called each time older lines are removed because the log is full. */
   readonly onLogCut: () => void;
 }
+
+/** The settings that follow from a node's program. They can't change once a container is created. */
+export type ContainerProgram = Pick<
+  ContainerSpec,
+  "image" | "user" | "entrypoint" | "takesCarried" | "args" | "env" | "state" | "stopSignal" | "takesInput"
+>;
 
 export interface ContainerExit {
   readonly code: number | null;
@@ -94,6 +102,8 @@ export class NodeContainer {
   #id: string | null = null;
   /** Bytes of the container's output that are in its log, counted since it was created. */
   #logged = 0;
+  /** The connection to the standard input of the present start, once something was written. */
+  #input: Promise<Duplex> | undefined;
   #detach: () => Promise<void> = async () => undefined;
 
   constructor(engine: Engine, spec: ContainerSpec) {
@@ -137,11 +147,33 @@ export class NodeContainer {
     if (this.#id !== null) await this.#putFiles();
   }
 
-  /** Sets the arguments for the next `create`. Returns true if they have changed. */
-  setArgs(args: readonly string[]): boolean {
-    const isChanged = !isDeepStrictEqual(args, this.#spec.args);
-    this.#spec = { ...this.#spec, args };
-    return isChanged;
+  /** Sets the program for the next `create`. Returns true if it has changed. */
+  setProgram(program: ContainerProgram): boolean {
+    const before = this.#spec;
+    const { entrypoint: _entrypoint, takesCarried: _carried, stopSignal: _signal, ...kept } = before;
+    this.#spec = { ...kept, ...program };
+    return !isDeepStrictEqual(this.#spec, before);
+  }
+
+  /** Returns the image that the engine reports, and whether it is the one that was set last. */
+  async executable(): Promise<ProcessObservation["executable"]> {
+    const seen = await inspectContainer(this.#engine, this.name);
+    if (!seen) return undefined;
+    const { image, entrypoint: [path = seen.Path] = [] } = this.#spec;
+    return { seen: seen.Config.Image, isRendered: seen.Config.Image === image && seen.Path === path };
+  }
+
+  /** Appends text to the standard input. Returns false if the container isn't running. */
+  async write(text: string): Promise<boolean> {
+    if (!(await this.look())) return false;
+    this.#input ??= this.#engine.does(`open the input of ${this.name}`, async () => {
+      // Without an empty `_body`, the library sends the options as the body, and the program would read them.
+      const options = { hijack: true, stdin: true, _query: { stream: true, stdin: true }, _body: {} };
+      const input = (await this.#container.attach(options)) as Duplex;
+      return input.on("error", () => undefined).resume(); // `exited` reports why the connection broke.
+    });
+    (await this.#input).write(text);
+    return true;
   }
 
   /** Returns the node's whole folder as a tar archive. @throws CodedError NR-DOCKER-* */
@@ -152,6 +184,8 @@ export class NodeContainer {
 
   /** Unpacks what `readHome` returned. @throws CodedError NR-DOCKER-* */
   async writeHome(tar: Buffer): Promise<void> {
+    // The folder may come from an image with another user.
+    setOwner(tar, this.#spec.user.uid);
     const write = () => this.#container.putArchive(tar, { path: posix.dirname(IMAGE_HOME) });
     await this.#engine.does(`copy the node's folder into ${this.name}`, write);
   }
@@ -282,6 +316,8 @@ export class NodeContainer {
     } catch {
       // `exited` reports these errors.
     }
+    void this.#input?.then((input) => input.destroy()).catch(() => undefined); // `write` has reported the error.
+    this.#input = undefined;
     log.end();
     await finished(log).catch(() => undefined);
   }

@@ -93,7 +93,7 @@ test("boots a finished run's network from its compose file", async (t) => {
     genesis: referenceKind.chain.genesis(plan),
     folder,
     clock: systemClock,
-    spawner: { spawn: never, signal: never, atEnd: never },
+    spawner: { spawn: never, signal: never, write: never, atEnd: never },
     inventory: { ...inventory, removedByOthers: never },
     events: { emit: never },
     needs: [],
