@@ -13,6 +13,8 @@ type Kind = Misbehaviour["kind"] | typeof HANG;
 
 /** A node that stops following, stops answering or never gets a block in. */
 const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
+/** These bugs need faults, and this scenario has none. */
+const LATENT: readonly Kind[] = ["ban-peers-after-pause", "skip-storing-download", "leak-import-workers"];
 const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {
   "serve-old-tip": { slots: 30 },
   "lie-about-height": { by: 5 },
@@ -49,7 +51,7 @@ async function cell(kind: Kind, fromSlot: number): Promise<string> {
   return caught.length === SEEDS.length ? names : `${names}, in ${caught.length} of ${SEEDS.length} runs`;
 }
 
-for (const kind of [...MISBEHAVIOURS, HANG] as const) {
+for (const kind of [...MISBEHAVIOURS.filter((each) => !LATENT.includes(each)), HANG] as const) {
   const must = MUST.includes(kind) ? "is caught by name" : "is judged";
   test(`${kind} in one of five nodes ${must}, from the start and from mid-run`, async () => {
     rows.push(`| \`${kind}\` | ${await cell(kind, 0)} | ${await cell(kind, MID_SLOT)} |`);

@@ -3,6 +3,7 @@ import type { Misbehaviour } from "../../devnet/misbehaviour/misbehaviour.ts";
 import { minority } from "../../faults/targets.ts";
 import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
+import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
 
 /** Every case has this many validators, followed by one executor. */
@@ -222,6 +223,39 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     nodes: [2],
     extend: withBlobs,
   },
+  {
+    name: "ban-peers-after-pause",
+    what: "a bug that needs one fault: after a pause, a node ignores its peers",
+    caught: { expectation: "fault-recovery", names: [/validator-2/] },
+    misbehaviour: { kind: "ban-peers-after-pause" },
+    nodes: [0, 1, 2, 3, 4],
+    extend: withFaults((chaos) => chaos.pause({ at: "10s", for: "8s", targets: "validator-2" })),
+  },
+  {
+    name: "skip-storing-download",
+    what: "a bug that needs two faults: after a wipe and a restart, a node's stored chain has a gap",
+    caught: { expectation: "no-unexpected-exit", names: [/validator-2/] },
+    misbehaviour: { kind: "skip-storing-download" },
+    nodes: [0, 1, 2, 3, 4],
+    drive: "120s",
+    extend: withFaults((chaos) =>
+      chaos.wipe({ at: "20s", for: "2s", targets: "validator-2" }).restart({ at: "70s", targets: "validator-2" }),
+    ),
+  },
+  {
+    name: "leak-import-workers",
+    what: "a bug that needs three faults: after a restart, a pause and a partition, a node imports no blocks",
+    caught: { expectation: "fault-recovery", names: [/validator-2/] },
+    misbehaviour: { kind: "leak-import-workers" },
+    nodes: [0, 1, 2, 3, 4],
+    drive: "120s",
+    extend: withFaults((chaos) =>
+      chaos
+        .restart({ at: "6s", targets: "validator-2" })
+        .pause({ at: "46s", for: "8s", targets: "validator-2" })
+        .partition({ at: "76s", for: "8s", targets: "validator-2" }),
+    ),
+  },
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",
@@ -263,6 +297,10 @@ export function selftestPlan({
     .withRunDuration(drive)
     .build();
   return { ...written, sites: new Map() };
+}
+
+function withFaults(add: (chaos: ChaosBuilder) => ChaosBuilder): (it: ScenarioBuilder) => ScenarioBuilder {
+  return (it) => it.enableNodeControl().chaosWith(add);
 }
 
 function withTransactions(it: ScenarioBuilder): ScenarioBuilder {

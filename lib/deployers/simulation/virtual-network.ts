@@ -147,8 +147,13 @@ export class VirtualNetwork {
     node.life++;
     node.tickAt = Number.POSITIVE_INFINITY;
     node.recordsLeft = Number.POSITIVE_INFINITY;
-    node.machine = createNodeMachine(node.config, node.disk.isEmpty ? null : node.disk.read(), now, this.#options.memo);
-    this.#apply(name, node, node.machine.start(now));
+    const snapshot = node.disk.isEmpty ? null : node.disk.read();
+    try {
+      node.machine = createNodeMachine(node.config, snapshot, now, this.#options.memo);
+      this.#apply(name, node, node.machine.start(now));
+    } catch (error) {
+      return this.#crash(name, error);
+    }
     for (const neighbour of this.#peersOf(name)) this.#connect(name, neighbour);
   }
 
@@ -281,11 +286,15 @@ export class VirtualNetwork {
       this.#apply(name, node, step);
       return step.outputs;
     } catch (error) {
-      if (!this.#options.onCrash) throw error;
-      this.kill(name);
-      this.#options.onCrash(name, error);
+      this.#crash(name, error);
       return [];
     }
+  }
+
+  #crash(name: string, error: unknown): void {
+    if (!this.#options.onCrash) throw error;
+    this.kill(name);
+    this.#options.onCrash(name, error);
   }
 
   /** Applies a step's outputs in order, stopping early if a planned crash is due. */

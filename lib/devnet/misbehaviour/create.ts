@@ -4,6 +4,7 @@ import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
 import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
 import type { Disguised } from "./disguise.ts";
+import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from "./latent-bugs.ts";
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
@@ -30,6 +31,9 @@ const DISGUISES: {
   "corrupt-shares": CorruptsShares,
   "withhold-shares": WithholdsShares,
   stall: Stalls,
+  "ban-peers-after-pause": BansPeersAfterPause,
+  "skip-storing-download": SkipsStoringDownload,
+  "leak-import-workers": LeaksImportWorkers,
 };
 
 /** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */

@@ -2,7 +2,7 @@ import * as v from "valibot";
 
 /** The first slot in which the node misbehaves; 0 means from the start. */
 const fromSlot = v.optional(v.pipe(v.number(), v.integer(), v.minValue(0)), 0);
-/** The percentage of blocks, transactions or shares that are affected. */
+/** The percentage of blocks, transactions, shares or pauses that are affected. */
 const percent = v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(100)), 100);
 const whole = v.pipe(v.number(), v.integer(), v.minValue(1));
 
@@ -36,6 +36,12 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("withhold-shares"), percent, fromSlot }),
   /** Stops working, but still responds to chain queries. */
   v.strictObject({ kind: v.literal("stall"), fromSlot }),
+  /** Ignores its peers after a pause. */
+  v.strictObject({ kind: v.literal("ban-peers-after-pause"), percent }),
+  /** Doesn't store the chain that it downloads after a wipe, and so can't start again. */
+  v.strictObject({ kind: v.literal("skip-storing-download") }),
+  /** Imports no more blocks once it has been restarted, paused and cut off. */
+  v.strictObject({ kind: v.literal("leak-import-workers") }),
 ]);
 
 export type Misbehaviour = v.InferOutput<typeof MisbehaviourSchema>;

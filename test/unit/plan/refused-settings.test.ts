@@ -31,7 +31,7 @@ const CHAOS = [
 const PLAIN = [".topologyWith((t) => t.validators(2)", "  .slotDuration('1500ms'))"];
 
 const MISBEHAVIOURS =
-  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall. See docs/embedded-node.md for their options.";
+  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/embedded-node.md for their options.";
 
 const cases: readonly Case[] = [
   {
