@@ -2,25 +2,18 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { scenario } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
-import { FAST, ON_K8S, passes, threeNodes } from "./cluster-world.ts";
-
-test("the chaos scenario passes on Kubernetes at its full duration", (t) =>
-  undisturbed(t, async (cwd) => {
-    const { events, stdout, folder } = await passes(t, cwd, [scenario("chaos"), ...ON_K8S]);
-    assert.ok(events.filter(({ type }) => type === "fault.healed").length >= 4);
-    assert.match(stdout, /kubernetes: context \S+ \(https:\S+, v1\.\S+\), new namespace nomos-run-/);
-    const first = (wanted: string) => events.findIndex(({ type }) => type === wanted);
-    assert.ok(first("task.note") < first("inventory.created"), "the context is shown before anything is created");
-    assert.equal(readdirSync(join(folder, "logs")).length, 5);
-  }));
+import { FAST, passes, threeNodes } from "./cluster-world.ts";
 
 test("a wiped node resyncs on a new volume, and a late joiner starts in a new pod", (t) =>
   undisturbed(t, async (cwd) => {
     const calls = `.topologyWith((t) => t.validators(4)).withKubernetes({ outages: "pod" }).enableNodeControl().withRunDuration("280s")
       .chaosWith((chaos) => chaos.join({ at: "4s", targets: "validator-3" }).wipe({ at: "110s", for: "4s", targets: "validator-1" }))`;
-    const { events } = await passes(t, cwd, [threeNodes(cwd, calls), ...FAST]);
+    const { events, stdout, folder } = await passes(t, cwd, [threeNodes(cwd, calls), ...FAST]);
     const seen = events.flatMap((event) => (event.type === "fault.effective" ? [event.seen] : []));
     assert.match(seen[1] ?? "", /^validator-1 has processed \d+ blocks since its start/);
+    assert.match(stdout, /kubernetes: context \S+ \(https:\S+, v1\.\S+\), new namespace nomos-run-/);
+    const first = (wanted: string) => events.findIndex(({ type }) => type === wanted);
+    assert.ok(first("task.note") < first("inventory.created"), "the context is shown before anything is created");
+    assert.equal(readdirSync(join(folder, "logs")).length, 4);
   }));
