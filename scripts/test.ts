@@ -120,15 +120,15 @@ async function staticChecks(): Promise<void> {
 const LIMIT_MS = 900_000;
 
 async function runPhases(phases: readonly Phase[]): Promise<void> {
-  for (const lanes of phases) {
-    const workers = lanes.flatMap(({ groups, atOnce, lowPriority = false }) => {
-      const waiting = groups.values();
-      return Array.from({ length: atOnce }, async () => {
-        for (const files of waiting) await testGroup(files, lowPriority);
-      });
-    });
-    await Promise.all(workers);
-  }
+  for (const lanes of phases) await Promise.all(lanes.map(({ groups, atOnce }) => runGroups(groups.values(), atOnce)));
+}
+
+/** Takes groups from the queue until it is empty. Several calls can share one queue. */
+async function runGroups(queue: IterableIterator<Group>, atOnce: number, lowPriority = false): Promise<void> {
+  const worker = async () => {
+    for (const files of queue) await testGroup(files, lowPriority);
+  };
+  await Promise.all(Array.from({ length: atOnce }, worker));
 }
 
 async function testGroup(files: Group, lowPriority: boolean): Promise<void> {
@@ -179,10 +179,23 @@ if (unknown.length > 0) {
 }
 
 async function allTests(files: readonly string[]): Promise<void> {
-  const { onMachine, inCluster } = phasesOf(files, availableParallelism());
-  await runPhases(onMachine);
-  if (inCluster.length === 0) return;
-  await withCluster(() => runPhases(inCluster)).catch((thrown) => fail(`the test cluster: ${thrown}`));
+  const processors = availableParallelism();
+  const { inCluster, paced, computed, busy } = phasesOf(files, processors);
+  const queue = computed.values();
+  // One processor stays free for the runs in real time, and joins in when they are over.
+  const compute = () => runGroups(queue, processors - 1, true);
+  let computing: Promise<void> | undefined;
+  if (inCluster) {
+    await withCluster(async () => {
+      await runPhases([inCluster.busy]);
+      computing = compute();
+      await runPhases(inCluster.paced);
+    }).catch((thrown) => fail(`the test cluster: ${thrown}`));
+  }
+  computing ??= compute();
+  await runPhases([paced]);
+  await Promise.all([computing, runGroups(queue, 1)]);
+  await runPhases(busy);
 }
 
 function reportRepeats(): void {

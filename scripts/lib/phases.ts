@@ -7,11 +7,20 @@ export type Group = readonly string[];
 export interface Lane {
   readonly groups: readonly Group[];
   readonly atOnce: number;
-  readonly lowPriority?: boolean;
 }
 
 /** Lanes that run beside each other. A phase starts when the previous one has ended. */
 export type Phase = readonly Lane[];
+
+export interface Schedule {
+  /** Null if no file needs the cluster. */
+  readonly inCluster: { readonly busy: Phase; readonly paced: readonly Phase[] } | null;
+  readonly paced: Phase;
+  /** These get the processor time that the paced tests leave while they wait for slots. */
+  readonly computed: readonly Group[];
+  /** These need the whole machine, and come last. */
+  readonly busy: readonly Phase[];
+}
 
 /** Tests that only compute: they run no node in real time and open no socket. */
 const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
@@ -19,7 +28,7 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
-  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/compiled-code\.))/;
+  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
 /** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
 const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 /** Tests of whole runs that must keep up with short slots in real time. */
@@ -27,16 +36,22 @@ const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(comp
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
   /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps)\.))/;
+/** Tests that end their runs in containers before any verdict, so that a busy machine doesn't disturb them. */
+const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|whole-logs)\./;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
 const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights|steps)\.test\.ts$/;
+/** Tests on Kubernetes that start many pods or send many requests, but judge no chain. */
+const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy)\.test\.ts$/;
+/** Tests on Kubernetes whose runs are refused before a node starts. */
+const REFUSED_BY_CLUSTER = /\/refused\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take minutes. One that started last would leave processors idle. */
 const STARTS_FIRST =
-  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(chaos|node-kinds)\.)|runs\/attach\/|unit\/host\/processes\/guardian\/)/;
+  /^test\/(needs\/(release\/|compose\/filter\.|k8s\/(node-kinds|rights)\.)|runs\/attach\/|unit\/host\/processes\/guardian\/)/;
 
 /** Splits files into those that match and the others. */
 export function split(files: readonly string[], pattern: RegExp): [matching: string[], others: string[]] {
@@ -61,39 +76,39 @@ export function quickPhase(files: readonly string[], processors: number): Phase 
   return [{ groups: together(short, processors), atOnce: processors }];
 }
 
-/** Returns the phases of all files: first those on this machine, and then those that need the cluster. */
-export function phasesOf(files: readonly string[], processors: number): { onMachine: Phase[]; inCluster: Phase[] } {
+/** Returns the phases of all files. */
+export function phasesOf(files: readonly string[], processors: number): Schedule {
   const [inCluster, onMachine] = split(files, IN_CLUSTER);
-  return { onMachine: machinePhases(onMachine, processors), inCluster: clusterPhases(inCluster) };
-}
-
-function machinePhases(files: readonly string[], processors: number): Phase[] {
-  const [computed, live] = split(files, COMPUTED);
+  const [computed, live] = split(onMachine, COMPUTED);
   const [inChildren, timed] = split(live, COMPUTED_IN_CHILDREN);
   const [alone, sharing] = split(timed, ALONE);
   const [longSlots, busy] = split(sharing, LONG_SLOTS);
-  const [paced, unpaced] = split(busy, PACED);
+  const [endsEarly, whole] = split(busy, ENDS_EARLY);
+  const [paced, unpaced] = split(whole, PACED);
   const [inBrowser, outsideBrowser] = split(unpaced, BROWSER);
   const [components, processes] = split(outsideBrowser, /^test\/needs\//);
   const [long, short] = split(computed, LONG);
-  // At low priority, half of the long tests would come close to the time limit of one process.
-  const shared = [...together(long, 4 * processors), ...together(short, processors)];
-  const groups = [...shared, ...inChildren.map((file) => [file])];
-  return [
-    [each(alone)],
-    // Paced runs leave most of the processors' time unused, and the computing tests get it.
-    [each(paced), each(longSlots), { groups, atOnce: processors, lowPriority: true }],
-    // Most tests of processes spend much of their time waiting.
-    [each(processes, 2 * processors + 1)],
-    [each(inBrowser, processors)],
-    [each(components, processors + 1)],
-  ];
+  return {
+    inCluster: clusterPhases(inCluster),
+    paced: [each(paced), each(longSlots)],
+    // At low priority, half of the long tests would come close to the time limit of one process.
+    computed: [...together(short, processors), ...together(long, 4 * processors), ...each(inChildren).groups],
+    busy: [
+      // Most tests of processes spend much of their time waiting.
+      [each(processes, 2 * processors + 1), each(endsEarly)],
+      [each(components, processors + 1)],
+      [each(inBrowser, processors)],
+      [each(alone)],
+    ],
+  };
 }
 
-function clusterPhases(files: readonly string[]): Phase[] {
-  if (files.length === 0) return [];
-  const [sharing, sole] = split(files, SHARES_CLUSTER);
-  const [disrupting, gentle] = split(sole, DISRUPTS_CLUSTER);
+function clusterPhases(files: readonly string[]): Schedule["inCluster"] {
+  if (files.length === 0) return null;
+  const [sharing, others] = split(files, SHARES_CLUSTER);
+  const [crowding, calm] = split(others, CROWDS_CLUSTER);
+  const [disrupting, gentle] = split(calm, DISRUPTS_CLUSTER);
+  const [refusals, sole] = split(gentle, REFUSED_BY_CLUSTER);
   // The cluster itself needs much processor time, so a third run would starve the others.
-  return [[each(sharing, 2)], [each([...gentle, ...disrupting])]];
+  return { busy: [each(crowding, 2)], paced: [[each(sharing, 2)], [each(sole), each(refusals)], [each(disrupting)]] };
 }

@@ -81,6 +81,30 @@ export async function passes(t: TestContext, cwd: string, args: readonly string[
   return { stdout, folder, events: readEvents(folder) };
 }
 
+/**
+ * Runs a scenario, and checks that it fails with this error and leaves nothing behind. Returns the time of the error.
+ */
+export async function refused(
+  t: TestContext,
+  says: RegExp,
+  env: Record<string, string>,
+  options = "{}",
+): Promise<number> {
+  const cwd = scratch(t);
+  const { code, stdout, stderr } = await withKubeconfig(
+    t,
+    cwd,
+    [threeNodes(cwd, `.withKubernetes(${options})`), ...FAST],
+    env,
+  );
+  assert.match(stdout + stderr, says);
+  assert.equal(code, 3);
+  const { runId, errors } = readReport(latestRun(cwd));
+  assert.equal(errors.length, 1, stdout);
+  await assertGone(runId);
+  return readEvents(latestRun(cwd)).find(({ type }) => type === "error")?.t ?? Number.NaN;
+}
+
 /** Writes a scenario with three validators and these additional builder calls. */
 export function threeNodes(cwd: string, calls = ""): string {
   const path = join(cwd, "three.scenario.ts");

@@ -6,6 +6,7 @@ import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { must } from "../../../lib/core/errors.ts";
 import { createKubernetesDeployer } from "../../../lib/deployers/kubernetes/kubernetes.ts";
+import { kubeObject } from "../../../lib/host/kubernetes/resources.ts";
 import { readPlace } from "../../../lib/host/kubernetes/run-place.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import { CLEAR_CONDITIONS } from "../../../lib/model/conditions.ts";
@@ -16,9 +17,10 @@ import { scenario as build } from "../../../lib/scenario/scenario.ts";
 import { CLUSTER_ENV, clusterScript, loadImage } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { scenario, scratch } from "../../support/program.ts";
+import { takesLessThan } from "../../support/takes-less-than.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 import { startOn } from "../../unit/deployers/processes/start-on.ts";
-import { FAST, INSIDE, kubectl, ON_K8S, passes, withKubeconfig } from "./cluster-world.ts";
+import { FAST, givenNamespace, INSIDE, kubectl, ON_K8S, passes, refused, withKubeconfig } from "./cluster-world.ts";
 
 async function enforce(t: TestContext, packets: "all" | "none"): Promise<void> {
   t.after(() => clusterScript("policies", "new"));
@@ -73,6 +75,16 @@ test("blocks all traffic across a partition while the runner still reaches every
   await havePeers([0, 1, 1]);
   await run.cluster.control.release();
   await havePeers([2, 2, 2]);
+});
+
+test("reports a NetworkPolicy in the namespace that isolates the pods", INSIDE, async (t) => {
+  const namespace = await givenNamespace(t);
+  const spec = { podSelector: {}, policyTypes: ["Egress"] };
+  await kubectl(`create -n ${namespace} -f -`, JSON.stringify(kubeObject("NetworkPolicy", { name: "deny" }, { spec })));
+  const says = /NR-K8S-POLICY.*pods in the namespace \S+ can't reach each other/;
+  await takesLessThan(20_000, () =>
+    refused(t, says, { K8S_RUNNER_NAMESPACE: namespace }, '{ grace: "1s", timeout: "40s" }'),
+  );
 });
 
 test("falls back to partitioning inside the nodes if NetworkPolicies have no effect", INSIDE, async (t) => {

@@ -4,44 +4,22 @@ import { existsSync, writeFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import type { TestContext } from "node:test";
 import test from "node:test";
 import { kubeObject } from "../../../lib/host/kubernetes/resources.ts";
 import { IS_TEST_CLUSTER } from "../../cluster/cluster.ts";
-import { latestRun, readEvents, readReport, scratch } from "../../support/program.ts";
+import { scratch } from "../../support/program.ts";
 import { takesLessThan } from "../../support/takes-less-than.ts";
 import {
-  assertGone,
-  FAST,
   givenNamespace,
   helm,
-  INSIDE,
   kubeconfigOf,
   kubectl,
   ON_K8S,
   objectsIn,
+  refused,
   threeNodes,
   withKubeconfig,
 } from "./cluster-world.ts";
-
-/**
- * Runs a scenario, and checks that it fails with this error and leaves nothing behind. Returns the time of the error.
- */
-async function refused(t: TestContext, says: RegExp, env: Record<string, string>, options = "{}"): Promise<number> {
-  const cwd = scratch(t);
-  const { code, stdout, stderr } = await withKubeconfig(
-    t,
-    cwd,
-    [threeNodes(cwd, `.withKubernetes(${options})`), ...FAST],
-    env,
-  );
-  assert.match(stdout + stderr, says);
-  assert.equal(code, 3);
-  const { runId, errors } = readReport(latestRun(cwd));
-  assert.equal(errors.length, 1, stdout);
-  await assertGone(runId);
-  return readEvents(latestRun(cwd)).find(({ type }) => type === "error")?.t ?? Number.NaN;
-}
 
 const quickly = (...args: Parameters<typeof refused>) => takesLessThan(5_000, () => refused(...args));
 
@@ -107,16 +85,6 @@ test("explains why pods can't become ready", async (t) => {
       refused(t, says, { K8S_RUNNER_NAMESPACE: namespace }, `{ grace: "1s", ${options} }`),
     );
   }
-});
-
-test("reports a NetworkPolicy in the namespace that isolates the pods", INSIDE, async (t) => {
-  const namespace = await givenNamespace(t);
-  const spec = { podSelector: {}, policyTypes: ["Egress"] };
-  await kubectl(`create -n ${namespace} -f -`, JSON.stringify(kubeObject("NetworkPolicy", { name: "deny" }, { spec })));
-  const says = /NR-K8S-POLICY.*pods in the namespace \S+ can't reach each other/;
-  await takesLessThan(20_000, () =>
-    refused(t, says, { K8S_RUNNER_NAMESPACE: namespace }, '{ grace: "1s", timeout: "40s" }'),
-  );
 });
 
 test("reports an admission webhook that is down", async (t) => {
