@@ -43,7 +43,12 @@ test("a node changes its image and back, and keeps its state and its log", { con
   for (const name of SHELLS) await loadImage(`program=/usr/bin/${name}`);
   const changes = async (outages: "process" | "pod") => {
     const plan = { ...standInPlan(1), kubernetes: { ...KUBERNETES_DEFAULTS, outages } };
-    await using run = await startOn(createKubernetesDeployer({ env: CLUSTER_ENV, openTransport }), plan, undefined, shells);
+    await using run = await startOn(
+      createKubernetesDeployer({ env: CLUSTER_ENV, openTransport }),
+      plan,
+      undefined,
+      shells,
+    );
     const logs = (text: string) =>
       eventually(text, async () => assert.equal(readFileSync(join(run.folder, "logs/validator-0.log"), "utf8"), text));
     const restartWith = async (program: string) => {
@@ -57,7 +62,10 @@ test("a node changes its image and back, and keeps its state and its log", { con
     await logs("dash\ndash bash\n");
     await restartWith("dash");
     await logs("dash\ndash bash\ndash bash dash\n");
-    assert.deepEqual(run.events.filter((event) => event.type === "node.ended" && !event.expected), []);
+    assert.deepEqual(
+      run.events.filter((event) => event.type === "node.ended" && !event.expected),
+      [],
+    );
   };
   await Promise.all([t.test("in its pod", () => changes("process")), t.test("in new pods", () => changes("pod"))]);
 });
