@@ -4,8 +4,10 @@ import type { Random } from "../core/random.ts";
 import type { Cluster, RunningNode } from "../model/cluster.ts";
 import type { RunContext } from "../model/run-context.ts";
 
-/** A transaction counts as refused once every running node has been tried this many times. */
+/** A transaction counts as refused after this many rounds. */
 const ROUNDS = 5;
+/** Asking every node of a large network would multiply an overload. */
+const NODES_PER_ROUND = 3;
 /** How long to wait for a node's response before trying the next node. */
 const CALL_TIMEOUT_MS = 2_000;
 
@@ -38,7 +40,7 @@ interface Offer {
 }
 
 /**
- * Tries the running nodes in random order until one accepts: up to five rounds, a quarter of a slot apart.
+ * Tries running nodes in random order until one accepts: up to five rounds of three, a quarter of a slot apart.
  * @returns the node that accepted, with its response; null if none did
  */
 export async function offerToNodes<Accepted extends object>(
@@ -48,19 +50,28 @@ export async function offerToNodes<Accepted extends object>(
   signal: AbortSignal,
   submit: (node: RunningNode) => Promise<Accepted | Refusal>,
 ): Promise<{ readonly node: string; readonly answer: Accepted } | null> {
+  const refusers: string[] = [];
   for (let round = 1; round <= ROUNDS; round++) {
-    const nodes = inRandomOrder(cluster, random, offer.avoid);
+    const nodes = nextFew(inRandomOrder(cluster, random, offer.avoid), refusers);
     for (let i = 0; i < nodes.length; i++) {
       const node = nodes[i] as RunningNode;
       const { name } = node.planned;
       offer.submitting(name);
       const answer = await submit(node);
       if (!("refused" in answer)) return { node: name, answer };
+      refusers.push(name);
       offer.refused(name, answer.refused, round === ROUNDS && i === nodes.length - 1);
     }
     if (round < ROUNDS) await clock.sleep(plan.consensus.slotMs / 4, signal);
   }
   return null;
+}
+
+/** Prefers the nodes that have refused least often, so that a few bad nodes can't use up all rounds. */
+function nextFew(nodes: readonly RunningNode[], refusers: readonly string[]): readonly RunningNode[] {
+  if (nodes.length <= NODES_PER_ROUND) return nodes;
+  const refusals = ({ planned }: RunningNode) => refusers.filter((name) => name === planned.name).length;
+  return (refusers.length === 0 ? nodes : nodes.toSorted((a, b) => refusals(a) - refusals(b))).slice(0, NODES_PER_ROUND);
 }
 
 function inRandomOrder(cluster: Cluster, random: Random, avoid: string | undefined): readonly RunningNode[] {

@@ -1,15 +1,25 @@
+import { gzipSync } from "node:zlib";
 import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { RenderedNode } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
 import type { PodProgram } from "./node-images.ts";
-import { POD_PORTS } from "./objects.ts";
+import { MOST_SECRET_BYTES, POD_PORTS } from "./objects.ts";
+
+const LARGE_BYTES = MOST_SECRET_BYTES / 2;
 
 /** Returns what a supervisor needs to start a node. @param isLater true if the network already runs */
 export function launchOf(rendered: RenderedNode, { path }: PodProgram, isLater: boolean): Launch {
   const { later, args, env, takesInput } = rendered;
   const files = launchFiles([...rendered.files, ...((isLater && later?.files) || [])]);
   return { program: path, args, env, files, ...(takesInput && { takesInput }) };
+}
+
+/** Returns true if these files would fill much of a Secret, which the cluster stores and copies for each node. */
+export function isLarge({ files }: Launch): boolean {
+  const text = files.map(({ content }) => content).join("");
+  const bytes = Buffer.byteLength(text);
+  return bytes > 8 * MOST_SECRET_BYTES || (bytes > LARGE_BYTES && gzipSync(text).length > LARGE_BYTES);
 }
 
 /** A node, and the network around it. */

@@ -1,3 +1,4 @@
+import { type Machines } from "./machines.ts";
 import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
 import type { KubeObject } from "../../host/kubernetes/resources.ts";
 import type { Launch } from "../../host/supervisor/protocol.ts";
@@ -7,7 +8,7 @@ import type { DeployContext } from "../../model/deployer.ts";
 import type { BoundNodes, PreparedProgram, RenderedNode } from "../../model/node-program.ts";
 import type { DrivenNode } from "../managed/cluster.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
-import { bootOf, launchOf } from "./boot.ts";
+import { bootOf, isLarge, launchOf } from "./boot.ts";
 import { withoutSecrets } from "./helm-release.ts";
 import { podPrograms } from "./node-images.ts";
 import { type PodShape, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
@@ -49,6 +50,7 @@ interface Delivery {
   readonly nodes: BoundNodes;
   /** The programs that any node may come to run. */
   readonly programs: readonly PreparedProgram[];
+  readonly machines: Machines;
   readonly relays: PodRelays | undefined;
   openLog(node: string): PodLog;
   cutPeers(node: string, links: readonly LinkCondition[]): readonly string[];
@@ -60,7 +62,7 @@ interface Delivery {
  */
 export async function deliverPods(
   context: DeployContext,
-  { tenancy, nodes, programs, relays, openLog, cutPeers }: Delivery,
+  { tenancy, nodes, programs, machines, relays, openLog, cutPeers }: Delivery,
 ): Promise<PodNode[]> {
   const { plan, nodeKind, folder, clock } = context;
   const { binding } = nodes;
@@ -79,15 +81,15 @@ export async function deliverPods(
     const rendered = nodes.render(node);
     const program = await programOf(rendered);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
-    // The runner starts the nodes of a snapshot, once they all have their states.
-    const autostart = joinsLate || context.states ? "never" : "once";
+    const boot = bootOf({ plan, binding, node }, rendered, program);
+    // The runner starts a node whose state or large files it must bring first. It sends all files with each start.
+    const autostart = joinsLate || context.states || isLarge(boot.launch) ? "never" : "once";
     const mayChange = rendered.build !== undefined && images.length > 1;
     const shape: PodShape = { name, role, image: program.image, autostart, ...(mayChange && { images }) };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
-    const boot = bootOf({ plan, binding, node }, rendered, program);
     const objects = [
-      secretOf(release, shape, { token, boot: { ...boot, launch: withRelay(boot.launch) } }),
+      secretOf(release, shape, { token, boot: { ...boot, launch: autostart === "never" ? { ...boot.launch, files: [] } : withRelay(boot.launch) } }),
       statefulSetOf(release, shape, hasPod ? 1 : 0),
     ];
     const pod = new SupervisedPod(tenancy, shape, openLog(name).write);
@@ -98,11 +100,13 @@ export async function deliverPods(
       pod,
       binding,
       state: rendered.state,
-      async launch(conditions, settings) {
+      async launch(conditions, settings, by) {
+const isLater = by === "fault" || context.states !== undefined;
         const next = nodes.render(node, conditions, settings);
         const nextProgram = await programOf(next);
-        return { image: nextProgram.image, launch: () => withRelay(launchOf(next, nextProgram, true)) };
+        return { image: nextProgram.image, launch: () => withRelay(launchOf(next, nextProgram, isLater)) };
       },
+      checkClock: async () => nodeKind.chain && (await machines.checkClock(pod, plan.consensus.slotMs)),
       cutPeers: (links) => cutPeers(name, links),
     });
     return {

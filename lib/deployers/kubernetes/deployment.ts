@@ -1,3 +1,7 @@
+import { Machines } from "./machines.ts";
+import { podRoute } from "./pod-route.ts";
+import { WatchedTransport } from "./watched-transport.ts";
+import { sweepDespiteLostMachines } from "./lost-machines.ts";
 import type { V1Service } from "@kubernetes/client-node";
 import { CodedError, must } from "../../core/errors.ts";
 import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
@@ -17,7 +21,7 @@ import { deliverPods, mapConcurrently, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
-import { boundToService, memberName, serviceOf } from "./objects.ts";
+import { boundToService, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
 import { PodRelays } from "./pod-relays.ts";
 import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
@@ -49,7 +53,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   const tasks = relayTasks(context, RELAYED);
   const relays = tasks ? new PodRelays(plan.seed, tasks) : undefined;
   const logs: PodLog[] = [];
-  let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards } | undefined;
+  let reserved: { readonly tenancy: Tenancy; readonly forwards: Forwards; readonly machines: Machines } | undefined;
   let enforcement: Enforcement = "none";
   let programs: readonly PreparedProgram[] = [];
   let nodes: readonly PodNode[] = [];
@@ -59,7 +63,11 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     if (reserved) return reserved.tenancy;
     const tenancy = await Tenancy.connect({ ...context, env, part: "network" });
     signal.throwIfAborted();
-    reserved = { tenancy, forwards: new Forwards(tenancy.api, tenancy.place.namespace) };
+    const { api, place } = tenancy;
+    const machines = new Machines(api, events, AbortSignal.any([tenancy.signal, tenancy.left]));
+    reserved = { tenancy, machines, forwards: new Forwards(api, place.namespace) };
+    const text = "the API server can't reach the pods, so the run uses port-forwards";
+    podRoute(api).forwarded.addEventListener("abort", () => tenancy.left.aborted || events.emit("task.note", { task: "kubernetes", text }));
     tenancy.broken.signal.addEventListener("abort", () => lost.resolve(tenancy.broken.signal.reason));
     await tenancy.claim([...plan.topology.nodes.map(({ name }) => name), ...Object.values(HELPER_PODS)]);
     return tenancy;
@@ -77,6 +85,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
   const leave = async () => {
     reserved?.tenancy.leave();
     reserved?.forwards.close();
+    if (reserved) podRoute(reserved.tenancy.api).close();
     await Promise.all(nodes.map(({ pod }) => pod.quiet()));
     await Promise.all(logs.splice(0).map((log) => log.close()));
   };
@@ -90,6 +99,23 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       }
     };
     return await Promise.race([work, report()]).finally(() => over.abort());
+  };
+
+  /** Starts the nodes once every pod answers, and its machine has the right time. */
+  const startPods = async (managed: ManagedCluster, signal: AbortSignal): Promise<void> => {
+    const { tenancy, machines } = must(reserved, "the run's namespace");
+    const keepsPods = tenancy.release.settings.outages === "process";
+    const pods = nodes.filter(({ planned }) => keepsPods || !planned.joinsLate).map(({ pod }) => pod);
+    const up = () => `${pods.filter((pod) => pod.isConnected).length} of ${pods.length} pods are running`;
+    await withProgress(up, Promise.all(pods.map((pod) => pod.answers())));
+    if (nodeKind.chain) await mapConcurrently(pods, (pod) => machines.checkClock(pod, plan.consensus.slotMs));
+    if (keepsPods) await pods.find(({ shape }) => shape.images)?.checkImageChange();
+    void machines.watch(nodes.map(({ pod }) => pod));
+    const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
+    const started = managed.startAll(signal);
+    // A node whose files are still on their way isn't waiting for the other pods.
+    const meet = first.every(({ shape }) => shape.autostart === "once");
+    await withProgress(() => "starting the nodes", meet ? checkPodsMeet(tenancy, first, started) : started);
   };
 
   return {
@@ -121,7 +147,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     },
 
     async deploy(access, signal) {
-      const { tenancy, forwards } = must(reserved, "the run's namespace");
+      const { tenancy, forwards, machines } = must(reserved, "the run's namespace");
       const { release, place } = tenancy;
       const openLog = (node: string) => {
         const warn = (text: string) => events.emit("warning", { text });
@@ -129,12 +155,16 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         logs.push(log);
         return log;
       };
-      const transportTo = (node: BoundNode) =>
-        isInside ? openTransport(node) : forwards.proxy.transport(node.name, `${memberName(release, node.name)}-0`);
+      const transportTo = (node: BoundNode) => {
+        const { pod } = must(nodes.find(({ bound }) => bound === node), `the pod of ${node.name}`);
+        const supervisor = must(pod.supervisor, `the supervisor of ${node.name}`);
+        const direct = isInside ? openTransport(node) : forwards.proxy.transport(node.name, supervisor.pod);
+        return new WatchedTransport({ node, clock, direct, supervisor, isCutOff: () => machines.isCutOff(pod) });
+      };
       const all = plan.topology.nodes.length;
       nodes = await withProgress(
         () => `created ${logs.length} of ${all} StatefulSets`,
-        deliverPods(context, { tenancy, nodes: access, programs, relays, openLog, cutPeers }),
+        deliverPods(context, { tenancy, nodes: access, programs, machines, relays, openLog, cutPeers }),
       );
       const objects = [...nodes.flatMap((node) => node.objects), kubeObject("Lease", { name: tenancy.leaseName })];
       await tenancy.apply(releaseSecret(release, place.namespace, plan, objects));
@@ -145,13 +175,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         relays,
         ...(enforcement === "all" && !cutsItself && { ownLinks: (links) => links.filter(({ loss }) => loss < 1) }),
       });
-      const late = nodes.filter(({ planned }) => planned.joinsLate && release.settings.outages === "process");
-      const up = () => `${nodes.filter(({ pod }) => pod.isConnected).length} of ${all} pods are running`;
-      const first = nodes.filter(({ planned }) => !planned.joinsLate).map(({ pod }) => pod);
-      const started = checkPodsMeet(tenancy, first, cluster.startAll(signal));
-      await withProgress(up, Promise.all([started, ...late.map(({ pod }) => pod.answers())]));
-      if (release.settings.outages === "process")
-        await nodes.find(({ pod }) => pod.shape.images)?.pod.checkImageChange();
+      await startPods(cluster, signal);
       return cluster;
     },
 
@@ -164,7 +188,8 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const members = cluster?.members() ?? [];
       for (const node of members) node.expectEnd();
       try {
-        const left = reserved ? await withProgress(() => "removing the run's objects", reserved.tenancy.sweep()) : [];
+        const sweeping = reserved && sweepDespiteLostMachines(reserved.tenancy, reserved.machines.silent, events);
+        const left = sweeping ? await withProgress(() => "removing the run's objects", sweeping) : [];
         await Promise.all(members.map((node) => node.endNoticed(NOTICE_MS)));
         return left;
       } finally {

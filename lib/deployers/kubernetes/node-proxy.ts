@@ -5,7 +5,7 @@ import { pause, withDeadline } from "../../core/wait.ts";
 import { API_BACK_MS, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
 import type { ApiRequest, ApiResponse } from "../../host/kubernetes/request.ts";
-import { proxyPath } from "../../host/kubernetes/resources.ts";
+import { podRoute } from "./pod-route.ts";
 import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
 
@@ -17,7 +17,13 @@ const RETRY_MS = 250;
 /** Maximum size of a response, as on other backends. */
 const MAX_BYTES = 64 * 2 ** 20;
 
-/** Sends requests to nodes through the API server's proxy, which unlike a port-forward survives pod replacement. */
+interface ProxiedResponse {
+  readonly status: number;
+  readonly type: string | undefined;
+  readonly body: Readable;
+}
+
+/** Sends requests to nodes through the API server. */
 export class NodeProxy {
   readonly #api: KubeApi;
   readonly #namespace: string;
@@ -30,19 +36,16 @@ export class NodeProxy {
   }
 
   /** Returns the node's response. Rejects if the API server responds with an error of its own instead. */
-  async send(
-    pod: string,
-    port: number,
-    request: ApiRequest,
-  ): Promise<{ status: number; type: string | undefined; body: Readable }> {
-    const { path, body } = request;
+  send(pod: string, port: number, request: ApiRequest): Promise<ProxiedResponse> {
+    return this.#inTurn(() => this.#send(pod, port, request));
+  }
+
+  async #send(pod: string, port: number, request: ApiRequest): Promise<ProxiedResponse> {
+    const { body } = request;
     const length = Buffer.byteLength(body ?? "");
-    const answer = await this.#inTurn({
-      ...request,
-      path: proxyPath(this.#namespace, pod, port) + path,
-      headers: { ...request.headers, ...(body !== undefined && { "content-length": String(length) }) },
-      duplex: length > 0,
-    });
+    const headers = { ...request.headers, ...(body !== undefined && { "content-length": String(length) }) };
+    const address = { namespace: this.#namespace, pod };
+    const answer = await this.#sendWithRetries(podRoute(this.#api).to(address, port, { ...request, headers, duplex: length > 0 }));
     const head = { status: answer.status, type: answer.headers["content-type"] };
     if (head.status < 400) return { ...head, body: answer.body };
     const bytes = await buffer(answer.body);
@@ -55,7 +58,7 @@ export class NodeProxy {
   transport(node: string, pod: string): Transport {
     const begin = async (asked: NodeRequest, signal: AbortSignal): Promise<OpenResponse> => {
       const { server, method, path, body } = asked;
-      const answer = await this.send(pod, POD_PORTS[`${server}Port`], { method, path, body, signal });
+      const answer = await this.#send(pod, POD_PORTS[`${server}Port`], { method, path, body, signal });
       return { status: answer.status, chunks: answer.body.setEncoding("utf8") };
     };
     const exchange = async (asked: NodeRequest, signal: AbortSignal): Promise<NodeResponse> => {
@@ -74,7 +77,8 @@ export class NodeProxy {
       const what = `${method} ${path} to ${node}`;
       const limit = { clock: this.#api.clock, what, timeoutMs, ...(signal && { signal }) };
       try {
-        return await withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, work);
+        // The time in this process's own queue doesn't count against the node.
+        return await this.#inTurn(() => withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, work));
       } catch (cause) {
         signal?.throwIfAborted();
         if (systemCode(cause)?.startsWith("NR-NODE")) throw cause;
@@ -91,7 +95,7 @@ export class NodeProxy {
     };
   }
 
-  async #inTurn(request: ApiRequest): Promise<ApiResponse> {
+  async #inTurn<T>(send: () => Promise<T>): Promise<T> {
     if (this.#freeTurns > 0) this.#freeTurns--;
     else await new Promise<void>((resolve) => this.#waiting.push(resolve));
     const answered = new AbortController();
@@ -101,7 +105,7 @@ export class NodeProxy {
       if (next) next();
       else this.#freeTurns++;
     });
-    return await this.#sendWithRetries(request).finally(() => answered.abort("the response has arrived"));
+    return await send().finally(() => answered.abort("the response has arrived"));
   }
 
   /** Retries a request while the API server restarts, provided that it is safe to resend. */

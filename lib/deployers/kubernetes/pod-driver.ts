@@ -1,3 +1,4 @@
+import { CodedError } from "../../core/errors.ts";
 import { isDeepStrictEqual } from "node:util";
 import { waitFor } from "../../core/wait.ts";
 import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../host/kubernetes/resources.ts";
@@ -20,11 +21,14 @@ export interface PodDriverOptions {
   readonly binding: Binding;
   /** Paths of the node's state in its folder. */
   readonly state: readonly string[];
-  /** Returns the image and the instructions for restarting the node under these conditions. */
+  /** Returns the image and the instructions for starting the node under these conditions. */
   launch(
     conditions: NodeConditions | undefined,
     settings: StartSettings,
+    by: StartMark["by"],
   ): Promise<{ image: PodImage; launch(): Launch }>;
+  /** @throws CodedError NR-K8S-CLOCK. A new pod may be on a new machine. */
+  checkClock(): Promise<void>;
   /** Returns the peers that a NetworkPolicy must cut off from the node. */
   cutPeers(links: readonly LinkCondition[]): readonly string[];
 }
@@ -57,11 +61,12 @@ export class PodDriver implements NodeDriver {
     try {
       if (by === "run" && pod.shape.autostart !== "never") await pod.booted();
       else {
-        const { image, launch } = await this.#options.launch(this.#conditions, this.#settings);
+        const { image, launch } = await this.#options.launch(this.#conditions, this.#settings, by);
         await this.#removal;
         await pod.changeImage(image);
         if (this.#losesPod) await pod.scale(1);
         await pod.answers();
+        await this.#options.checkClock();
         await pod.call("start", { start, launch: launch() });
       }
     } catch (thrown) {
@@ -73,6 +78,7 @@ export class PodDriver implements NodeDriver {
     const exited = pod.exitOf(start).then((exit) => this.#ended(exit));
     return {
       handle: pod.handle,
+      machine: pod.machine,
       process: pod.containerId === undefined ? undefined : { kind: "container", id: pod.containerId },
       exited,
       signal: async (signal) => this.#isRunning && (await pod.call("signal", { start, signal })),
@@ -173,10 +179,17 @@ export class PodDriver implements NodeDriver {
     return await this.#options.pod.look();
   }
 
-  #ended({ outOfMemory: isOutOfMemory, ...exit }: ProgramExit): NodeExit {
+  #ended({ outOfMemory: isOutOfMemory, isAbandoned, ...exit }: ProgramExit): NodeExit {
     const { tenancy, pod } = this.#options;
     this.#isRunning = false;
+    if (isAbandoned) tenancy.fail(abandonedError(pod.shape.name));
     if (this.#losesPod) this.#removal = pod.scale(0).catch((thrown: unknown) => tenancy.fail(thrown));
     return isOutOfMemory ? outOfMemory(exit, memoryLimit(tenancy.release.settings)) : exit;
   }
+}
+
+function abandonedError(node: string): CodedError {
+  return new CodedError("NR-K8S-REMOVED", `the supervisor of ${node} stopped it, because the runner was away too long`, {
+    hint: "Keep this machine awake and online during a run, or use --in-cluster.",
+  });
 }

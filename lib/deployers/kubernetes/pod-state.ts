@@ -1,3 +1,4 @@
+import { PIECE_BYTES } from "../../host/supervisor/protocol.ts";
 import { createReadStream, createWriteStream } from "node:fs";
 import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -5,9 +6,6 @@ import { must } from "../../core/errors.ts";
 import { placeFor, stateFiles } from "../../host/snapshots/state-files.ts";
 import { insideFolder } from "../managed/node-files.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
-
-/** In base64, a piece stays below the 1 MiB that proxies in front of an API server often allow. */
-const PIECE_BYTES = 2 ** 19;
 
 /** Copies the state of a stopped node from its pod into a folder on this machine. */
 export async function fetchState(

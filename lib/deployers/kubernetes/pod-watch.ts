@@ -8,6 +8,8 @@ import { type WatchListener, watchObjects } from "../../host/kubernetes/watch.ts
 
 /** Watches a run's pods and the events about them. */
 export class PodWatch {
+  /** The machines of the pods that the cluster has reported as not ready. */
+  readonly lostMachines = new Set<string>();
   readonly #listeners = new Map<string, (pod: V1Pod | undefined) => void>();
   readonly #events = new Map<string | undefined, CoreV1Event>();
 
@@ -24,9 +26,9 @@ export class PodWatch {
   /** Watches until the signal aborts. @throws CodedError NR-K8S-*, also if the cluster loses the machine of a pod */
   async run(api: KubeApi, { namespace, runId }: RunPlace, signal: AbortSignal): Promise<void> {
     const nameOf = (pod: V1Pod) => pod.metadata?.labels?.[POD_LABEL] ?? "";
-    const nodeOf = new Map<string | undefined, string | undefined>();
+    const places = new Map<string | undefined, { readonly node: string; readonly machine: string }>();
     const lost = Promise.withResolvers<never>();
-    const remember = ({ metadata }: V1Pod) => nodeOf.set(metadata?.uid, metadata?.labels?.[NODE_LABEL]);
+    const remember = ({ metadata, spec }: V1Pod) => places.set(metadata?.uid, { node: metadata?.labels?.[NODE_LABEL] ?? "", machine: spec?.nodeName ?? "" });
     const pods: WatchListener<V1Pod> = {
       all: (found) => {
         found.forEach(remember);
@@ -39,9 +41,12 @@ export class PodWatch {
       },
     };
     const note = (event: CoreV1Event) => {
-      const node = nodeOf.get(event.involvedObject.uid);
+      const place = places.get(event.involvedObject.uid);
       // Fail now: Kubernetes lists the pod as running for five more minutes, so the outage would be blamed on the node.
-      if (event.reason === "NodeNotReady" && node !== undefined) lost.reject(machineError(node));
+      if (event.reason === "NodeNotReady" && place) {
+this.lostMachines.add(place.machine);
+lost.reject(machineError(place.node, place.machine));
+}
       // A normal event after a warning means that the problem has cleared.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
       else this.#events.delete(event.involvedObject.uid);
@@ -59,8 +64,8 @@ export class PodWatch {
   }
 }
 
-function machineError(node: string): CodedError {
-  return new CodedError("NR-K8S-MACHINE", `the cluster has lost the machine that runs ${node}`, {
+function machineError(node: string, machine: string): CodedError {
+  return new CodedError("NR-K8S-MACHINE", `the cluster has lost the machine that runs ${node}: ${machine}`, {
     hint: "Check kubectl get nodes. A nodeSelector can keep pods off spot instances.",
   });
 }

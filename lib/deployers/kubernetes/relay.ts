@@ -1,3 +1,4 @@
+import { podRoute } from "./pod-route.ts";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../../core/wait.ts";
@@ -20,6 +21,7 @@ import { definedVariables, type Tenancy } from "./tenancy.ts";
 interface Handover {
   readonly place: PlaceRecord;
   readonly lease: string;
+  readonly isForwarded: boolean;
   readonly nodes: readonly {
     readonly name: string;
     readonly pod: string;
@@ -42,6 +44,7 @@ export async function startRelay(
   const handover: Handover = {
     place: tenancy.place,
     lease: tenancy.leaseName,
+    isForwarded: podRoute(tenancy.api).isForwarded,
     nodes: nodes.map(({ bound: { name, reach }, pod }) => ({
       name,
       reach,
@@ -72,8 +75,9 @@ export async function runRelay(
   terminate: AbortSignal,
   say: (line: string) => void,
 ): Promise<void> {
-  const { place, lease, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Handover;
+  const { place, lease, isForwarded, nodes } = JSON.parse(readFileSync(join(folder, FILE), "utf8")) as Handover;
   const api = await connectToPlace(place, env, systemClock);
+  if (isForwarded) podRoute(api).useForwards();
   const forwards = new Forwards(api, place.namespace);
   if (!usesPodAccount(env)) for (const { pod, reach } of nodes) await forwards.open(pod, reach);
   rmSync(join(folder, FILE));
@@ -81,6 +85,7 @@ export async function runRelay(
   const following = nodes.map(async ({ name, pod, read }) => {
     const log = new PodLog(folder, name, say, ({ message }) => say(message));
     const supervisor = new SupervisorClient(api, place.namespace, pod, env[TOKEN] ?? "");
+    supervisor.isKept = true;
     if (read) supervisor.place = read;
     await supervisor.follow(log.write, over.signal);
     await log.close();
@@ -88,5 +93,6 @@ export async function runRelay(
   await renewLease(api, place.namespace, lease, terminate);
   over.abort();
   forwards.close();
+  podRoute(api).close();
   await Promise.all(following);
 }

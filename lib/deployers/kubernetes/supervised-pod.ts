@@ -1,3 +1,5 @@
+import { BUILD, isSameBuild } from "../../host/runtime/build-stamp.ts";
+import { podRoute } from "./pod-route.ts";
 import type { V1ContainerStatus, V1Pod, V1PodStatus } from "@kubernetes/client-node";
 import { Changes } from "../../core/changes.ts";
 import { formatDuration } from "../../core/duration.ts";
@@ -14,7 +16,7 @@ import {
 } from "../../host/supervisor/protocol.ts";
 import type { PodImage } from "./node-images.ts";
 import { memberName, type PodShape, pullerName, secretOf, statefulSetOf } from "./objects.ts";
-import { obstacleOf } from "./obstacles.ts";
+import { type Obstacle, obstacleOf } from "./obstacles.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
 
@@ -38,6 +40,8 @@ export class SupervisedPod {
   shape: PodShape;
   /** The name of its StatefulSet or Job. */
   readonly name: string;
+  /** The machine of the current or last pod. */
+  machine = "";
   readonly #tenancy: Tenancy;
   readonly #write: (output: Buffer) => Promise<void>;
   readonly #changes = new Changes();
@@ -61,6 +65,12 @@ export class SupervisedPod {
   /** True while the runner is streaming from the pod's supervisor. */
   get isConnected(): boolean {
     return this.supervisor?.problem === null;
+  }
+
+  /** True while the program runs, as far as the runner knows. The supervisor must answer then. */
+  get runsProgram(): boolean {
+    const state = this.#instance?.state;
+    return this.#isWanted && this.#isUp && state?.exit === null && state.start > 0;
   }
 
   get address(): string {
@@ -163,15 +173,13 @@ export class SupervisedPod {
   /** Waits until the supervisor answers. @throws CodedError NR-K8S-* if the pod can't run */
   async answers(): Promise<void> {
     await this.#until("to run", () => this.isConnected);
+    const { build = "" } = this.supervisor ?? {};
+    if (!isSameBuild(build)) throw buildError(this.#tenancy.release.settings.ownImage, build);
   }
 
   /** Waits until the supervisor has started the program by itself. @throws CodedError NR-K8S-* if the pod can't run */
   async booted(): Promise<void> {
-    await this.#until("to be ready", () => {
-      const { state, status } = this.#instance ?? {};
-      const isReady = status?.conditions?.some((each) => each.type === "Ready" && each.status === "True");
-      return isReady === true || (state?.start ?? 0) > 0;
-    });
+    await this.#until("to be ready", () => (this.#instance?.state?.start ?? 0) > 0);
   }
 
   /** Resolves when the program of this start has exited, whether on its own or together with its container or pod. */
@@ -221,6 +229,7 @@ export class SupervisedPod {
       };
       const instance = this.#instance;
       instance.status = pod.status ?? {};
+      this.machine = pod.spec?.nodeName ?? "";
       const receive = async (output: Buffer, state: ProgramState) => {
         if (output.length > 0) await this.#write(output);
         instance.state = state;
@@ -271,6 +280,14 @@ export class SupervisedPod {
     await this.#changes.until(check, signal).finally(() => over.abort("the wait is over"));
   }
 
+  #blockage(): Obstacle | null {
+    const { api, release } = this.#tenancy;
+    if (!this.#isUp || this.supervisor?.updates !== 0) return null;
+    const isReady = containerOf(this.#instance?.status)?.ready ?? false;
+    const error = podRoute(api).blockage(this.shape.name, isReady);
+    return error && { error, patienceMs: release.settings.graceMs };
+  }
+
   #describe(): string {
     if (!this.#instance) return "the cluster hasn't created it";
     const { status, supervisor } = this.#instance;
@@ -283,6 +300,12 @@ export class SupervisedPod {
 /** Finds the node's container by name, since a cluster may inject sidecars. */
 function containerOf(status: V1PodStatus | undefined): V1ContainerStatus | undefined {
   return status?.containerStatuses?.find(({ name }) => name === "node");
+}
+
+function buildError({ name }: PodImage, build: string): CodedError {
+  return new CodedError("NR-K8S-IMAGE", `the image ${name} has another build of nomos-run: ${build} instead of ${BUILD}`, {
+    hint: "Set NOMOS_RUN_IMAGE to the image of this build, or unset it. If the tag was reused, add --set kubernetes.pullPolicy=Always.",
+  });
 }
 
 function removedError(name: string, status: V1PodStatus = {}): CodedError {

@@ -1,8 +1,11 @@
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
+import { type ApiRequest } from "../../host/kubernetes/request.ts";
+import { podRoute } from "./pod-route.ts";
 import type { Readable } from "node:stream";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { proxyPath } from "../../host/kubernetes/resources.ts";
 import {
   type CallBody,
   type CallName,
@@ -12,7 +15,15 @@ import {
   SUPERVISOR_PORT,
   TOKEN_HEADER,
   type Update,
+  type MachineReading,
+  PIECE_BYTES,
+  type WatchedAnswer,
 } from "../../host/supervisor/protocol.ts";
+
+/** After this long without a connection, the other route is tried. */
+const PATIENCE_MS = 2_000;
+/** A larger body is sent in pieces. */
+const MOST_BODY_BYTES = 1.5 * PIECE_BYTES;
 
 /** Talks to the supervisor of one pod, through the API server. */
 export class SupervisorClient {
@@ -20,29 +31,49 @@ export class SupervisorClient {
   place: OutputPlace = { id: "", offset: 0 };
   /** Explains why the supervisor's stream is down; null while it is connected. */
   problem: string | null = "its supervisor hasn't responded yet";
+  /** The build that the supervisor has reported. */
+  build: string | undefined;
+  machine: MachineReading | undefined;
+  /** The number of updates so far. */
+  updates = 0;
+  /** Set it before `follow` if the program must run on without a follower. */
+  isKept = false;
+  /** Receives the watched answers that have changed. It gets none when the updates stop. */
+  onAnswers: (answers: readonly WatchedAnswer[]) => void = () => undefined;
+  readonly namespace: string;
   readonly pod: string;
   readonly #api: KubeApi;
-  readonly #path: string;
   readonly #headers: Readonly<Record<string, string>>;
 
   constructor(api: KubeApi, namespace: string, pod: string, token: string) {
+    this.namespace = namespace;
     this.pod = pod;
     this.#api = api;
-    this.#path = proxyPath(namespace, pod, SUPERVISOR_PORT);
     this.#headers = { [TOKEN_HEADER]: token };
   }
 
-  /** @throws CodedError NR-K8S-* */
+  /** Only one call at a time may have a large body. @throws CodedError NR-K8S-* */
   async call<Name extends CallName>(name: Name, body: CallBody<Name>, signal: AbortSignal): Promise<CallResult<Name>> {
-    const path = `${this.#path}/${name}`;
-    const request = { method: "POST", path, headers: this.#headers, body: JSON.stringify(body), signal };
+    const text = JSON.stringify(body);
+    const isLarge = Buffer.byteLength(text) > MOST_BODY_BYTES;
+    if (isLarge) await this.#stage(text, signal);
+    const content = isLarge ? { path: `/${name}?staged` } : { path: `/${name}`, body: text };
+    // All nodes are asked to watch at once, and duplex requests share their connections.
+    const request = this.#addressed({ method: "POST", ...content, duplex: name === "watch", signal });
     return await this.#api.call(`call ${name} in the pod ${this.pod}`, request);
+  }
+
+  async #stage(text: string, signal: AbortSignal): Promise<void> {
+    const packed = await promisify(gzip)(text);
+    for (let index = 0; index * PIECE_BYTES < packed.length; index++) {
+      const base64 = packed.toString("base64", index * PIECE_BYTES, (index + 1) * PIECE_BYTES);
+      await this.call("stage", { index, base64 }, signal);
+    }
   }
 
   /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
-    const url = `${this.#path}/file?path=${encodeURIComponent(path)}`;
-    const { status, body } = await this.#api.open({ path: url, headers: this.#headers, signal });
+    const { status, body } = await this.#api.open(this.#addressed({ path: `/file?path=${encodeURIComponent(path)}`, signal }));
     if (status === 200) return body;
     body.resume();
     const message = `can't fetch ${path} from the pod ${this.pod}: status ${status}`;
@@ -51,21 +82,50 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
+    const route = podRoute(this.#api);
+    void this.#findRoute(signal);
     for (let failures = 0; !signal.aborted; failures++) {
-      const path = `${this.#path}/follow?id=${this.place.id}&offset=${this.place.offset}`;
-      const request = { path, headers: this.#headers, signal };
+      const path = `/follow?id=${this.place.id}&offset=${this.place.offset}${this.isKept ? "&keep" : ""}`;
+      const request = this.#addressed({ path, signal: route.isForwarded ? signal : AbortSignal.any([signal, route.forwarded]) });
       try {
         for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;
-          this.problem = null;
-          this.place = update.place;
+          this.#note(update);
           await receive(Buffer.from(update.base64, "base64"), update.state);
         }
-        this.problem = "its supervisor has closed the connection";
+        this.lose("its supervisor has closed the connection");
       } catch (thrown) {
-        this.problem = errorText(thrown);
+        this.lose(errorText(thrown));
       }
       await pause(this.#api.clock, Math.min(1_000, 100 * 2 ** failures), signal);
     }
+  }
+
+  /** Counts the stream as down until its next update. */
+  lose(problem: string): void {
+    this.problem = problem;
+    this.onAnswers([]);
+  }
+
+  #note({ place, build, machine, answers }: Update): void {
+    this.problem = null;
+    this.updates++;
+    this.place = place;
+    this.build = build ?? "unknown";
+    this.machine = machine;
+    if (build !== undefined && answers.length > 0) this.onAnswers(answers);
+  }
+
+  /** Compares the routes until the first update arrives. A firewall may drop the request without any error. */
+  async #findRoute(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await pause(this.#api.clock, PATIENCE_MS, signal);
+      if (signal.aborted || this.updates > 0) return;
+      await podRoute(this.#api).compare(this);
+    }
+  }
+
+  #addressed(request: ApiRequest): ApiRequest {
+    return podRoute(this.#api).to(this, SUPERVISOR_PORT, { ...request, headers: this.#headers });
   }
 }

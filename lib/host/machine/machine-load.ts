@@ -97,6 +97,32 @@ export function waitedMs(id: number | "self"): number | null {
   return Number.isFinite(waited) ? waited / 1e6 : null;
 }
 
+/** Measures how long programs wait for a processor. */
+export class ProcessorWaits {
+  /** The waiting time of each thread at the last call. */
+  #known = new Map<number, number>();
+
+  /**
+   * Returns the average wait since the last call; null if the system measures it for none of the programs.
+   * @param programs the processes of each program
+   */
+  meanMs(programs: readonly (readonly number[])[]): number | null {
+    const before = this.#known;
+    // Threads come and go, so remember only those that still exist.
+    this.#known = new Map();
+    const sinceLast = (thread: number) => {
+      const waited = waitedMs(thread);
+      if (waited === null) return [];
+      this.#known.set(thread, waited);
+      return [waited - (before.get(thread) ?? waited)];
+    };
+    const measured = programs.map((pids) => pids.flatMap(threadsOf).flatMap(sinceLast)).filter((all) => all.length > 0);
+    if (measured.length === 0) return null;
+    // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
+    return measured.reduce((sum, threads) => sum + Math.max(0, ...threads), 0) / measured.length;
+  }
+}
+
 /** Returns the thread ids of a process; empty if it has exited or the system doesn't list them. */
 export function threadsOf(pid: number): readonly number[] {
   try {

@@ -6,7 +6,7 @@ import { CodedError, systemCode } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { EventData, EventSink, NodeProcess, RunEvent } from "../../model/events.ts";
 import { writeError } from "../files/disk-errors.ts";
-import { measureProcessors, processesOfContainers, threadsOf, waitedMs } from "./machine-load.ts";
+import { measureProcessors, ProcessorWaits, processesOfContainers, waitedMs } from "./machine-load.ts";
 import { systemClock, wallNow } from "./system-clock.ts";
 import { readSystemFile } from "./system-file.ts";
 
@@ -15,7 +15,7 @@ const BEAT_MS = 100;
 /** The shortest stall that is recorded. Garbage collection pauses are shorter than this. */
 const MIN_STALL_MS = 250;
 /** The smallest wall-clock jump that is recorded. Smaller ones are noise from reading the clocks in sequence. */
-const MIN_STEP_MS = 100;
+export const MIN_STEP_MS = 100;
 /** Maximum number of attempts to read all clocks without being preempted. */
 const MAX_READS = 5;
 /** Interval at which nodes and the disk are checked. */
@@ -68,11 +68,16 @@ export function watchMachine(options: {
       return () => {
         const found = load();
         const percent = (100 * (waited.ms - before.ms)) / Math.max(1, waited.of - before.of);
-        return found && { ...found, waitedPercent: Math.round(percent) };
+        return found && { ...found, waitedPercent: waited.of > before.of ? Math.round(percent) : null };
       };
     },
     see(event) {
-      if (event.type === "node.started" && event.process) {
+      // The supervisors measure the nodes on the machines of a cluster.
+      if (event.type === "machine.waits" && event.machine !== undefined) {
+        waited.ms += (event.ms * event.percent) / 100;
+        waited.of += event.ms;
+      }
+      if (event.type === "node.started" && event.process && event.machine === undefined) {
         nodes.set(event.node, event.process);
         killFirst(event.process);
       }
@@ -104,7 +109,7 @@ async function follow(
   },
 ): Promise<void> {
   const { events, nodes, waited, checkDisk } = run;
-  const waiting = new Map<string, number>();
+  const waits = new ProcessorWaits();
   let last = readClocks();
   let clockSetAt = last;
   let checkedAt = last.now;
@@ -125,13 +130,14 @@ async function follow(
     const ms = Math.round(next.now - checkedAt);
     if (ms < CHECK_MS) continue;
     checkedAt = next.now;
+    checkDisk();
+    const meanMs = waits.meanMs(processesOf([...nodes.values()].slice(0, MAX_NODES)));
+    if (meanMs === null) continue;
     // The kernel counts a CPU wait when it ends, so part of it may belong to the previous second.
-    const share = meanWaitedMs([...nodes.values()].slice(0, MAX_NODES), waiting) / ms;
-    const percent = Math.round(100 * Math.min(1, share));
-    waited.ms += share * ms;
+    const percent = Math.round(100 * Math.min(1, meanMs / ms));
+    waited.ms += meanMs;
     waited.of += ms;
     if (percent >= MIN_WAITING_PERCENT) events.emit("machine.waits", { ms, percent });
-    checkDisk();
   }
 }
 
@@ -146,7 +152,7 @@ interface Clocks {
 }
 
 /** Reads all clocks at nearly the same moment. Starts over if the program was interrupted in between. */
-function readClocks(): Clocks {
+export function readClocks(): Clocks {
   for (let tries = 1; ; tries++) {
     const now = systemClock.now();
     const { user, system } = process.cpuUsage();
@@ -161,29 +167,10 @@ function readClocks(): Clocks {
   }
 }
 
-/**
- * Returns the average time that nodes waited for a processor since the last check.
- * @param known the waiting time of each thread at the last check, updated here
- */
-function meanWaitedMs(nodes: readonly NodeProcess[], known: Map<string, number>): number {
+/** Returns the processes of each node. A container on another machine has none here. */
+function processesOf(nodes: readonly NodeProcess[]): readonly (readonly number[])[] {
   const inContainers = processesOfContainers(nodes.filter(({ kind }) => kind === "container").map(({ id }) => id));
-  // Threads come and go, so remember only those that still exist.
-  const before = new Map(known);
-  known.clear();
-  const waits = nodes.map(({ kind, id }) => {
-    const pids = kind === "container" ? (inContainers.get(id) ?? []) : [Number(id)];
-    // Use the thread that waited longest, because some threads are always idle, such as a real node's main thread.
-    return Math.max(
-      0,
-      ...pids.flatMap(threadsOf).map((thread) => {
-        const waited = waitedMs(thread) ?? 0;
-        const since = waited - (before.get(`${id} ${thread}`) ?? waited);
-        known.set(`${id} ${thread}`, waited);
-        return since;
-      }),
-    );
-  });
-  return waits.reduce((sum, each) => sum + each, 0) / Math.max(1, waits.length);
+  return nodes.map(({ kind, id }) => (kind === "container" ? (inContainers.get(id) ?? []) : [Number(id)]));
 }
 
 /** Returns NR-HOST-DISK-FULL if nothing more can be written to this folder's disk, else null. */

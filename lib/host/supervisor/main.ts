@@ -14,6 +14,8 @@ import { SupervisedProgram, type SupervisorWorld } from "./supervised-program.ts
 const STARTED_MARK = "/tmp/.nomos-run-started";
 /** Time for the last output to reach the runner. */
 const FLUSH_MS = 100;
+/** A runner gives up on an unreachable cluster much sooner than this. */
+const ABANDON_MS = 15 * 60_000;
 
 /**
  * Runs `nomos-run supervise`, the first process of a pod. That process can't be paused or killed from inside its
@@ -39,7 +41,8 @@ export async function runSupervisor(
   const autostart = values.start as Autostart;
   const boot = readBoot(String(values.release), world.env);
   const program = new SupervisedProgram(world);
-  const server = supervisorServer({ program, folder: world.folder, token: readSecret(SECRET.token), port: boot?.port });
+  const abandonAfterMs = boot && autostart !== "always" ? ABANDON_MS : undefined;
+  const server = supervisorServer({ program, folder: world.folder, token: readSecret(SECRET.token), port: boot?.port, abandonAfterMs });
   await once(server.listen(SUPERVISOR_PORT), "listening");
   await timeServer("127.0.0.1", SUPERVISOR_PORT);
 

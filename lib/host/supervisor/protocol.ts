@@ -1,3 +1,4 @@
+import { type NodeResponse } from "../../model/node-client.ts";
 import type { FilteredPeer, ProcessUsage } from "../../model/cluster.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
@@ -7,6 +8,10 @@ import type { RelayFaults, RelaySpec } from "../relay/protocol.ts";
 export const SUPERVISOR_PORT = 18_083;
 /** A custom header, because the API server strips `Authorization` from proxied requests. */
 export const TOKEN_HEADER = "x-nomos-run-token";
+/** A supervisor sends an update at least this often, so silence means that the path to it is broken. */
+export const HEARTBEAT_MS = 1_000;
+/** In base64, a piece stays below the 1 MiB that proxies in front of an API server often allow. */
+export const PIECE_BYTES = 2 ** 19;
 /** The folder with the pod's Secret, and the files in it. */
 export const SECRET = { folder: "/etc/nomos-run", token: "token", boot: "boot.json.gz" } as const;
 
@@ -47,6 +52,8 @@ export interface ProgramExit {
   readonly code: number | null;
   readonly signal: string | null;
   readonly outOfMemory: boolean;
+  /** Set if the supervisor killed the program because no runner followed it any more. */
+  readonly isAbandoned?: true;
 }
 
 export interface ProgramState {
@@ -62,20 +69,56 @@ export interface OutputPlace {
   readonly offset: number;
 }
 
-/** One line of the response to `/follow`: the output up to a position, and the program's state at that point. */
+/** A GET request that a supervisor repeats until its program exits. */
+export interface WatchedRequest {
+  readonly port: number;
+  readonly path: string;
+  readonly everyMs: number;
+  readonly timeoutMs: number;
+}
+
+/** The latest outcome of a watched request. */
+export interface WatchedAnswer {
+  /** Identifies the request and the program's start. */
+  readonly id: string;
+  /** A later outcome has a higher number. */
+  readonly serial: number;
+  readonly outcome: NodeResponse | { readonly error: string; readonly isTimeout: boolean };
+}
+
+/** A supervisor's measurements of its machine. */
+export interface MachineReading {
+  /** The sum of the wall clock's jumps since the supervisor started. */
+  readonly steppedMs: number;
+  /** The share of the last second that the program waited for a processor; null if that is unknown. */
+  readonly waitedPercent: number | null;
+}
+
+/** One line of the response to `/follow`: the output up to a position, and what the supervisor saw at that point. */
 export interface Update {
   readonly base64: string;
   readonly place: OutputPlace;
   readonly state: ProgramState;
+  /** The answers that have changed since the last line. The first line has all. */
+  readonly answers: readonly WatchedAnswer[];
+  readonly machine: MachineReading;
+  /** The supervisor's build. Older builds send neither this, `answers` nor `machine`. */
+  readonly build?: string;
 }
 
-/** A supervisor's API. Each call is an idempotent POST with a JSON body to `/NAME`. */
+/** A supervisor's API. Each call is an idempotent POST with a JSON body to `/NAME`, or to `/NAME?staged`. */
 interface SupervisorCalls {
   start(body: { start: number; launch: Launch }): null;
   /** Returns false if that start has ended. */
   signal(body: { start: number; signal: ProcessSignal }): boolean;
   /** Returns the state of the program's process; null if it isn't running. */
   look(body: null): { paused: boolean; identity: string; usage: ProcessUsage | null } | null;
+  /** Asks the program now, and from then on sends each new answer with the updates. */
+  watch(body: WatchedRequest): WatchedAnswer;
+  /** Returns the machine's time, in ms since 1970. */
+  time(body: null): number;
+  /** Stores a piece of the gzipped body of the next staged call. */
+  stage(body: { index: number; base64: string }): null;
   /** Appends text to the standard input, once for each `serial`. Returns false if that start has ended. */
   input(body: { start: number; serial: number; text: string }): boolean;
   /** Returns true if this port of the pod accepts TCP connections. */

@@ -1,4 +1,8 @@
-import { randomUUID, timingSafeEqual } from "node:crypto";
+import { Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { NodeWatch } from "./node-watch.ts";
+import { Updates } from "./updates.ts";
+import { timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import {
   appendFileSync,
@@ -16,22 +20,15 @@ import { dirname, join, relative } from "node:path";
 import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
 import { errorText } from "../../core/errors.ts";
-import { systemClock } from "../machine/system-clock.ts";
+import { wallNow } from "../machine/system-clock.ts";
 import { askPeer } from "./peers.ts";
 import {
   type CallBody,
   type CallName,
   type CallResult,
-  type OutputPlace,
   TOKEN_HEADER,
-  type Update,
 } from "./protocol.ts";
 import type { SupervisedProgram } from "./supervised-program.ts";
-
-/** Heartbeats keep load balancers from closing an idle connection. */
-const HEARTBEAT_MS = 15_000;
-/** This delay batches the output of a busy program into fewer messages. */
-const GATHER_MS = 20;
 
 type Handlers = { readonly [Name in CallName]: (body: CallBody<Name>) => CallResult<Name> | Promise<CallResult<Name>> };
 
@@ -42,12 +39,16 @@ interface Served {
   readonly token: Buffer | null;
   /** The port that shows whether the program is ready. */
   readonly port: number | undefined;
+  /** The program is killed if nobody follows it for this long. By default it runs on. */
+  readonly abandonAfterMs?: number | undefined;
 }
 
 /** Creates a supervisor's server. Anybody may ask `/there`, `/started` and `/ready`; everything else needs the token. */
-export function supervisorServer({ program, folder, token, port }: Served): Server {
-  const id = randomUUID();
-  const handlers = handlersOf(program, folder);
+export function supervisorServer({ program, folder, token, port, abandonAfterMs }: Served): Server {
+  const watch = new NodeWatch(program);
+  const updates = new Updates(program, watch, abandonAfterMs);
+  const staged: Buffer[] = [];
+  const handlers = handlersOf(program, folder, watch, staged);
   let readyStart = 0;
   const isReady = async () => {
     const { start } = program.state;
@@ -63,13 +64,16 @@ export function supervisorServer({ program, folder, token, port }: Served): Serv
     if (name === "ready") return response.writeHead((await isReady()) ? 200 : 503).end();
     const given = Buffer.from(String(request.headers[TOKEN_HEADER]));
     if (given.length !== token?.length || !timingSafeEqual(given, token)) throw new Error("the token is wrong");
-    if (name === "follow")
-      return follow(program, { id, offset: query.get("id") === id ? Number(query.get("offset")) : 0 }, response);
+    if (name === "follow") {
+      if (query.has("keep")) updates.abandonAfterMs = undefined;
+      return updates.stream({ id: query.get("id") ?? "", offset: Number(query.get("offset")) }, response);
+    }
     // Send everything as binary, because the API server's proxy rewrites links in HTML such as the report.
     response.setHeader("content-type", "application/octet-stream");
     if (name === "file") return pipeline(createReadStream(join(folder, query.get("path") ?? "")), response);
     if (!Object.hasOwn(handlers, name)) throw new Error(`unknown call ${name}`);
-    return response.end(JSON.stringify(await handlers[name as keyof Handlers]((await json(request)) as never)));
+    const body = await json(query.has("staged") ? Readable.from(staged).pipe(createGunzip()) : request);
+    return response.end(JSON.stringify(await handlers[name as keyof Handlers](body as never)));
   };
 
   // Keep idle connections open for longer than the API server does (90 s), so that it never reuses a closed one.
@@ -81,7 +85,7 @@ export function supervisorServer({ program, folder, token, port }: Served): Serv
   });
 }
 
-function handlersOf(program: SupervisedProgram, folder: string): Handlers {
+function handlersOf(program: SupervisedProgram, folder: string, watch: NodeWatch, staged: Buffer[]): Handlers {
   return {
     async start({ start, launch }) {
       await program.prepare(launch);
@@ -90,6 +94,12 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
     },
     signal: ({ start, signal }) => start === program.state.start && program.signal(signal),
     look: () => program.look(),
+    watch: (request) => watch.watch(request),
+    time: wallNow,
+    stage({ index, base64 }) {
+      staged.splice(index, staged.length, Buffer.from(base64, "base64"));
+      return null;
+    },
     input: ({ start, serial, text }) => start === program.state.start && program.input(serial, text),
     listens: ({ port }) => accepts(port),
     has: ({ paths }) => paths.some((path) => existsSync(join(folder, path))),
@@ -122,25 +132,6 @@ function handlersOf(program: SupervisedProgram, folder: string): Handlers {
     },
     relayed: ({ node }) => program.relay.counts(node),
   };
-}
-
-/** Streams output and state changes until the client disconnects. */
-async function follow(program: SupervisedProgram, from: OutputPlace, response: ServerResponse): Promise<void> {
-  const { output, changes } = program;
-  response.writeHead(200, { "content-type": "application/x-ndjson" });
-  for (let { offset } = from; !response.destroyed; ) {
-    const { state } = program;
-    const update: Update = {
-      base64: output.from(offset).toString("base64"),
-      place: { id: from.id, offset: output.end },
-      state,
-    };
-    offset = output.end;
-    await new Promise((written) => response.write(`${JSON.stringify(update)}\n`, written));
-    await systemClock.sleep(GATHER_MS);
-    const hasUpdate = () => output.end > offset || program.state !== state;
-    await changes.until(hasUpdate, AbortSignal.timeout(HEARTBEAT_MS)).catch(() => undefined); // A heartbeat is due.
-  }
 }
 
 async function accepts(port: number): Promise<boolean> {

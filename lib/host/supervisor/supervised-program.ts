@@ -32,6 +32,7 @@ export class SupervisedProgram {
   #pid: number | undefined;
   #stdin: Writable | null = null;
   #lastInput = 0;
+  #isAbandoned = false;
 
   constructor(world: SupervisorWorld) {
     this.#world = world;
@@ -80,7 +81,8 @@ export class SupervisedProgram {
     });
     child.once("close", (code, signal) => {
       const outOfMemory = signal === "SIGKILL" && memoryKills() > killsBefore;
-      this.#enter({ start, exit: { code: child.pid === undefined ? NOT_STARTED : code, signal, outOfMemory } });
+      const exit = { code: child.pid === undefined ? NOT_STARTED : code, signal, outOfMemory };
+      this.#enter({ start, exit: this.#isAbandoned ? { ...exit, isAbandoned: true } : exit });
     });
   }
 
@@ -101,6 +103,21 @@ export class SupervisedProgram {
     this.#lastInput = serial;
     this.#stdin?.write(text);
     return true;
+  }
+
+  /** Kills a program whose runner is gone, so that it no longer loads the cluster. */
+  abandon(): void {
+    this.#isAbandoned = this.signal("SIGKILL");
+    if (this.#isAbandoned) this.#print(Buffer.from("[nomos-run] stopping the program, because its runner is gone\n"));
+  }
+
+  /** Returns the program's process and its descendants. A script may only wrap the real program. */
+  processes(): readonly number[] {
+    const withChildren = (pid: number): number[] => {
+      const children = readSystemFile(`/proc/${pid}/task/${pid}/children`)?.match(/\d+/g) ?? [];
+      return [pid, ...children.map(Number).flatMap(withChildren)];
+    };
+    return this.#pid === undefined ? [] : withChildren(this.#pid);
   }
 
   look(): CallResult<"look"> {

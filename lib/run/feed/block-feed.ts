@@ -24,7 +24,12 @@ const POLLS_PER_BRANCH_REQUEST = 5;
 /** Number of nodes that are asked for their branches when the window closes. */
 const FINAL_BRANCH_NODES = 5;
 
-/** Follows the chain by polling every node. Each block enters the tree once, from whichever node reports it first. */
+/** The longest pause between two requests of a backend that watches a node itself. They cost the runner nothing. */
+const WATCH_MS = 200;
+/** Watched nodes wait this long for a block that is being fetched from another one. */
+const SHARED_FETCH_MS = 150;
+
+/** Follows the chain on every node. Each block enters the tree once, from whichever node reports it first. */
 export class ClusterFeed implements BlockFeed {
   readonly #options: FeedOptions;
   readonly #tree: BlockTree;
@@ -34,6 +39,7 @@ export class ClusterFeed implements BlockFeed {
   readonly #poller: NodePoller;
   readonly #proposals: Proposals;
   readonly #listeners = new Set<(change: HeadChange) => void>();
+  readonly #fetches = new Map<HeaderId, Promise<unknown>>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;
 
@@ -43,7 +49,7 @@ export class ClusterFeed implements BlockFeed {
     this.#proposals = new Proposals(options);
     this.#poller = new NodePoller({
       ...options,
-      request: (node, signal) => this.#read(node, signal),
+      request: (node, signal) => this.#read(node, signal, Math.min(WATCH_MS, options.intervalMs)),
       onStopped: (name) => this.#dropView(name),
     });
   }
@@ -86,7 +92,8 @@ export class ClusterFeed implements BlockFeed {
   /** Asks every running node once more, so that the tree has all blocks that the nodes have. */
   async catchUp(signal: AbortSignal): Promise<void> {
     const running = this.#options.cluster.running();
-    await Promise.all(running.map(({ planned }) => this.#poller.poll(planned.name, signal)));
+    const askNow = (node: RunningNode) => this.#read(node, signal);
+    await Promise.all(running.map(({ planned }) => this.#poller.poll(planned.name, signal, askNow)));
     for (const node of running.slice(0, FINAL_BRANCH_NODES)) await this.#learnBranches(node, signal);
     this.#proposals.read();
   }
@@ -138,14 +145,15 @@ export class ClusterFeed implements BlockFeed {
     this.#chooseHead();
   }
 
-  async #read(node: RunningNode, signal: AbortSignal): Promise<void> {
+  async #read(node: RunningNode, signal: AbortSignal, watchMs?: number): Promise<void> {
     const name = node.planned.name;
-    const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS });
+    const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS, watchMs });
     this.#poller.answered(node);
     const before = this.#views.get(name);
     if (before?.tip === info.tip && before.lib === info.lib && before.start === node.start) return;
     try {
-      await this.#learn(node, info.tip, signal, info.height);
+      const learn = () => this.#learn(node, info.tip, signal, info.height);
+      await (node.client.transport.changed ? this.#inTurn(info.tip, learn, signal) : learn());
     } catch (thrown) {
       if (thrown instanceof CodedError && thrown.code === "NR-RUN-GENESIS") this.#foreignChain ??= thrown;
       this.#noteGap(node, info.tip, thrown);
@@ -160,6 +168,16 @@ export class ClusterFeed implements BlockFeed {
     const libHeight = this.#tree.get(lib)?.height ?? null;
     this.#options.events.emit("chain.view", { node: name, tip: tipId, height, slot, lib, libHeight });
     this.#chooseHead();
+  }
+
+  /** Watched nodes report a new tip all at once. One is asked for the block, and the next only if that one is slow. */
+  async #inTurn(tip: HeaderId, learn: () => Promise<void>, signal: AbortSignal): Promise<void> {
+    while (!this.#tree.has(tip) && this.#fetches.has(tip)) await this.#fetches.get(tip);
+    if (this.#tree.has(tip)) return;
+    const learning = learn();
+    const turn = Promise.race([Promise.allSettled([learning]), pause(this.#options.clock, SHARED_FETCH_MS, signal)]);
+    this.#fetches.set(tip, turn.finally(() => this.#fetches.delete(tip)));
+    await learning;
   }
 
   /**

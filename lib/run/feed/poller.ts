@@ -1,6 +1,6 @@
 import type { Clock } from "../../core/clock.ts";
 import { errorText } from "../../core/errors.ts";
-import { pause } from "../../core/wait.ts";
+import { orAbort, pause } from "../../core/wait.ts";
 import type { Cluster, RunningNode } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 
@@ -33,13 +33,21 @@ export class NodePoller {
     return cluster.nodes().map(async ({ planned }) => {
       while (!signal.aborted) {
         await this.poll(planned.name, signal);
-        await pause(clock, intervalMs, signal);
+        await (this.#changeOf(planned.name, signal) ?? pause(clock, intervalMs, signal));
       }
     });
   }
 
-  async poll(name: string, signal: AbortSignal): Promise<void> {
-    const { cluster, events, request, onStopped } = this.#options;
+  /** Waits until the backend has news of a node that it watches. Returns null if the node must be polled. */
+  #changeOf(name: string, signal: AbortSignal): Promise<void> | null {
+    const node = this.#options.cluster.node(name);
+    if (node.state === "stopped" || this.#unreachable.has(name)) return null;
+    const change = node.client.transport.changed?.();
+    return change ? orAbort(change, signal).catch(() => undefined) : null; // The loop ends with the signal.
+  }
+
+  async poll(name: string, signal: AbortSignal, request = this.#options.request): Promise<void> {
+    const { cluster, events, onStopped } = this.#options;
     const node = cluster.node(name);
     if (node.state === "stopped") {
       onStopped?.(name);

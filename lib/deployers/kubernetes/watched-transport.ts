@@ -1,0 +1,106 @@
+import type { Clock } from "../../core/clock.ts";
+import { formatDuration } from "../../core/duration.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import { withDeadline } from "../../core/wait.ts";
+import type { WatchedAnswer } from "../../host/supervisor/protocol.ts";
+import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
+import type { SupervisorClient } from "./supervisor-client.ts";
+
+/** Time for the way to the supervisor and back, on top of the node's own time limit. */
+const DETOUR_MS = 3_000;
+/** A gateway or the API server may answer with these statuses in place of the node. */
+const DOUBTFUL = [429, 502, 503, 504];
+
+interface Watched {
+  readonly node: { readonly name: string; readonly apiPort: number; readonly testingPort: number };
+  readonly clock: Clock;
+  /** Carries the requests that aren't watched. */
+  readonly direct: Transport;
+  readonly supervisor: SupervisorClient;
+  /** Called after a request has failed. Returns true if the way to the pod is broken. */
+  isCutOff(): Promise<boolean>;
+}
+
+/** The transport to one start of a node in a pod. It answers watched requests from what the supervisor has pushed. */
+export class WatchedTransport implements Transport {
+  readonly #options: Watched;
+  readonly #answers = new Map<string, WatchedAnswer>();
+  /** The id of the answer to each route, as long as that answer is up to date. */
+  readonly #current = new Map<string, string>();
+  #change = Promise.withResolvers<void>();
+
+  constructor(options: Watched) {
+    this.#options = options;
+    options.supervisor.onAnswers = (answers) => {
+      for (const answer of answers) this.#keep(answer);
+      if (answers.length === 0) this.#current.clear();
+      this.#change.resolve();
+    };
+  }
+
+  async request(request: NodeRequest): Promise<NodeResponse> {
+    const { server, method, path, watchMs, signal } = request;
+    const route = server + path;
+    signal?.throwIfAborted();
+    if (watchMs !== undefined && method === "GET" && this.#options.supervisor.problem === null) {
+      if (!this.#current.has(route)) await this.#watch(route, request, watchMs);
+      const answer = this.#answers.get(this.#current.get(route) ?? "");
+      if (answer) return this.#responseOf(request, answer);
+    }
+    // The pushed answer may be older than this one, and a node must never seem to go back.
+    return await this.#askDirectly(request).finally(() => this.#current.delete(route));
+  }
+
+  changed(): Promise<void> | null {
+    if (this.#current.size === 0) return null;
+    return this.#change.promise.then(() => {
+      this.#change = Promise.withResolvers();
+    });
+  }
+
+  open(request: NodeRequest): Promise<OpenResponse> {
+    return must(this.#options.direct.open?.(request), "a transport with streams");
+  }
+
+  async close(): Promise<void> {
+    this.#current.clear();
+    this.#change.resolve();
+    await this.#options.direct.close();
+  }
+
+  async #watch(route: string, { server, path, timeoutMs, signal }: NodeRequest, everyMs: number): Promise<void> {
+    const { node, clock, supervisor } = this.#options;
+    const watched = { port: node[`${server}Port`], path, everyMs, timeoutMs };
+    const limit = { clock, what: "the watch", timeoutMs: timeoutMs + DETOUR_MS, ...(signal && { signal }) };
+    // After a failure the node is asked directly, which also finds the cause.
+    const answer = await withDeadline(limit, (inner) => supervisor.call("watch", watched, inner)).catch(() => null);
+    if (!answer || supervisor.problem !== null) return;
+    this.#keep(answer);
+    this.#current.set(route, answer.id);
+  }
+
+  #keep(answer: WatchedAnswer): void {
+    if (answer.serial > (this.#answers.get(answer.id)?.serial ?? 0)) this.#answers.set(answer.id, answer);
+  }
+
+  #responseOf({ path, timeoutMs }: NodeRequest, { outcome }: WatchedAnswer): NodeResponse {
+    if ("status" in outcome) return outcome;
+    const { name } = this.#options.node;
+    if (outcome.isTimeout)
+      throw new CodedError("NR-NODE-TIMEOUT", `GET ${path} to ${name} took longer than ${formatDuration(timeoutMs)}`);
+    throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${name} from inside its pod: ${outcome.error}`, {
+      hint: "The node is down or still starting. Check its log in the run folder.",
+    });
+  }
+
+  async #askDirectly(request: NodeRequest): Promise<NodeResponse> {
+    const { node, direct, isCutOff } = this.#options;
+    const response = await direct.request(request).catch((thrown: unknown) => {
+      if (!request.signal?.aborted) void isCutOff();
+      throw thrown;
+    });
+    if (!DOUBTFUL.includes(response.status) || !(await isCutOff())) return response;
+    const message = `can't reach ${node.name}: the cluster answered in its place, with status ${response.status}`;
+    throw new CodedError("NR-NODE-UNREACHABLE", message, { hint: "Check the gateway in front of the API server." });
+  }
+}
