@@ -71,7 +71,10 @@ export async function offerToNodes<Accepted extends object>(
 function nextFew(nodes: readonly RunningNode[], refusers: readonly string[]): readonly RunningNode[] {
   if (nodes.length <= NODES_PER_ROUND) return nodes;
   const refusals = ({ planned }: RunningNode) => refusers.filter((name) => name === planned.name).length;
-  return (refusers.length === 0 ? nodes : nodes.toSorted((a, b) => refusals(a) - refusals(b))).slice(0, NODES_PER_ROUND);
+  return (refusers.length === 0 ? nodes : nodes.toSorted((a, b) => refusals(a) - refusals(b))).slice(
+    0,
+    NODES_PER_ROUND,
+  );
 }
 
 function inRandomOrder(cluster: Cluster, random: Random, avoid: string | undefined): readonly RunningNode[] {

@@ -1,4 +1,3 @@
-import { type Machines } from "./machines.ts";
 import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
 import type { KubeObject } from "../../host/kubernetes/resources.ts";
 import type { Launch } from "../../host/supervisor/protocol.ts";
@@ -10,6 +9,7 @@ import type { DrivenNode } from "../managed/cluster.ts";
 import { logFolder, makeFolder, nodeFolder, writeNodeFiles } from "../managed/node-files.ts";
 import { bootOf, isLarge, launchOf } from "./boot.ts";
 import { withoutSecrets } from "./helm-release.ts";
+import { type Machines } from "./machines.ts";
 import { podPrograms } from "./node-images.ts";
 import { type PodShape, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
 import { PodDriver } from "./pod-driver.ts";
@@ -89,7 +89,10 @@ export async function deliverPods(
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
     const objects = [
-      secretOf(release, shape, { token, boot: { ...boot, launch: autostart === "never" ? { ...boot.launch, files: [] } : withRelay(boot.launch) } }),
+      secretOf(release, shape, {
+        token,
+        boot: { ...boot, launch: autostart === "never" ? { ...boot.launch, files: [] } : withRelay(boot.launch) },
+      }),
       statefulSetOf(release, shape, hasPod ? 1 : 0),
     ];
     const pod = new SupervisedPod(tenancy, shape, openLog(name).write);
@@ -101,7 +104,7 @@ export async function deliverPods(
       binding,
       state: rendered.state,
       async launch(conditions, settings, by) {
-const isLater = by === "fault" || context.states !== undefined;
+        const isLater = by === "fault" || context.states !== undefined;
         const next = nodes.render(node, conditions, settings);
         const nextProgram = await programOf(next);
         return { image: nextProgram.image, launch: () => withRelay(launchOf(next, nextProgram, isLater)) };

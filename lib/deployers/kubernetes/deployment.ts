@@ -1,7 +1,3 @@
-import { Machines } from "./machines.ts";
-import { podRoute } from "./pod-route.ts";
-import { WatchedTransport } from "./watched-transport.ts";
-import { sweepDespiteLostMachines } from "./lost-machines.ts";
 import type { V1Service } from "@kubernetes/client-node";
 import { CodedError, must } from "../../core/errors.ts";
 import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
@@ -21,14 +17,18 @@ import { deliverPods, mapConcurrently, type PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { releaseSecret } from "./helm-release.ts";
 import type { KubernetesDeployerOptions } from "./kubernetes.ts";
+import { sweepDespiteLostMachines } from "./lost-machines.ts";
+import { Machines } from "./machines.ts";
 import { boundToService, serviceOf } from "./objects.ts";
 import { PodLog } from "./pod-log.ts";
 import { PodRelays } from "./pod-relays.ts";
+import { podRoute } from "./pod-route.ts";
 import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { startRelay } from "./relay.ts";
 import { RELAYED } from "./relayed.ts";
 import { releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
+import { WatchedTransport } from "./watched-transport.ts";
 
 /** Delay from the reservation to slot 0. If the pods take longer to start, the chain begins with empty slots. */
 const CHAIN_START_AFTER_MS = 4_000;
@@ -67,7 +67,10 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
     const machines = new Machines(api, events, AbortSignal.any([tenancy.signal, tenancy.left]));
     reserved = { tenancy, machines, forwards: new Forwards(api, place.namespace) };
     const text = "the API server can't reach the pods, so the run uses port-forwards";
-    podRoute(api).forwarded.addEventListener("abort", () => tenancy.left.aborted || events.emit("task.note", { task: "kubernetes", text }));
+    podRoute(api).forwarded.addEventListener(
+      "abort",
+      () => tenancy.left.aborted || events.emit("task.note", { task: "kubernetes", text }),
+    );
     tenancy.broken.signal.addEventListener("abort", () => lost.resolve(tenancy.broken.signal.reason));
     await tenancy.claim([...plan.topology.nodes.map(({ name }) => name), ...Object.values(HELPER_PODS)]);
     return tenancy;
@@ -156,7 +159,10 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
         return log;
       };
       const transportTo = (node: BoundNode) => {
-        const { pod } = must(nodes.find(({ bound }) => bound === node), `the pod of ${node.name}`);
+        const { pod } = must(
+          nodes.find(({ bound }) => bound === node),
+          `the pod of ${node.name}`,
+        );
         const supervisor = must(pod.supervisor, `the supervisor of ${node.name}`);
         const direct = isInside ? openTransport(node) : forwards.proxy.transport(node.name, supervisor.pod);
         return new WatchedTransport({ node, clock, direct, supervisor, isCutOff: () => machines.isCutOff(pod) });

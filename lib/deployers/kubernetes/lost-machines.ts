@@ -41,7 +41,12 @@ async function deletePodsOn({ api, place }: Tenancy, machine: string, signal: Ab
     labelSelector: `${RUN_LABEL}=${place.runId},${PART_LABEL}=network`,
     fieldSelector: `spec.nodeName=${machine}`,
   });
-  const request = { method: "DELETE", path: `${objectPath("Pod", place.namespace)}?${query}`, headers: ONLY_METADATA, signal };
+  const request = {
+    method: "DELETE",
+    path: `${objectPath("Pod", place.namespace)}?${query}`,
+    headers: ONLY_METADATA,
+    signal,
+  };
   const { items } = await api.call<{ items: unknown[] | null }>(`delete the pods on ${machine}`, request);
   return items?.length ?? 0;
 }

@@ -78,7 +78,9 @@ export class Machines {
     if (!supervisor || !runsProgram || this.#signal.aborted) return false;
     return await getOrMake(this.#probes, machine, () => {
       const began = this.#api.clock.now();
-      const fails = podRoute(this.#api).probe(supervisor).then((error) => error !== null);
+      const fails = podRoute(this.#api)
+        .probe(supervisor)
+        .then((error) => error !== null);
       void this.#followUp(pod, supervisor, began, fails).finally(() => this.#probes.delete(machine));
       return fails;
     });
@@ -119,7 +121,8 @@ export class Machines {
       return heard.missed >= SILENT_LOOKS;
     };
     this.silent = [...machines].filter(([, all]) => all.filter(isSilent).length > 0).map(([machine]) => machine);
-    if (this.silent.length > 0) void this.#recordAway(this.silent, this.#api.clock.now() - ms - SILENT_LOOKS * HEARTBEAT_MS);
+    if (this.silent.length > 0)
+      void this.#recordAway(this.silent, this.#api.clock.now() - ms - SILENT_LOOKS * HEARTBEAT_MS);
   }
 
   /** Names the machines only if the API server has answered meanwhile, since it is on the way to all of them. */
@@ -128,13 +131,18 @@ export class Machines {
     if (!(await this.#api.answers())) this.#apiFailedAt = clock.now();
     if (this.#signal.aborted) return;
     const isApiAway = this.#apiFailedAt >= since - HEARTBEAT_MS;
-    this.#events.emit("backend.away", { ms: Math.round(clock.now() - since), ...(!isApiAway && { machines: [...machines] }) });
+    this.#events.emit("backend.away", {
+      ms: Math.round(clock.now() - since),
+      ...(!isApiAway && { machines: [...machines] }),
+    });
   }
 
   /** Records the machine whose nodes wait longest. An average over the cluster would hide one crowded machine. */
   #noteWaits(machines: ReadonlyMap<string, readonly SupervisorClient[]>, ms: number): void {
     const means = [...machines].flatMap(([machine, supervisors]) => {
-      const known = supervisors.filter(({ problem }) => problem === null).flatMap((one) => one.machine?.waitedPercent ?? []);
+      const known = supervisors
+        .filter(({ problem }) => problem === null)
+        .flatMap((one) => one.machine?.waitedPercent ?? []);
       const sum = known.reduce((total, each) => total + each, 0);
       return known.length === 0 ? [] : [{ machine, percent: Math.round(sum / known.length) }];
     });

@@ -5,9 +5,9 @@ import { pause, withDeadline } from "../../core/wait.ts";
 import { API_BACK_MS, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
 import type { ApiRequest, ApiResponse } from "../../host/kubernetes/request.ts";
-import { podRoute } from "./pod-route.ts";
 import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
 import { POD_PORTS } from "./objects.ts";
+import { podRoute } from "./pod-route.ts";
 
 /** Limits concurrent requests: each GET needs its own TLS connection, and a run may poll a thousand nodes. */
 const CONCURRENCY = 64;
@@ -45,7 +45,9 @@ export class NodeProxy {
     const length = Buffer.byteLength(body ?? "");
     const headers = { ...request.headers, ...(body !== undefined && { "content-length": String(length) }) };
     const address = { namespace: this.#namespace, pod };
-    const answer = await this.#sendWithRetries(podRoute(this.#api).to(address, port, { ...request, headers, duplex: length > 0 }));
+    const answer = await this.#sendWithRetries(
+      podRoute(this.#api).to(address, port, { ...request, headers, duplex: length > 0 }),
+    );
     const head = { status: answer.status, type: answer.headers["content-type"] };
     if (head.status < 400) return { ...head, body: answer.body };
     const bytes = await buffer(answer.body);

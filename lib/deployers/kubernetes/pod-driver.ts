@@ -1,5 +1,5 @@
-import { CodedError } from "../../core/errors.ts";
 import { isDeepStrictEqual } from "node:util";
+import { CodedError } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
 import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../host/kubernetes/resources.ts";
 import { type CallResult, type Launch, type ProgramExit } from "../../host/supervisor/protocol.ts";
@@ -189,7 +189,11 @@ export class PodDriver implements NodeDriver {
 }
 
 function abandonedError(node: string): CodedError {
-  return new CodedError("NR-K8S-REMOVED", `the supervisor of ${node} stopped it, because the runner was away too long`, {
-    hint: "Keep this machine awake and online during a run, or use --in-cluster.",
-  });
+  return new CodedError(
+    "NR-K8S-REMOVED",
+    `the supervisor of ${node} stopped it, because the runner was away too long`,
+    {
+      hint: "Keep this machine awake and online during a run, or use --in-cluster.",
+    },
+  );
 }

@@ -64,11 +64,15 @@ class PodRoute {
   /** Returns why a pod's supervisor doesn't answer; null if it does. */
   async probe(address: PodAddress, isForwarded = this.isForwarded): Promise<string | null> {
     const ask = async (signal: AbortSignal) => {
-      const { status, body } = await this.#api.open(this.to(address, SUPERVISOR_PORT, { path: "/there", signal }, isForwarded));
+      const { status, body } = await this.#api.open(
+        this.to(address, SUPERVISOR_PORT, { path: "/there", signal }, isForwarded),
+      );
       const text = await readAll(body);
       return status === 200 ? null : (statusMessage(text) ?? `status ${status}`);
     };
-    return await withDeadline({ clock: this.#api.clock, what: "the request", timeoutMs: ANSWER_MS }, ask).catch(errorText);
+    return await withDeadline({ clock: this.#api.clock, what: "the request", timeoutMs: ANSWER_MS }, ask).catch(
+      errorText,
+    );
   }
 
   /** Changes to port-forwards if only they reach this pod. Calls during a comparison, or just after it, do nothing. */

@@ -28,7 +28,8 @@ export class PodWatch {
     const nameOf = (pod: V1Pod) => pod.metadata?.labels?.[POD_LABEL] ?? "";
     const places = new Map<string | undefined, { readonly node: string; readonly machine: string }>();
     const lost = Promise.withResolvers<never>();
-    const remember = ({ metadata, spec }: V1Pod) => places.set(metadata?.uid, { node: metadata?.labels?.[NODE_LABEL] ?? "", machine: spec?.nodeName ?? "" });
+    const remember = ({ metadata, spec }: V1Pod) =>
+      places.set(metadata?.uid, { node: metadata?.labels?.[NODE_LABEL] ?? "", machine: spec?.nodeName ?? "" });
     const pods: WatchListener<V1Pod> = {
       all: (found) => {
         found.forEach(remember);
@@ -44,9 +45,9 @@ export class PodWatch {
       const place = places.get(event.involvedObject.uid);
       // Fail now: Kubernetes lists the pod as running for five more minutes, so the outage would be blamed on the node.
       if (event.reason === "NodeNotReady" && place) {
-this.lostMachines.add(place.machine);
-lost.reject(machineError(place.node, place.machine));
-}
+        this.lostMachines.add(place.machine);
+        lost.reject(machineError(place.node, place.machine));
+      }
       // A normal event after a warning means that the problem has cleared.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);
       else this.#events.delete(event.involvedObject.uid);

@@ -36,7 +36,11 @@ export class PortForwardAgent extends Agent {
       else if (bytes.length > 0) stream.destroy(new Error(bytes.toString()));
       return true;
     };
-    const opening = new WebSocketHandler(this.#api.context.config).connect(`${this.#path}?ports=${port}`, null, receive);
+    const opening = new WebSocketHandler(this.#api.context.config).connect(
+      `${this.#path}?ports=${port}`,
+      null,
+      receive,
+    );
     const opened = opening.then(
       (socket: ChannelSocket) => socket,
       // The library rejects with an event, not an error.

@@ -1,4 +1,3 @@
-import { podRoute } from "./pod-route.ts";
 import { existsSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { waitFor } from "../../core/wait.ts";
@@ -14,6 +13,7 @@ import type { DeployContext } from "../../model/deployer.ts";
 import type { PodNode } from "./deliver.ts";
 import { Forwards } from "./forwards.ts";
 import { PodLog } from "./pod-log.ts";
+import { podRoute } from "./pod-route.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import { definedVariables, type Tenancy } from "./tenancy.ts";
 

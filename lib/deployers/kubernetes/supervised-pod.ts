@@ -1,5 +1,3 @@
-import { BUILD, isSameBuild } from "../../host/runtime/build-stamp.ts";
-import { podRoute } from "./pod-route.ts";
 import type { V1ContainerStatus, V1Pod, V1PodStatus } from "@kubernetes/client-node";
 import { Changes } from "../../core/changes.ts";
 import { formatDuration } from "../../core/duration.ts";
@@ -7,6 +5,7 @@ import { CodedError, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
 import { deleteLabelled, type KubeObject, objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import { BUILD, isSameBuild } from "../../host/runtime/build-stamp.ts";
 import {
   type CallBody,
   type CallName,
@@ -17,6 +16,7 @@ import {
 import type { PodImage } from "./node-images.ts";
 import { memberName, type PodShape, pullerName, secretOf, statefulSetOf } from "./objects.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";
+import { podRoute } from "./pod-route.ts";
 import { SupervisorClient } from "./supervisor-client.ts";
 import type { Tenancy } from "./tenancy.ts";
 
@@ -255,15 +255,10 @@ export class SupervisedPod {
       // If the supervisor responds, this pod is only waiting for other pods. Let them time out first with a better
       // error.
       const isWaiting = this.isConnected;
+      const images = [this.shape.image, ...(this.shape.images ?? []), ownImage];
       const obstacle =
         this.#isWanted && !isWaiting
-          ? obstacleOf(
-              this.shape.name,
-              instance,
-              warning,
-              [this.shape.image, ...(this.shape.images ?? []), ownImage],
-              graceMs,
-            )
+          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs) ?? this.#blockage())
           : null;
       if (!obstacle) clearAt = now;
       else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;
@@ -303,9 +298,13 @@ function containerOf(status: V1PodStatus | undefined): V1ContainerStatus | undef
 }
 
 function buildError({ name }: PodImage, build: string): CodedError {
-  return new CodedError("NR-K8S-IMAGE", `the image ${name} has another build of nomos-run: ${build} instead of ${BUILD}`, {
-    hint: "Set NOMOS_RUN_IMAGE to the image of this build, or unset it. If the tag was reused, add --set kubernetes.pullPolicy=Always.",
-  });
+  return new CodedError(
+    "NR-K8S-IMAGE",
+    `the image ${name} has another build of nomos-run: ${build} instead of ${BUILD}`,
+    {
+      hint: "Set NOMOS_RUN_IMAGE to the image of this build, or unset it. If the tag was reused, add --set kubernetes.pullPolicy=Always.",
+    },
+  );
 }
 
 function removedError(name: string, status: V1PodStatus = {}): CodedError {

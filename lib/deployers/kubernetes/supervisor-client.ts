@@ -1,24 +1,24 @@
+import type { Readable } from "node:stream";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
-import { type ApiRequest } from "../../host/kubernetes/request.ts";
-import { podRoute } from "./pod-route.ts";
-import type { Readable } from "node:stream";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { KubeApi } from "../../host/kubernetes/api.ts";
+import { type ApiRequest } from "../../host/kubernetes/request.ts";
 import {
   type CallBody,
   type CallName,
   type CallResult,
+  type MachineReading,
   type OutputPlace,
+  PIECE_BYTES,
   type ProgramState,
   SUPERVISOR_PORT,
   TOKEN_HEADER,
   type Update,
-  type MachineReading,
-  PIECE_BYTES,
   type WatchedAnswer,
 } from "../../host/supervisor/protocol.ts";
+import { podRoute } from "./pod-route.ts";
 
 /** After this long without a connection, the other route is tried. */
 const PATIENCE_MS = 2_000;
@@ -73,7 +73,9 @@ export class SupervisorClient {
 
   /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
-    const { status, body } = await this.#api.open(this.#addressed({ path: `/file?path=${encodeURIComponent(path)}`, signal }));
+    const { status, body } = await this.#api.open(
+      this.#addressed({ path: `/file?path=${encodeURIComponent(path)}`, signal }),
+    );
     if (status === 200) return body;
     body.resume();
     const message = `can't fetch ${path} from the pod ${this.pod}: status ${status}`;
@@ -86,7 +88,10 @@ export class SupervisorClient {
     void this.#findRoute(signal);
     for (let failures = 0; !signal.aborted; failures++) {
       const path = `/follow?id=${this.place.id}&offset=${this.place.offset}${this.isKept ? "&keep" : ""}`;
-      const request = this.#addressed({ path, signal: route.isForwarded ? signal : AbortSignal.any([signal, route.forwarded]) });
+      const request = this.#addressed({
+        path,
+        signal: route.isForwarded ? signal : AbortSignal.any([signal, route.forwarded]),
+      });
       try {
         for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;

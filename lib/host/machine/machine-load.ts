@@ -124,7 +124,7 @@ export class ProcessorWaits {
 }
 
 /** Returns the thread ids of a process; empty if it has exited or the system doesn't list them. */
-export function threadsOf(pid: number): readonly number[] {
+function threadsOf(pid: number): readonly number[] {
   try {
     return readdirSync(`/proc/${pid}/task`).map(Number);
   } catch {

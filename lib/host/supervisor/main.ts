@@ -42,7 +42,13 @@ export async function runSupervisor(
   const boot = readBoot(String(values.release), world.env);
   const program = new SupervisedProgram(world);
   const abandonAfterMs = boot && autostart !== "always" ? ABANDON_MS : undefined;
-  const server = supervisorServer({ program, folder: world.folder, token: readSecret(SECRET.token), port: boot?.port, abandonAfterMs });
+  const server = supervisorServer({
+    program,
+    folder: world.folder,
+    token: readSecret(SECRET.token),
+    port: boot?.port,
+    abandonAfterMs,
+  });
   await once(server.listen(SUPERVISOR_PORT), "listening");
   await timeServer("127.0.0.1", SUPERVISOR_PORT);
 

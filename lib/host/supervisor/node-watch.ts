@@ -49,7 +49,8 @@ export class NodeWatch {
     const outcome = await ask(request, AbortSignal.timeout(Math.ceil(request.timeoutMs)));
     const last = this.#latest.get(id);
     if (last && last.poll > poll) return last.answer;
-    const answer = last && isDeepStrictEqual(last.answer.outcome, outcome) ? last.answer : { id, serial: poll, outcome };
+    const answer =
+      last && isDeepStrictEqual(last.answer.outcome, outcome) ? last.answer : { id, serial: poll, outcome };
     this.#latest.set(id, { answer, poll });
     if (answer !== last?.answer) this.#program.changes.notify();
     return answer;
@@ -59,7 +60,8 @@ export class NodeWatch {
 function ask(request: WatchedRequest, signal: AbortSignal): Promise<WatchedAnswer["outcome"]> {
   const { port, path } = request;
   return new Promise((resolve) => {
-    const fail = (thrown: unknown) => resolve({ error: systemCode(thrown) ?? errorText(thrown), isTimeout: signal.aborted });
+    const fail = (thrown: unknown) =>
+      resolve({ error: systemCode(thrown) ?? errorText(thrown), isTimeout: signal.aborted });
     const sent = get({ host: "127.0.0.1", port, path, agent }, (response) => {
       readAll(response).then((text) => resolve({ status: response.statusCode ?? 0, text }), fail);
     });

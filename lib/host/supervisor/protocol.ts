@@ -1,5 +1,5 @@
-import { type NodeResponse } from "../../model/node-client.ts";
 import type { FilteredPeer, ProcessUsage } from "../../model/cluster.ts";
+import { type NodeResponse } from "../../model/node-client.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { ProcessSignal } from "../../model/spawner.ts";
 import type { RelayFaults, RelaySpec } from "../relay/protocol.ts";

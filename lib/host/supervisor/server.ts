@@ -1,7 +1,3 @@
-import { Readable } from "node:stream";
-import { createGunzip } from "node:zlib";
-import { NodeWatch } from "./node-watch.ts";
-import { Updates } from "./updates.ts";
 import { timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import {
@@ -17,18 +13,17 @@ import {
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { connect } from "node:net";
 import { dirname, join, relative } from "node:path";
+import { Readable } from "node:stream";
 import { json } from "node:stream/consumers";
 import { pipeline } from "node:stream/promises";
+import { createGunzip } from "node:zlib";
 import { errorText } from "../../core/errors.ts";
 import { wallNow } from "../machine/system-clock.ts";
+import { NodeWatch } from "./node-watch.ts";
 import { askPeer } from "./peers.ts";
-import {
-  type CallBody,
-  type CallName,
-  type CallResult,
-  TOKEN_HEADER,
-} from "./protocol.ts";
+import { type CallBody, type CallName, type CallResult, TOKEN_HEADER } from "./protocol.ts";
 import type { SupervisedProgram } from "./supervised-program.ts";
+import { Updates } from "./updates.ts";
 
 type Handlers = { readonly [Name in CallName]: (body: CallBody<Name>) => CallResult<Name> | Promise<CallResult<Name>> };
 

@@ -176,7 +176,10 @@ export class ClusterFeed implements BlockFeed {
     if (this.#tree.has(tip)) return;
     const learning = learn();
     const turn = Promise.race([Promise.allSettled([learning]), pause(this.#options.clock, SHARED_FETCH_MS, signal)]);
-    this.#fetches.set(tip, turn.finally(() => this.#fetches.delete(tip)));
+    this.#fetches.set(
+      tip,
+      turn.finally(() => this.#fetches.delete(tip)),
+    );
     await learning;
   }
 
