@@ -98,6 +98,7 @@ export const ERROR_CODES = {
   "NR-HOST-SPAWN": { class: "error", title: "A program can't be started" },
   "NR-HOST-WRITE": { class: "error", title: "A file of a run can't be written" },
   // deployers
+  "NR-K8S-CLOCK": { class: "error", title: "The clocks of a cluster's machine and the runner differ" },
   "NR-K8S-CONFIG": { class: "refused", title: "The settings for Kubernetes are invalid" },
   "NR-K8S-CREDENTIALS": { class: "error", title: "The login to the cluster failed" },
   "NR-K8S-DENIED": { class: "refused", title: "The Kubernetes context is on the deny list" },

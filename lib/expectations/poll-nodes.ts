@@ -33,7 +33,7 @@ export function recordMetrics(ctx: RunContext, metrics: readonly string[]): Prom
 /** Records the size of each running node's mempool twice a slot. */
 export function recordMempools(ctx: RunContext): Promise<void> {
   return poll(ctx, ctx.plan.consensus.slotMs / 2, async ({ client, planned }, options) => {
-    const mempool = await client.mempool(options).catch(() => null);
+    const mempool = await client.mempool({ ...options, watchMs: ctx.plan.consensus.slotMs / 2 }).catch(() => null);
     if (mempool) ctx.events.emit("node.mempool", { node: planned.name, pending: mempool.pendingItems });
   });
 }

@@ -67,6 +67,8 @@ export const EVENT_SCHEMAS = {
     handle: v.string(),
     /** The process that `handle` names, as a value. Absent if the node is simulated or its process is unknown. */
     process: v.optional(nodeProcess),
+    /** The machine of a cluster that runs the node's pod. */
+    machine: v.optional(id),
     /** The program of this start, with its version and checksum. Set if the plan names programs. */
     program: v.optional(programBuild),
     by: v.picklist(["run", "fault", "foreign"]),
@@ -189,20 +191,26 @@ export const EVENT_SCHEMAS = {
     cores: int,
     busyPercent: v.number(),
     stolenPercent: v.number(),
-    /** Average share of the time that the nodes' processes waited for a processor. Absent in runs of older builds. */
-    waitedPercent: v.optional(v.number()),
+    /** Average share of the time that the nodes waited for a processor; null if unknown. Absent in older runs. */
+    waitedPercent: v.optional(v.nullable(v.number())),
     /** The run's CPU quota, and how long the quota throttled it. */
     quotaCpus: v.optional(v.number()),
     heldBackMs: v.optional(ms),
   }),
   /** The runner was neither running nor runnable for the last `ms`, because its machine was frozen or suspended. */
   "machine.stalled": v.object({ ms, asleep: v.boolean() }),
-  /** The Kubernetes API server didn't answer for the last `ms`, so the runner could neither see nor control the nodes. */
-  "backend.away": v.object({ ms }),
-  /** The machine's wall clock, which nodes follow, has jumped by `stepMs` since the last such event. */
-  "machine.clock": v.object({ stepMs: v.number() }),
-  /** Average share of the last `ms` that the nodes' processes waited for a processor. Omitted when it is small. */
-  "machine.waits": v.object({ ms, percent: v.number() }),
+  /**
+   * The Kubernetes API server, or the pods on `machines`, didn't answer for the last `ms`, so the runner could neither
+   * see nor control the nodes. These periods may overlap.
+   */
+  "backend.away": v.object({ ms, machines: v.optional(v.array(id)) }),
+  /** The wall clock of this machine, or of a cluster's `machine`, has jumped by `stepMs` since the last such event. */
+  "machine.clock": v.object({ stepMs: v.number(), machine: v.optional(id) }),
+  /**
+   * Average share of the last `ms` that the nodes' processes waited for a processor. For this machine it is omitted
+   * when it is small. For a cluster it is that of the `machine` on which they waited longest.
+   */
+  "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
   ...TRAFFIC_EVENTS,
   "fault.planned": v.object({ fault: v.string(), kind: v.string(), target: v.string(), at: ms }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */

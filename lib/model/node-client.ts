@@ -26,6 +26,8 @@ export interface NodeRequest {
   readonly body?: string | Uint8Array | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** See {@link CallOptions.watchMs}. */
+  readonly watchMs?: number | undefined;
 }
 
 export interface NodeResponse {
@@ -46,6 +48,11 @@ export interface Transport {
   request(request: NodeRequest): Promise<NodeResponse>;
   /** Like `request`, but resolves once the response begins, and only that has a time limit. */
   open?(request: NodeRequest): Promise<OpenResponse>;
+  /**
+   * Resolves when a watched answer may have changed since it last resolved. Returns null while nothing is watched.
+   * Absent if the backend can't watch nodes.
+   */
+  changed?(): Promise<void> | null;
   close(): Promise<void>;
 }
 
@@ -53,6 +60,8 @@ export interface Transport {
 export interface CallOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
+  /** Lets the backend repeat this request next to the node at this interval, and return the latest answer. */
+  readonly watchMs?: number | undefined;
 }
 
 /** A node's refusal of a transaction. */

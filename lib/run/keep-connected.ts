@@ -51,7 +51,7 @@ export async function keepConnected(
 /** Returns the ids of the peers of each node that answers. */
 async function peersOf(nodes: readonly RunningNode[], signal: AbortSignal): Promise<Map<string, ReadonlySet<string>>> {
   const answers = nodes.map(async ({ planned, client }) => {
-    const ids = await orNothing(client.peerIds?.({ timeoutMs: CALL_TIMEOUT_MS, signal }), signal);
+    const ids = await orNothing(client.peerIds?.({ timeoutMs: CALL_TIMEOUT_MS, watchMs: LOOK_MS / 2, signal }), signal);
     return ids ? [[planned.name, new Set(ids)] as const] : [];
   });
   return new Map((await Promise.all(answers)).flat());

@@ -127,7 +127,7 @@ function blindTimes(events: readonly RunEvent[]): readonly Span[] {
     // Start early: a node's downtime is backdated, and its requests may fail before the outage is noticed.
     const span = { from: event.t - event.ms - 2 * NOTICE_MS, to: event.t + RETURN_MS };
     const last = spans.at(-1);
-    if (last && span.from <= last.to) last.to = span.to;
+    if (last && span.from <= last.to) Object.assign(last, { from: Math.min(last.from, span.from), to: span.to });
     else spans.push(span);
   }
   return spans;

@@ -29,13 +29,14 @@ export function foldMachineTrouble(events: readonly RunEvent[]): readonly string
   const judgedSeq = events.find((event) => event.type === "expectation.judged")?.seq ?? Number.POSITIVE_INFINITY;
   const wholeMs = (closed?.t ?? 0) - scheduled.t;
   const load = events.find((event) => event.type === "machine.load");
+  const jumps = since.filter((event) => event.type === "machine.clock");
   return [
     ...stalls(since, wholeMs),
-    ...steps(since, scheduled.slotMs),
+    ...[...Map.groupBy(jumps, ({ machine }) => machine).values()].flatMap((own) => steps(own, scheduled.slotMs)),
     // The runner also needs the nodes after the window, to read their state.
     ...absences(events.filter((event) => event.type === "backend.away").filter(({ seq }) => seq < judgedSeq)),
     ...unwatchedLoad(load),
-    ...starvation(since, wholeMs, scheduled.slotMs).map((text) => text + (load ? loadText(load) : "")),
+    ...starvation(since, wholeMs, scheduled.slotMs, load),
   ];
 }
 
@@ -47,9 +48,24 @@ export function excused(judgement: Judgement, trouble: readonly string[]): Judge
 }
 
 function absences(events: readonly EventOf<"backend.away">[]): string[] {
-  const last = events.at(-1);
-  const total = events.reduce((sum, { ms }) => sum + ms, 0);
-  return last ? [`the cluster's API server didn't answer for ${seconds(total)} (until ${seconds(last.t)})`] : [];
+  return [...Map.groupBy(events, ({ machines }) => machines === undefined)].map(([isApi, own]) => {
+    const who = isApi
+      ? "the cluster's API server"
+      : `the pods on ${machinesText(own.flatMap(({ machines = [] }) => machines))}`;
+    let [total, from] = [0, Number.POSITIVE_INFINITY];
+    // The periods may overlap, and each moment counts once.
+    for (const { t, ms } of own.toReversed()) {
+      total += Math.max(0, Math.min(t, from) - (t - ms));
+      from = Math.min(from, t - ms);
+    }
+    return `${who} didn't answer for ${seconds(total)} (until ${seconds(own.at(-1)?.t ?? 0)})`;
+  });
+}
+
+function machinesText(machines: readonly string[]): string {
+  const names = [...new Set(machines)].sort();
+  const more = names.length > 3 ? ` and ${names.length - 3} more` : "";
+  return `the cluster's machine${names.length === 1 ? "" : "s"} ${names.slice(0, 3).join(", ")}${more}`;
 }
 
 function stalls(events: readonly RunEvent[], wholeMs: number): string[] {
@@ -66,20 +82,26 @@ function stalls(events: readonly RunEvent[], wholeMs: number): string[] {
   });
 }
 
-function steps(events: readonly RunEvent[], slotMs: number): string[] {
+function steps(events: readonly EventOf<"machine.clock">[], slotMs: number): string[] {
   let offset = 0;
   let furthest: { t: number; offset: number } | undefined;
   for (const event of events) {
-    if (event.type !== "machine.clock") continue;
     offset += event.stepMs;
     if (!furthest || Math.abs(offset) > Math.abs(furthest.offset)) furthest = { t: event.t, offset };
   }
   if (!furthest || Math.abs(furthest.offset) < MAX_STEP_SLOTS * slotMs) return [];
   const way = furthest.offset > 0 ? "forward" : "back";
-  return [`this machine's clock was set ${way} by ${seconds(Math.abs(furthest.offset))} (at ${seconds(furthest.t)})`];
+  const machine = events[0]?.machine;
+  const clock = machine === undefined ? "this machine's clock" : `the clock of ${machinesText([machine])}`;
+  return [`${clock} was set ${way} by ${seconds(Math.abs(furthest.offset))} (at ${seconds(furthest.t)})`];
 }
 
-function starvation(events: readonly RunEvent[], wholeMs: number, slotMs: number): string[] {
+function starvation(
+  events: readonly RunEvent[],
+  wholeMs: number,
+  slotMs: number,
+  load?: EventOf<"machine.load">,
+): string[] {
   const starved = events
     .filter((event) => event.type === "machine.waits")
     .filter(({ percent }) => percent >= STARVED_PERCENT);
@@ -87,7 +109,9 @@ function starvation(events: readonly RunEvent[], wholeMs: number, slotMs: number
   if (starvedMs < MAX_STARVED_MS || starvedMs < MAX_STARVED_SLOTS * slotMs) return [];
   const percent = Math.round(starved.reduce((sum, one) => sum + one.percent * one.ms, 0) / starvedMs);
   const text = `the nodes had too little processor time: for ${seconds(starvedMs)} of ${seconds(wholeMs)} they waited ${percent} % of the time for a processor`;
-  return [text];
+  const machines = starved.flatMap(({ machine }) => machine ?? []);
+  if (machines.length > 0) return [`${text} (on ${machinesText(machines)}; raise kubernetes.requests.cpus)`];
+  return [text + (load ? loadText(load) : "")];
 }
 
 function unwatchedLoad(load: EventOf<"machine.load"> | undefined): string[] {

@@ -148,6 +148,7 @@ export class Caller {
       body: body ?? undefined,
       timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
       signal: options.signal,
+      watchMs: options.watchMs,
     });
     if (response.status < 200 || response.status > 299) return { refused: response };
     try {
