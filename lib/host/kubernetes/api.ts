@@ -1,21 +1,24 @@
-import type { Agent } from "node:http";
 import type { RequestOptions } from "node:https";
 import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
-import { createSecureContext } from "node:tls";
 import type { Clock } from "../../core/clock.ts";
-import { errorText, systemCode } from "../../core/errors.ts";
-import { withDeadline } from "../../core/wait.ts";
+import { systemCode } from "../../core/errors.ts";
+import { pause, withDeadline } from "../../core/wait.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { VERSION } from "../runtime/build-stamp.ts";
 import { type ApiAnswer, answerError, connectionError, loginError } from "./errors.ts";
 import { Http2Pool } from "./http2-pool.ts";
 import { type KubeContext, loadContext } from "./kubeconfig.ts";
 import type { Variables } from "./kubeconfig-files.ts";
-import { type ApiRequest, type ApiResponse, sendHttp1 } from "./request.ts";
+import { logIn } from "./login.ts";
+import { type ApiRequest, type ApiResponse, retryAfterMs, sendHttp1 } from "./request.ts";
 
 /** The first request has a short timeout, so that an unreachable cluster is reported quickly. */
 const FIRST_ANSWER_MS = 3_000;
+/** A server that has accepted the connection is only slow or busy, and gets this long. */
+const SLOW_ANSWER_MS = 20_000;
+/** A gateway answers with these statuses for a server that it can't reach. */
+const GATEWAY_STATUSES = [502, 503, 504];
 /** Slightly longer than the API server's own request timeout of one minute. */
 const ANSWER_MS = 65_000;
 /** How long to wait for an API server that is restarting. */
@@ -24,13 +27,12 @@ export const API_BACK_MS = 60_000;
 const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
 /** These failures are reported as internal errors but are rarely transient, so they get only a few retries. */
-const PERSISTENT = /failed calling webhook|failed to allocate a serviceIP/;
+const PERSISTENT = /failed calling webhook|failed to allocate a serviceIP|failed to create typed patch/;
 const FEW_TRIES = 4;
 /** Shorter outages are ignored: they are usually idle connections that the server closed. */
 const MIN_OUTAGE_MS = 1_000;
 /** The API server counts as down if a request for its version takes this long. */
 const SILENT_MS = 2_000;
-const LOGIN_MS = 30_000;
 /** Interval for checking whether the credentials have expired. */
 const RECHECK_MS = 10_000;
 
@@ -57,9 +59,10 @@ export class KubeApi {
   readonly #streamPool = new Http2Pool();
   /** These requests stay off the streams' connections: TCP sends no keep-alive probes while data is unacknowledged. */
   readonly #duplexPool = new Http2Pool();
-  #login: { readonly options: Promise<RequestOptions>; readonly at: number } | null = null;
+  #login: { readonly options: Promise<RequestOptions>; expiresAt: number } | null = null;
+  #loginFailsSince: number | null = null;
   #downSince: number | null = null;
-  #checkedAt = Number.NEGATIVE_INFINITY;
+  #check: { readonly answers: Promise<boolean>; readonly at: number } | null = null;
   #lastFailure = Number.NEGATIVE_INFINITY;
 
   private constructor(env: Variables, clock: Clock, listener: ApiListener) {
@@ -73,7 +76,7 @@ export class KubeApi {
   /** @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED, NR-K8S-CREDENTIALS, NR-K8S-UNREACHABLE */
   static async connect(env: Variables, clock: Clock, listener: ApiListener = {}): Promise<KubeApi> {
     const api = new KubeApi(env, clock, listener);
-    const answer = await api.#exchange({ path: "/version" }, FIRST_ANSWER_MS);
+    const answer = await api.#firstAnswer();
     const version = /"gitVersion":\s*"([^"]+)"/.exec(answer.text)?.[1];
     if (version === undefined) throw answerError(`find Kubernetes at ${api.context.server}`, api.context, answer);
     api.version = version;
@@ -103,12 +106,14 @@ export class KubeApi {
         if (statuses.includes(answer.status)) return null;
         throw answerError(what, this.context, answer);
       }
-      await this.clock.sleep(RETRY_MS * Math.min(tries, 4), request.signal);
+      const askedMs = Math.min(answer?.retryAfterMs ?? 0, deadline - this.clock.now());
+      await this.clock.sleep(Math.max(askedMs, RETRY_MS * Math.min(tries, 4)), request.signal);
     }
   }
 
   /** Sends a request and resolves when the response headers arrive. Logs in again if the credentials have expired. */
   async open(request: ApiRequest): Promise<ApiResponse> {
+    if (request.via) return await request.via(request);
     const used = this.context;
     const response = await this.#send(request);
     if (response.status !== 401) return response;
@@ -141,13 +146,44 @@ export class KubeApi {
 
   /** Called when a proxied request is slow, to find out whether the API server itself has stopped responding. */
   checkSilence(): void {
-    const began = this.clock.now();
-    if (began - this.#checkedAt < SILENT_MS / 2) return;
-    this.#checkedAt = began;
-    this.#exchange({ path: "/version" }, SILENT_MS).catch(() => this.#reportOutage(began));
+    void this.answers();
+  }
+
+  /** Checks that the API server itself answers, and reports an outage otherwise. Calls within a second share a check. */
+  answers(): Promise<boolean> {
+    const at = this.clock.now();
+    const ask = async () => {
+      const answer = await this.#exchange({ path: "/version" }, SILENT_MS).catch(() => null);
+      if (answer?.status !== 200) this.#reportOutage(at);
+      return answer?.status === 200;
+    };
+    if (!this.#check || at - this.#check.at >= SILENT_MS / 2) this.#check = { at, answers: ask() };
+    return this.#check.answers;
+  }
+
+  /** Asks for the version. Gives up soon on a server that can't be reached, but waits for one that is slow or busy. */
+  async #firstAnswer(): Promise<ApiAnswer> {
+    await this.#options();
+    const deadline = this.clock.now() + SLOW_ANSWER_MS;
+    let isThere = false;
+    const request = { path: "/version", onHandshake: () => (isThere = true) };
+    const again = () => this.#exchange(request, SLOW_ANSWER_MS);
+    let answer = await this.#exchange(request, FIRST_ANSWER_MS).catch((thrown: unknown) => {
+      if (isThere && systemCode(thrown) === "NR-K8S-UNREACHABLE") return again();
+      throw thrown;
+    });
+    while (answer.status === 429 || GATEWAY_STATUSES.includes(answer.status)) {
+      const waitMs = answer.retryAfterMs || 4 * RETRY_MS;
+      if (this.clock.now() + waitMs > deadline)
+        throw connectionError(this.context, new Error(`it keeps answering with status ${answer.status}`));
+      await this.clock.sleep(waitMs);
+      answer = await again();
+    }
+    return answer;
   }
 
   #reportOutage(since: number): void {
+    if (this.version === "") return;
     const now = this.clock.now();
     this.#downSince ??= since;
     if (now - this.#downSince < MIN_OUTAGE_MS) return;
@@ -156,7 +192,7 @@ export class KubeApi {
   }
 
   async #openStream(what: string, request: ApiRequest): Promise<Readable> {
-    if (this.#canUseHttp2) {
+    if (this.#canUseHttp2 && !request.via) {
       const options = await this.#options();
       this.#listener.request?.(`GET ${request.path}`);
       const sent = this.#streamPool.send(this.context.server, options, withHeaders(request, options));
@@ -185,7 +221,7 @@ export class KubeApi {
         const { status, headers, body } = await this.open({ ...request, signal });
         // The Date header is truncated to seconds, so add half a second.
         if (this.version === "") this.aheadMs = Date.parse(headers.date ?? "") + 500 - wallNow() || 0;
-        return { status, text: await readAll(body) };
+        return { status, text: await readAll(body), retryAfterMs: retryAfterMs(headers) };
       });
     } catch (thrown) {
       outer?.throwIfAborted();
@@ -203,6 +239,9 @@ export class KubeApi {
       const response = await (request.duplex
         ? this.#sendDuplex(options, full)
         : sendHttp1(this.context.server, options, full));
+      // The API server's proxy uses the same statuses for a pod that it can't reach.
+      if (GATEWAY_STATUSES.includes(response.status) && !/\/pods\/[^/]+\//.test(path))
+        this.#downSince ??= this.clock.now();
       if (this.#downSince !== null) this.#reportOutage(this.#downSince);
       if (!this.#isTransient(response.status)) this.#downSince = null;
       return response;
@@ -230,10 +269,39 @@ export class KubeApi {
   }
 
   #options(): Promise<RequestOptions> {
-    const at = this.clock.now();
-    if (!this.#login || at - this.#login.at > RECHECK_MS)
-      this.#login = { at, options: logIn(this.context, this.clock) };
-    return this.#login.options;
+    if (this.#login && this.clock.now() <= this.#login.expiresAt) return this.#login.options;
+    const pending = this.version === "" ? logIn(this.context, this.clock) : this.#renewLogin();
+    const options = pending.finally(() => {
+      login.expiresAt = this.clock.now() + RECHECK_MS;
+    });
+    const login = { options, expiresAt: Number.POSITIVE_INFINITY };
+    this.#login = login;
+    return options;
+  }
+
+  /** Retries a login that has worked before. All requests wait for it, so a long wait counts as an outage. */
+  async #renewLogin(): Promise<RequestOptions> {
+    const { clock } = this;
+    const began = clock.now();
+    const over = new AbortController();
+    const report = async () => {
+      await pause(clock, MIN_OUTAGE_MS, over.signal);
+      for (; !over.signal.aborted; await pause(clock, MIN_OUTAGE_MS, over.signal)) this.#reportOutage(began);
+    };
+    const attempt = async (tries: number): Promise<RequestOptions> => {
+      try {
+        const options = await logIn(this.context, clock);
+        this.#loginFailsSince = null;
+        return options;
+      } catch (thrown) {
+        this.#loginFailsSince ??= began;
+        if (clock.now() - this.#loginFailsSince >= API_BACK_MS) throw thrown;
+        await clock.sleep(RETRY_MS * Math.min(tries, 8));
+        return await attempt(tries + 1);
+      }
+    };
+    void report();
+    return await attempt(1).finally(() => over.abort("the login is over"));
   }
 }
 
@@ -246,27 +314,4 @@ function withHeaders(request: ApiRequest, { auth, headers: login }: RequestOptio
     ...(login as object),
   };
   return { ...request, headers };
-}
-
-/** Returns request options with credentials. The library runs a login plugin only if its last token has expired. */
-async function logIn({ name, config }: KubeContext, clock: Clock): Promise<RequestOptions> {
-  const options: RequestOptions = {};
-  try {
-    await withDeadline({ clock, what: "the login", timeoutMs: LOGIN_MS }, () => config.applyToHTTPSOptions(options));
-  } catch (thrown) {
-    const plugin = config.getCurrentUser()?.exec?.command as string | undefined;
-    if (plugin === undefined) throw loginError(name, errorText(thrown));
-    if (systemCode(thrown) === "ENOENT") throw loginError(name, `its plugin ${plugin} is not installed`);
-    // The parser's message quotes the output, which may be a token.
-    const isMalformed = thrown instanceof SyntaxError || thrown instanceof TypeError;
-    const problem = isMalformed ? "printed no credentials" : `failed: ${errorText(thrown).trim()}`;
-    throw loginError(name, `its plugin ${plugin} ${problem}`);
-  }
-  Object.assign(options.agent as Agent, { keepAlive: true });
-  try {
-    // Share one TLS context, or each connection would parse and hold its own copy of the certificates.
-    return Object.assign(options, { secureContext: createSecureContext(options) });
-  } catch {
-    throw loginError(name, "its client certificate or key is invalid");
-  }
 }

@@ -8,6 +8,7 @@ import type { KubeContext } from "./kubeconfig.ts";
 export interface ApiAnswer {
   readonly status: number;
   readonly text: string;
+  readonly retryAfterMs?: number;
 }
 
 /** Returns the message of an error from the API server itself; null for a response that it proxied from a pod. */

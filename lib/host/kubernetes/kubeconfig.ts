@@ -35,20 +35,48 @@ interface KubeconfigFile {
  * @throws CodedError NR-K8S-CONFIG, NR-K8S-DENIED, NR-HOST-ENCODING
  */
 export function loadContext(env: Variables): KubeContext {
-  const config = new KubeConfig();
-  if (usesPodAccount(env)) config.loadFromCluster();
-  else config.loadFromString(JSON.stringify(chosenContext(env)));
+  const chosen = usesPodAccount(env) ? null : chosenContext(env);
+  const config = new ImpersonatingConfig(chosen?.users[0]?.user ?? {});
+  if (chosen) config.loadFromString(JSON.stringify(chosen));
+  else config.loadFromCluster();
   const name = config.getCurrentContext();
   checkAllowed(name, env["NOMOS_RUN_DENY_CONTEXTS"] ?? env["LOGOS_BLOCKCHAIN_RUN_DENY_CONTEXTS"] ?? "");
   const { server } = must(config.getCurrentCluster(), "the cluster");
-  return { name, server, namespace: config.getContextObject(name)?.namespace ?? "default", config };
+  const namespace = config.getContextObject(name)?.namespace ?? "default";
+  return { name, server, namespace, config };
+}
+
+/** Adds `as-groups`, `as-uid` and `as-user-extra`. The library knows only `as`. */
+class ImpersonatingConfig extends KubeConfig {
+  readonly #headers: Readonly<Record<string, string[]>>;
+
+  constructor(user: Entry) {
+    super();
+    this.#headers = impersonationOf(user);
+  }
+
+  override async applyToHTTPSOptions(options: Parameters<KubeConfig["applyToHTTPSOptions"]>[0]): Promise<void> {
+    await super.applyToHTTPSOptions(options);
+    Object.assign((options.headers ??= {}), this.#headers);
+  }
+}
+
+function impersonationOf(user: Entry): Record<string, string[]> {
+  const fields = new Map([
+    ["Group", user["as-groups"]],
+    ["Uid", user["as-uid"]],
+  ]);
+  for (const [key, values] of Object.entries(user["as-user-extra"] ?? {}))
+    fields.set(`Extra-${encodeURIComponent(key)}`, values);
+  const given = [...fields].filter(([, value]) => value);
+  return Object.fromEntries(given.map(([name, value]) => [`Impersonate-${name}`, [value].flat().map(String)]));
 }
 
 /**
  * Merges the files as kubectl does: the first value wins. The library would use the last context and reject duplicate
  * names.
  */
-function chosenContext(env: Variables): object {
+function chosenContext(env: Variables) {
   const paths = kubeconfigPaths(env);
   const files = paths.filter(existsSync).map(readKubeconfig);
   if (files.length === 0) throw configError(`there is no kubeconfig at ${paths.join(" or ")}`, SET_KUBECONFIG);

@@ -2,7 +2,7 @@ import { CodedError } from "../../core/errors.ts";
 import type { KubeApi } from "./api.ts";
 import { RIGHTS_HINT } from "./errors.ts";
 
-interface Rule {
+export interface Rule {
   readonly apiGroups: readonly string[];
   readonly resources: readonly string[];
   readonly verbs: readonly string[];
@@ -19,9 +19,17 @@ type RulesStatus = { readonly incomplete: boolean; readonly resourceRules: reado
 
 const MANAGE = ["create", "patch", "list", "deletecollection"];
 
+const rule = (group: string, resources: string[], verbs: string[]): Rule => ({ apiGroups: [group], resources, verbs });
+
+/** Only some runs need these: to reach pods behind a firewall, to change an image, and to fit a Job to its namespace. */
+export const OPTIONAL_RULES: readonly Rule[] = [
+  rule("", ["pods/portforward"], ["get", "create"]),
+  rule("", ["pods"], ["patch"]),
+  rule("", ["limitranges"], ["list"]),
+];
+
 /** Returns exactly the rights that a run needs. */
 export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rule[] {
-  const rule = (group: string, resources: string[], verbs: string[]) => ({ apiGroups: [group], resources, verbs });
   const job = [
     rule("batch", ["jobs"], MANAGE),
     rule("", ["serviceaccounts"], MANAGE),
@@ -44,9 +52,10 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
 
 /**
  * Checks all permissions up front, so that a run never creates anything that it can't remove.
+ * @returns the optional rules that the user has too
  * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
  */
-export async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<void> {
+export async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<readonly Rule[]> {
   const review = async <Status>(resource: string, spec: object) => {
     const request = {
       method: "POST",
@@ -70,15 +79,19 @@ export async function checkRights(api: KubeApi, namespace: string, mode: RightsM
     const resourceAttributes = { namespace, group, resource, subresource, verb };
     return (await review<{ allowed: boolean }>("selfsubjectaccessreviews", { resourceAttributes })).allowed;
   };
-  const checks = rulesFor(mode).flatMap(({ apiGroups: [group = ""], resources, verbs }) =>
-    resources.map(async (resource) => {
+  const lackingOf = async ({ apiGroups: [group = ""], resources, verbs }: Rule) => {
+    const checks = resources.map(async (resource) => {
       const allowed = await Promise.all(verbs.map((verb) => may(group, resource, verb)));
-      const lacking = verbs.filter((_, i) => !allowed[i]);
-      return lacking.length === 0 ? [] : [`${resource} (${lacking.join(", ")})`];
-    }),
-  );
-  const lacking = (await Promise.all(checks)).flat();
-  if (lacking.length === 0) return;
+      const denied = verbs.filter((_, i) => !allowed[i]);
+      return denied.length === 0 ? [] : [`${resource} (${denied.join(", ")})`];
+    });
+    return (await Promise.all(checks)).flat();
+  };
+  const lacking = (await Promise.all(rulesFor(mode).map(lackingOf))).flat();
+  if (lacking.length === 0) {
+    const optional = await Promise.all(OPTIONAL_RULES.map(lackingOf));
+    return OPTIONAL_RULES.filter((_, i) => optional[i]?.length === 0);
+  }
   const place = mode.ownsNamespace ? "the cluster" : `the namespace ${namespace}`;
   const message = `the user of the context ${api.context.name} lacks rights in ${place}: ${lacking.join(", ")}`;
   throw new CodedError("NR-K8S-RIGHTS", message, { hint: RIGHTS_HINT });

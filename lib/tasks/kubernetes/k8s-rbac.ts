@@ -25,12 +25,15 @@ const definition = task<"namespace" | "in-cluster" | "user" | "account">("k8s-rb
   recipe: "1",
   async run({ options, note }) {
     // Imported lazily: every plan loads this task, but few run it.
-    const { rulesFor } = await import("../../host/kubernetes/rights.ts");
+    const { OPTIONAL_RULES, rulesFor } = await import("../../host/kubernetes/rights.ts");
     const { default: yaml } = await import("yaml");
     const { namespace, user, account } = options;
     const kind = namespace === undefined ? "ClusterRole" : "Role";
     const head = { apiVersion: `${GROUP}/v1`, kind, metadata: { name: NAME, namespace } };
-    const rules = rulesFor({ ownsNamespace: namespace === undefined, startsJob: options["in-cluster"] === "yes" });
+    const rules = rulesFor({
+      ownsNamespace: namespace === undefined,
+      startsJob: options["in-cluster"] === "yes",
+    }).concat(OPTIONAL_RULES);
     const [home, name] = account?.split(":") ?? [];
     const subjects = [
       ...(user === undefined ? [] : [{ kind: "User", apiGroup: GROUP, name: user }]),
