@@ -27,12 +27,18 @@ export interface StartedNode {
   /** The backend's name for the process: `pid 4711`, `container 3f2a9c...`. */
   readonly handle: string;
   readonly process?: NodeProcess | undefined;
+  /** The machine that it runs on, if the backend has several. */
+  readonly machine?: string | undefined;
   /** Resolves when the program has ended. Never rejects. */
   readonly exited: Promise<NodeExit>;
   /** Sends a signal. Returns false if the program had already ended. */
   signal(signal: ProcessSignal): Promise<boolean>;
   /** Returns the program's state; null if it has ended. */
   look(): Promise<{ readonly paused: boolean } | null>;
+  /** Appends text to the standard input of a program that takes input. Returns false if the program has ended. */
+  write?(text: string): Promise<boolean>;
+  /** Returns true if the program accepts TCP connections on one of its first two ports. */
+  listens?(port: number): Promise<boolean>;
 }
 
 /** Identifies a start of a node by its number, counted from 1, and by what caused it. */
