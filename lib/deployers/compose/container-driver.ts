@@ -29,6 +29,8 @@ export interface ContainerDriverOptions {
   readonly inventory: Inventory;
   readonly links: RunLinks;
   readonly imageOf: ImageOf;
+  /** True if the plan names programs. Only then is the running image worth another request. */
+  readonly hasPrograms: boolean;
   /**
    * Renders the node for a later start. The run folder keeps the files without conditions, so a network
    * booted from it later has no faults.
@@ -136,9 +138,9 @@ export class ContainerDriver implements NodeDriver {
   }
 
   async observe(): Promise<ProcessObservation> {
-    const { container } = this.#options;
+    const { container, hasPrograms } = this.#options;
     const look = await container.look();
-    const executable = look && (await container.executable());
+    const executable = hasPrograms && look && (await container.executable());
     return { ...observationOf(look), ...(executable && { executable }) };
   }
 

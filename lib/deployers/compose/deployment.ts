@@ -107,7 +107,8 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
         await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
       }
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });
-      const shared = { engine, clock, removing: removing.signal, inventory, links, imageOf };
+      const hasPrograms = plan.programs !== undefined;
+      const shared = { engine, clock, removing: removing.signal, inventory, links, imageOf, hasPrograms };
       const nodes = delivered.map(({ planned, bound, spec, render, rendered }) => {
         const container = new NodeContainer(engine, spec);
         const driver = new ContainerDriver({ ...shared, bound, container, render, later: rendered.later?.files ?? [] });
