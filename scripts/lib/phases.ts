@@ -42,9 +42,9 @@ const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|w
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights|steps)\.test\.ts$/;
+const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|port-forward|rights|steps)\.test\.ts$/;
 /** Tests on Kubernetes that start many pods or send many requests, but judge no chain. */
-const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy)\.test\.ts$/;
+const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy|programs)\.test\.ts$/;
 /** Tests on Kubernetes whose runs are refused before a node starts. */
 const REFUSED_BY_CLUSTER = /\/refused\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */

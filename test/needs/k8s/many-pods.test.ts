@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
-import { createServer } from "node:net";
+import { createServer } from "node:http";
 import { networkInterfaces, tmpdir } from "node:os";
 import { join } from "node:path";
 import type { TestContext } from "node:test";
@@ -18,6 +18,7 @@ import { readSystemFile } from "../../../lib/host/machine/system-file.ts";
 import { SUPERVISOR_PORT } from "../../../lib/host/supervisor/protocol.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readEvents, readReport, scratch, start } from "../../support/program.ts";
+import { followIdle } from "../../support/simulated-supervisor.ts";
 import { INSIDE, kubectl, ON_K8S, threeNodes } from "./cluster-world.ts";
 
 /** scripts/soak runs this test with 1,000. */
@@ -45,15 +46,19 @@ async function controlPlane(t: TestContext) {
   return { env, api: await KubeApi.connect(env, systemClock) };
 }
 
-/** Reports each new pod as ready. Their address accepts connections and stays silent, as an idle supervisor would. */
+/** Reports each new pod as ready. One simulated supervisor answers at their address. */
 async function simulateKubelet(t: TestContext, api: KubeApi): Promise<void> {
   // The API server refuses to proxy to a loopback address.
   const podIP = must(
     networkInterfaces()["nomos-kube"]?.find(({ family }) => family === "IPv4"),
     "the link to the test cluster",
   ).address;
-  const silent = createServer((socket) => socket.on("error", () => undefined).resume()).listen(SUPERVISOR_PORT, podIP);
-  t.after(() => silent.close());
+  const supervisors = createServer(({ url = "" }, response) => {
+    if (url.startsWith("/follow")) followIdle(response);
+    else if (url === "/time") response.end(String(Date.now()));
+    else response.writeHead(url === "/there" ? 200 : 422).end();
+  }).listen(SUPERVISOR_PORT, podIP);
+  t.after(() => supervisors.close().closeAllConnections());
   const container = { name: "node", image: "none", imageID: "", ready: true, restartCount: 0, state: { running: {} } };
   const body = JSON.stringify({
     status: {
@@ -102,8 +107,8 @@ test(`deploys, watches and removes ${NODES} nodes with little memory and few req
   assert.deepEqual([errors, inventory.created, inventory.removed], [[], 4 * NODES + 3, 4 * NODES + 3]);
   assert.doesNotMatch(await kubectl(`--kubeconfig ${env.KUBECONFIG} get namespaces`), /nomos-run/);
   const lines = readFileSync(join(folder, "kubernetes.log"), "utf8").trim().split("\n");
-  // Requests to the nodes' own API belong to the next stage.
-  const requests = lines.filter((line) => !line.includes(":18080/proxy/")).length;
+  // Requests for the nodes' own API belong to the next stage.
+  const requests = lines.filter((line) => !/:18080\/proxy\/|\/proxy\/watch/.test(line)).length;
   t.diagnostic(
     `${peakMB} MB, ${requests} of ${lines.length} requests, ${stages.map(({ stage, ms }) => `${stage} ${Math.round(ms)} ms`).join(", ")}`,
   );

@@ -23,6 +23,21 @@ const waits = (from: number, seconds: number, percent: number) =>
 
 const TROUBLE: readonly [string, RunEvent[], RegExp][] = [
   ["a 5 s freeze", run(250, stalled(20_000, 5_000)), /^this machine stalled for 5s \(until 20s\)$/],
+  [
+    "a repeatedly recorded silence of a cluster's machine",
+    run(250, ...[10_000, 11_000].map((t) => [t, "backend.away", { ms: 4_000, machines: ["spot-1"] }] as const)),
+    /^the pods on the cluster's machine spot-1 didn't answer for 5s \(until 11s\)$/,
+  ],
+  [
+    "a clock that is set on a cluster's machine",
+    run(250, [14_000, "machine.clock", { stepMs: 6_000, machine: "spot-1" }]),
+    /^the clock of the cluster's machine spot-1 was set forward by 6s/,
+  ],
+  [
+    "a crowded machine of a cluster",
+    run(250, [14_000, "machine.waits", { ms: 3_000, percent: 80, machine: "spot-1" }]),
+    /waited 80 % of the time for a processor \(on the cluster's machine spot-1;/,
+  ],
   ["a suspend", run(2_000, stalled(20_000, 3_600_000, true)), /^this machine was asleep for 60m \(until 20s\)$/],
   [
     "a series of short freezes",
