@@ -20,7 +20,7 @@ import {
 } from "../../host/supervisor/protocol.ts";
 import { podRoute } from "./pod-route.ts";
 
-/** After this long without a connection, the other route is tried. */
+/** After this long without an answer, the other route is tried. */
 const PATIENCE_MS = 2_000;
 /** A larger body is sent in pieces. */
 const MOST_BODY_BYTES = 1.5 * PIECE_BYTES;
@@ -59,8 +59,19 @@ export class SupervisorClient {
     if (isLarge) await this.#stage(text, signal);
     const content = isLarge ? { path: `/${name}?staged` } : { path: `/${name}`, body: text };
     // All nodes are asked to watch at once, and duplex requests share their connections.
-    const request = this.#addressed({ method: "POST", ...content, duplex: name === "watch", signal });
-    return await this.#api.call(`call ${name} in the pod ${this.pod}`, request);
+    const request = { method: "POST", ...content, duplex: name === "watch" };
+    const send = (inner: AbortSignal) => this.#api.call<CallResult<Name>>(`call ${name} in the pod ${this.pod}`, this.#addressed({ ...request, signal: inner }));
+    const onRoute = this.#onRoute(signal);
+    const answered = new AbortController();
+    void this.#findRoute(answered.signal);
+    try {
+      return await send(onRoute);
+    } catch (thrown) {
+      if (signal.aborted || !onRoute.aborted) throw thrown;
+      return await send(signal);
+    } finally {
+      answered.abort("the call is over");
+    }
   }
 
   async #stage(text: string, signal: AbortSignal): Promise<void> {
@@ -84,14 +95,10 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
-    const route = podRoute(this.#api);
-    void this.#findRoute(signal);
+    void this.#findRoute(signal, () => this.updates > 0);
     for (let failures = 0; !signal.aborted; failures++) {
       const path = `/follow?id=${this.place.id}&offset=${this.place.offset}${this.isKept ? "&keep" : ""}`;
-      const request = this.#addressed({
-        path,
-        signal: route.isForwarded ? signal : AbortSignal.any([signal, route.forwarded]),
-      });
+      const request = this.#addressed({ path, signal: this.#onRoute(signal) });
       try {
         for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;
@@ -121,13 +128,19 @@ export class SupervisorClient {
     if (build !== undefined && answers.length > 0) this.onAnswers(answers);
   }
 
-  /** Compares the routes until the first update arrives. A firewall may drop the request without any error. */
-  async #findRoute(signal: AbortSignal): Promise<void> {
+  /** Compares the routes while a request stays unanswered. A firewall may drop it without any error. */
+  async #findRoute(signal: AbortSignal, isAnswered = () => false): Promise<void> {
     for (;;) {
       await pause(this.#api.clock, PATIENCE_MS, signal);
-      if (signal.aborted || this.updates > 0) return;
+      if (signal.aborted || isAnswered()) return;
       await podRoute(this.#api).compare(this);
     }
+  }
+
+  /** Returns a signal that also aborts when the route changes. */
+  #onRoute(signal: AbortSignal): AbortSignal {
+    const { forwarded } = podRoute(this.#api);
+    return forwarded.aborted ? signal : AbortSignal.any([signal, forwarded]);
   }
 
   #addressed(request: ApiRequest): ApiRequest {
