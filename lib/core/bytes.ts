@@ -1,8 +1,14 @@
 export { concatBytes, hexToBytes } from "@noble/hashes/utils.js";
 
+/** V8 keeps short arrays in its heap. Copying one takes a quarter of the time that asking for its `buffer` does. */
+let short: Buffer | undefined;
+
 /** Encodes bytes as lower-case hex. */
 export function bytesToHex(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+  short ??= Buffer.alloc(64);
+  if (bytes.length > short.length) return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");
+  short.set(bytes);
+  return short.toString("hex", 0, bytes.length);
 }
 
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {

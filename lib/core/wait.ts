@@ -86,8 +86,7 @@ export async function withDeadline<T>(
 ): Promise<T> {
   const cancel = new AbortController();
   const late = new AbortController();
-  const signals = options.signal ? [options.signal, late.signal] : [late.signal];
-  const combined = AbortSignal.any(signals);
+  const combined = options.signal ? AbortSignal.any([options.signal, late.signal]) : late.signal;
   const deadline = options.clock.sleep(options.timeoutMs, cancel.signal).then(
     () => {
       const seen = options.seen ? `; last seen: ${options.seen()}` : "";

@@ -1,3 +1,4 @@
+import type { Route } from "../chain/http/route.ts";
 import type {
   BlobId,
   Block,
@@ -44,6 +45,8 @@ export interface OpenResponse {
 export interface Transport {
   /** @throws CodedError NR-NODE-UNREACHABLE or NR-NODE-TIMEOUT when there is no answer. */
   request(request: NodeRequest): Promise<NodeResponse>;
+  /** Like `request`, but a node in this process may hand over its answer to `route` without encoding it. */
+  requestValue?<Q, A>(request: NodeRequest, route: Route<Q, A>): Promise<NodeResponse | { readonly value: A }>;
   /** Like `request`, but resolves once the response begins, and only that has a time limit. */
   open?(request: NodeRequest): Promise<OpenResponse>;
   close(): Promise<void>;

@@ -27,7 +27,9 @@ export async function inVirtualTime(
         wallAtStart: time.now(),
         customs: tracked(options.customs, caller),
         // A listener's I/O must not be blamed on the code that emitted the event.
-        listeners: options.listeners.map((listener) => (event) => caller.run(null, () => listener(event))),
+        listeners: options.listeners.map(
+          (listener) => (event) => (caller.getStore() ? caller.run(null, listener, event) : listener(event)),
+        ),
         folder: {
           path,
           freeReserve,

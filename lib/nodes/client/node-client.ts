@@ -141,14 +141,16 @@ export class Caller {
     options: CallOptions = {},
   ): Promise<{ readonly value: A } | { readonly refused: NodeResponse }> {
     const { method, target, body } = writeRequest(route, request);
-    const response = await this.transport.request({
+    const sent = {
       server: route.port,
       method,
       path: target,
       body: body ?? undefined,
       timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
       signal: options.signal,
-    });
+    };
+    const response = await (this.transport.requestValue?.(sent, route) ?? this.transport.request(sent));
+    if ("value" in response) return response;
     if (response.status < 200 || response.status > 299) return { refused: response };
     try {
       return { value: readAnswer(route, response.text) };

@@ -2,7 +2,7 @@ import { blake2b256 } from "../../chain/blake2b.ts";
 import { encodeBlob } from "../../chain/blob.ts";
 import { messageId } from "../../chain/suite.ts";
 import { type BlobId, type ChannelId, type MessageId, type SignedTx, ZERO_ID } from "../../chain/types.ts";
-import { signBlobOp, signInscription } from "../../chain/wallet.ts";
+import { blobMessageId, signBlobOp, signInscription } from "../../chain/wallet.ts";
 import { bytesToHex, concatBytes } from "../../core/bytes.ts";
 import { must } from "../../core/errors.ts";
 import type { BlockFeed, HeadChange, SeenBlock } from "../../model/feed.ts";
@@ -190,8 +190,8 @@ export class Channel {
     if (content.type === "inscription") message.id = messageIdIn(this.#inscription(message, content.inscription));
     if (content.type !== "blob") return;
     message.blob = this.#layout && encodeBlob(content.data, this.#layout.shares, this.#layout.needed).blob;
-    const signed = this.transactionOf(message);
-    message.id = signed && messageIdIn(signed);
+    const { blob, parent } = message;
+    message.id = blob && blobMessageId({ channel: this.id, parent, blob, size: content.data.length });
   }
 
   /** Returns the transaction that writes the message to the chain; null if only a node can make it. */

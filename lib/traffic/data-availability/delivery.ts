@@ -134,11 +134,10 @@ export class Delivery extends WorkloadStage {
       this.#renew(channel, message);
       return this.#inscribeByNode(channel, message);
     }
+    if (content.type === "blob" && deliveredAt === null) return this.#disperse(channel, message);
     const signed = channel.transactionOf(message);
     if (content.type === "inscription") return signed !== null && this.#inscribe(channel, message, signed);
-    if (deliveredAt !== null && signed !== null && (await this.#offerAgain(channel, message, content.n, signed))) {
-      return true;
-    }
+    if (signed !== null && (await this.#offerAgain(channel, message, content.n, signed))) return true;
     return this.#disperse(channel, message);
   }
 
