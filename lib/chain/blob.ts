@@ -1,7 +1,8 @@
 import { bytesToHex, concatBytes, hexToBytes } from "../core/bytes.ts";
 import { CodedError } from "../core/errors.ts";
+import { getOrMake } from "../core/get-or-make.ts";
 import { Writer } from "./encoding.ts";
-import { depthOf, merklePaths, rootFromPath } from "./merkle.ts";
+import { depthOf, merklePaths, merkleRoot, rootFromPath } from "./merkle.ts";
 import { MAX_COLUMNS, parityColumn, restoreData } from "./reed-solomon.ts";
 import { blobId } from "./suite.ts";
 import { type BlobId, type Check, type Commitments, type Hex32, invalid, type Share } from "./types.ts";
@@ -34,18 +35,23 @@ export function encodeBlob(data: Uint8Array, shares: number, needed: number): En
     throw new CodedError("NR-CHAIN-BLOB-LAYOUT", message, { hint: `Choose 1 <= needed <= shares <= ${MAX_COLUMNS}.` });
   }
   const columns = columnsOf(data, shares, needed);
-  const { root, paths } = commit(columns);
+  const { root, paths } = merklePaths(columns.map(leafOf));
   const commitments: Commitments = { root, shares, needed, size: data.length };
   const blob = blobId(commitments);
-  return {
-    blob,
-    commitments,
-    shares: columns.map((column, index) => ({ blob, index, column, path: paths[index] as Hex32[], commitments })),
-  };
+  const made = columns.map((column, index) => ({ blob, index, column, path: paths[index] as Hex32[], commitments }));
+  for (const share of made) checks.set(share, { ok: true });
+  return { blob, commitments, shares: made };
 }
 
-/** Checks that a share's column matches its blob id at its index. */
+/** The nodes of a simulation and its runner pass the same shares around. */
+const checks = new WeakMap<Share, Check>();
+
+/** Checks that a share's column matches its blob id at its index. Cached per object. */
 export function verifyShare(share: Share): Check {
+  return getOrMake(checks, share, checkShare);
+}
+
+function checkShare(share: Share): Check {
   const { commitments, index, column } = share;
   const { shares, needed, size } = commitments;
   if (!isLayout(shares, needed)) return invalid(`${needed} of ${shares} shares is not a valid layout`);
@@ -58,7 +64,7 @@ export function verifyShare(share: Share): Check {
   }
   if (share.path.length !== depthOf(shares)) return invalid("the column's path has the wrong length");
   const path = share.path.map((node) => hexToBytes(node));
-  if (bytesToHex(rootFromPath(leafOf(index, column), index, path)) !== commitments.root) {
+  if (bytesToHex(rootFromPath(leafOf(column, index), index, path)) !== commitments.root) {
     return invalid(`column ${index} doesn't match the blob's commitments`);
   }
   return { ok: true };
@@ -86,7 +92,7 @@ export function recoverBlob(shares: readonly Share[]): Uint8Array {
 
   const columns = Array.from({ length: total }, (_, index) => byIndex.get(index)?.column);
   const data = concatBytes(...restoreData(columns, needed)).slice(0, size);
-  if (commit(columnsOf(data, total, needed)).root !== root) {
+  if (bytesToHex(merkleRoot(columnsOf(data, total, needed).map(leafOf))) !== root) {
     throw new CodedError("NR-CHAIN-BLOB-INCONSISTENT", `the columns of blob ${first.blob} are not a valid codeword`, {
       hint: "The node that dispersed the blob committed to inconsistent columns, so it can't be recovered.",
     });
@@ -124,11 +130,6 @@ function columnsOf(data: Uint8Array, shares: number, needed: number): Uint8Array
 const LEAF_DOMAIN = new TextEncoder().encode("NOMOS_RUN_COLUMN_V1");
 
 /** Returns the content of a column's leaf in the Merkle tree. */
-function leafOf(index: number, column: Uint8Array): Uint8Array {
-  return new Writer().bytes(LEAF_DOMAIN).u16(index).bytes(column).finish();
-}
-
-function commit(columns: readonly Uint8Array[]): { root: Hex32; paths: Hex32[][] } {
-  const { root, paths } = merklePaths(columns.map((column, index) => leafOf(index, column)));
-  return { root: bytesToHex(root), paths: paths.map((path) => path.map(bytesToHex)) };
+function leafOf(column: Uint8Array, index: number): Uint8Array {
+  return new Writer().bytes(LEAF_DOMAIN).u16(index).bytes(column).written();
 }

@@ -90,13 +90,23 @@ export function applyTx(state: LedgerState, signed: SignedTx): Applied {
     }
     channels = channels.set(op.channel, channelAfter(op));
   }
-  return {
-    ok: true,
-    // Computed on demand, because a mempool only needs to know whether the transaction applies.
-    get state() {
-      return { ...state, notes: moveNotes(state.notes, ledger), channels };
-    },
-  };
+  return new AppliedTx({ ...state, channels }, ledger);
+}
+
+/** Moves the notes on demand, because a mempool only needs to know whether a transaction applies. */
+class AppliedTx {
+  readonly ok = true;
+  readonly #before: LedgerState;
+  readonly #ledger: LedgerTx;
+
+  constructor(before: LedgerState, ledger: LedgerTx) {
+    this.#before = before;
+    this.#ledger = ledger;
+  }
+
+  get state(): LedgerState {
+    return { ...this.#before, notes: moveNotes(this.#before.notes, this.#ledger) };
+  }
 }
 
 /** Removes the notes that a transaction spends, and adds those that it creates. */

@@ -110,9 +110,11 @@ export function notePk(key: Hex32): NotePublicKey {
   return hashToField("NOMOS_KDF", hexToBytes(key));
 }
 
-/** Returns the id of a channel message: BLAKE2b-256 of the operation's payload, without the opcode. */
+const messageIds = new WeakMap<Op, MessageId>();
+
+/** Returns the id of a channel message: BLAKE2b-256 of the operation's payload, without the opcode. Cached per object. */
 export function messageId(op: Op): MessageId {
-  return bytesToHex(blake2b256(writeOpPayload(scratch.reset(), op).written()));
+  return getOrMake(messageIds, op, () => bytesToHex(blake2b256(writeOpPayload(scratch.reset(), op).written())));
 }
 
 export function blobId(commitments: Commitments): BlobId {

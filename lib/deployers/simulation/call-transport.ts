@@ -1,7 +1,8 @@
+import { JSON_TYPE, type Route } from "../../chain/http/route.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError } from "../../core/errors.ts";
 import { type Interruptible, Interruptions } from "../../core/interruptions.ts";
-import type { ApiAnswer, Dispatch } from "../../devnet/io/http/dispatch.ts";
+import { type ApiAnswer, type Dispatch, encodeAnswer, type Handled } from "../../devnet/io/http/dispatch.ts";
 import type { NodeRequest, NodeResponse, Transport } from "../../model/node-client.ts";
 import type { VirtualClock } from "./virtual-clock.ts";
 
@@ -21,46 +22,78 @@ export interface SimulatedServers {
 
 /** Creates a transport to a simulated node, with the same routes, codecs and errors as over sockets. */
 export function createCallTransport(node: string, servers: SimulatedServers, clock: VirtualClock): Transport {
-  async function awake(call: Call): Promise<void> {
-    for (let paused = servers.paused(); paused; paused = servers.paused()) await call.wait(paused);
+  const { died } = servers;
+  const calls = new Set<Interruptible>();
+  died.addEventListener("abort", () => {
+    for (const call of calls) call.interrupted();
+  });
+
+  /** Sends a request. This works like `withDeadline`, whose abort signals would cost more than the request itself. */
+  async function send<T>(request: NodeRequest, read: (handled: Handled) => T | Promise<T>): Promise<T> {
+    const { method, path, timeoutMs, signal } = request;
+    signal?.throwIfAborted();
+    died.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<T>();
+    const fail = (reason: unknown) => {
+      clock.wake();
+      reject(reason);
+    };
+    const call = { interrupted: () => fail(signal?.aborted ? signal.reason : died.reason) };
+    const arrive = () => {
+      if (!calls.has(call)) return;
+      clock.wake();
+      const paused = servers.paused();
+      if (paused) void paused.then(arrive);
+      else serve(request).then(read).then(resolve, reject);
+    };
+    clock.at(clock.now() + timeoutMs, () => {
+      if (!calls.has(call)) return;
+      fail(
+        new CodedError("NR-NODE-TIMEOUT", `${method} to ${node}${path} took longer than ${formatDuration(timeoutMs)}`),
+      );
+    });
+    clock.at(clock.now() + CALL_MS, arrive);
+    calls.add(call);
+    if (signal) inFlight.begin(signal, call);
+    try {
+      return await promise;
+    } finally {
+      calls.delete(call);
+      if (signal) inFlight.end(signal, call);
+    }
   }
 
-  async function begin({ server, method, path, body }: NodeRequest, call: Call): Promise<ApiAnswer> {
-    await call.travel();
-    await awake(call);
+  async function serve({ server, method, path, body }: NodeRequest): Promise<Handled> {
     const dispatch = servers.dispatch(server);
     if (!dispatch) {
       throw new CodedError("NR-NODE-UNREACHABLE", `can't reach ${node}${path}: it isn't listening yet`, {
         hint: "The node is still starting.",
       });
     }
-    const contentType = body === undefined ? undefined : "application/json";
+    const contentType = body === undefined ? undefined : JSON_TYPE;
     const text = typeof body === "object" ? decoder.decode(body) : (body ?? "");
-    const answer = await call.wait(dispatch.answer({ method, target: path, contentType, body: text }));
-    servers.onAnswered(answer.status);
-    return answer;
+    const handled = await dispatch.handle({ method, target: path, contentType, body: text });
+    servers.onAnswered(handled.status);
+    return handled;
   }
 
-  async function serve(request: NodeRequest, call: Call): Promise<NodeResponse> {
-    const answer = await begin(request, call);
-    if (typeof answer.body === "string") return { status: answer.status, text: answer.body };
+  async function asText(handled: Handled): Promise<NodeResponse> {
+    const { status, body } = encodeAnswer(handled);
+    if (typeof body === "string") return { status, text: body };
     const lines: string[] = [];
-    await call.wait(answer.body((line) => lines.push(`${line}\n`), servers.died));
-    return { status: answer.status, text: lines.join("") };
+    await body((line) => lines.push(`${line}\n`), died);
+    return { status, text: lines.join("") };
   }
 
   return {
-    async request(request) {
-      const { method, path, timeoutMs, signal } = request;
-      const call = new Call(clock, signal ? [signal, servers.died] : [servers.died]);
-      return call.run(`${method} to ${node}${path}`, timeoutMs, () => serve(request, call));
-    },
+    request: (request) => send(request, asText),
+    requestValue: <Q, A>(request: NodeRequest, route: Route<Q, A>) =>
+      send<NodeResponse | { value: A }>(request, (handled) =>
+        "route" in handled && handled.route === route ? { value: handled.value as A } : asText(handled),
+      ),
     async open(request) {
-      const { method, path, timeoutMs, signal } = request;
-      const signals = signal ? [signal, servers.died] : [servers.died];
-      const call = new Call(clock, signals);
-      const { status, body } = await call.run(`${method} to ${node}${path}`, timeoutMs, () => begin(request, call));
-      return { status, chunks: chunksOf(body, AbortSignal.any(signals), clock) };
+      const { status, body } = await send(request, encodeAnswer);
+      return { status, chunks: chunksOf(body, request.signal ? AbortSignal.any([request.signal, died]) : died, clock) };
     },
     close: async () => undefined,
   };
@@ -91,67 +124,3 @@ async function* chunksOf(body: ApiAnswer["body"], signal: AbortSignal, clock: Vi
 const decoder = new TextDecoder();
 /** Shared by all nodes, so that the run's signal has one listener instead of one per node. */
 const inFlight = new Interruptions();
-
-/** A request in flight. It works like `withDeadline`, whose abort signals would cost more than the request itself. */
-class Call implements Interruptible {
-  readonly #clock: VirtualClock;
-  readonly #signals: readonly AbortSignal[];
-  /** Rejects the promise that the request is currently waiting for. */
-  #cancel: ((reason: unknown) => void) | undefined;
-
-  constructor(clock: VirtualClock, signals: readonly AbortSignal[]) {
-    this.#clock = clock;
-    this.#signals = signals;
-  }
-
-  /** Runs `work` until it ends or times out. */
-  async run<T>(what: string, timeoutMs: number, work: () => Promise<T>): Promise<T> {
-    const timeout = Promise.withResolvers<never>();
-    this.#clock.at(this.#clock.now() + timeoutMs, () => {
-      if (!this.#cancel) return;
-      const error = new CodedError("NR-NODE-TIMEOUT", `${what} took longer than ${formatDuration(timeoutMs)}`);
-      this.#fail(error);
-      timeout.reject(error);
-    });
-    for (const signal of this.#signals) inFlight.begin(signal, this);
-    try {
-      return await Promise.race([work(), timeout.promise]);
-    } finally {
-      this.#cancel = undefined;
-      for (const signal of this.#signals) inFlight.end(signal, this);
-    }
-  }
-
-  /** Waits until the request has reached the node. */
-  travel(): Promise<void> {
-    const { promise, resolve } = this.#cancellable<void>();
-    this.#clock.at(this.#clock.now() + CALL_MS, () => {
-      this.#clock.wake();
-      resolve();
-    });
-    return promise;
-  }
-
-  /** Waits for `work`, unless the request fails first. */
-  async wait<T>(work: Promise<T>): Promise<T> {
-    return await Promise.race([this.#cancellable<never>().promise, work]);
-  }
-
-  interrupted(): void {
-    const aborted = this.#signals.find((signal) => signal.aborted);
-    if (aborted) this.#fail(aborted.reason);
-  }
-
-  #cancellable<T>(): PromiseWithResolvers<T> {
-    const resolvers = Promise.withResolvers<T>();
-    this.#cancel = resolvers.reject;
-    // A signal may have aborted while the request wasn't waiting.
-    this.interrupted();
-    return resolvers;
-  }
-
-  #fail(reason: unknown): void {
-    this.#clock.wake();
-    this.#cancel?.(reason);
-  }
-}

@@ -3,9 +3,6 @@ import type { BlobId, Share } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { NodeContext } from "./parts.ts";
 
-/** Caches `verifyShare`, because the nodes of a simulation pass the same objects around. */
-const verified = new WeakMap<Share, boolean>();
-
 /** The shares that this node holds as a member of subnetworks. */
 export class Shares {
   readonly #node: NodeContext;
@@ -40,7 +37,7 @@ export class Shares {
     const { config } = this.#node;
     const { shares, needed } = share.commitments;
     if (shares !== config.da.shares || needed !== config.da.needed) return false;
-    return getOrMake(verified, share, () => verifyShare(share).ok);
+    return verifyShare(share).ok;
   }
 
   #insert(share: Share): void {

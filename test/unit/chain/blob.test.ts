@@ -5,7 +5,7 @@ import { encodeBlob, MAX_BLOB_BYTES, recoverBlob, verifyShare } from "../../../l
 import { merklePaths } from "../../../lib/chain/merkle.ts";
 import { blobId } from "../../../lib/chain/suite.ts";
 import type { Share } from "../../../lib/chain/types.ts";
-import { bytesToHex, concatBytes } from "../../../lib/core/bytes.ts";
+import { concatBytes } from "../../../lib/core/bytes.ts";
 import { randomStream } from "../../../lib/core/random.ts";
 
 const random = randomStream("blob");
@@ -52,7 +52,8 @@ test("recovering a blob from too few shares reports how many are needed", () => 
 test("a flipped bit anywhere in a share's column is detected, and the error names the share", () => {
   const { shares } = encodeBlob(random.bytes(31), 4, 2);
   for (const share of shares) {
-    assert.deepEqual(verifyShare(share), { ok: true });
+    // Only a copy is really checked, because the encoder vouches for its own shares.
+    assert.deepEqual(verifyShare({ ...share }), { ok: true });
     for (let bit = 0; bit < share.column.length * 8; bit++) {
       const column = Uint8Array.from(share.column);
       column[bit >> 3] = (column[bit >> 3] as number) ^ (1 << (bit & 7));
@@ -101,13 +102,13 @@ test("refuses to recover a blob with inconsistent columns", () => {
     concatBytes(new TextEncoder().encode("NOMOS_RUN_COLUMN_V1"), Uint8Array.of(i, 0), column),
   );
   const { root, paths } = merklePaths(leaves);
-  const commitments = { ...honest.commitments, root: bytesToHex(root) };
+  const commitments = { ...honest.commitments, root };
   const shares = columns.map(
     (column, index): Share => ({
       blob: blobId(commitments),
       index,
       column,
-      path: (paths[index] as Uint8Array[]).map((node) => bytesToHex(node)),
+      path: paths[index] ?? [],
       commitments,
     }),
   );

@@ -79,9 +79,9 @@ test("a Merkle path is valid only at its own index", () => {
     const items = Array.from({ length: count }, (_, i) => Uint8Array.of(i));
     const { root, paths } = merklePaths(items);
     for (const [index, item] of items.entries()) {
-      const path = paths[index] as Uint8Array[];
-      assert.deepEqual(rootFromPath(item, index, path), root);
-      if (count > 1) assert.notDeepEqual(rootFromPath(item, index ^ 1, path), root);
+      const path = (paths[index] ?? []).map((node) => hexToBytes(node));
+      assert.deepEqual(rootFromPath(item, index, path), hexToBytes(root));
+      if (count > 1) assert.notDeepEqual(rootFromPath(item, index ^ 1, path), hexToBytes(root));
     }
   }
 });

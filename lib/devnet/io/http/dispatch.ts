@@ -2,6 +2,7 @@ import { HttpRefusal, refuse } from "../../../chain/http/refusal.ts";
 import {
   type AnswerOf,
   type ApiPort,
+  JSON_TYPE,
   type Lines,
   matchPath,
   type NodeRole,
@@ -39,12 +40,25 @@ export interface ApiAnswer {
   readonly body: string | Lines<string>;
 }
 
+/** The result of a request, before it is encoded. */
+export type Handled =
+  | { readonly status: 200; readonly route: Route<unknown, unknown>; readonly value: unknown }
+  | HttpRefusal;
+
+export function encodeAnswer(handled: Handled): ApiAnswer {
+  const { status } = handled;
+  if (handled instanceof HttpRefusal) return { status, mediaType: TEXT_TYPE, body: handled.message };
+  return { status, mediaType: handled.route.answer.mediaType, body: writeAnswer(handled.route, handled.value) };
+}
+
 interface Entry {
   readonly route: Route<unknown, unknown>;
   readonly handle: (request: unknown) => unknown;
+  /** The values in a path that has matched the route's pattern. */
+  readonly parameters?: Readonly<Record<string, string>>;
 }
 
-/** Routes the requests on one of the node's ports to their handlers, and encodes the responses. */
+/** Routes the requests on one of the node's ports to their handlers. */
 export class Dispatch {
   /** Routes without path parameters, by path. */
   readonly #fixed: ReadonlyMap<string, readonly Entry[]>;
@@ -65,29 +79,22 @@ export class Dispatch {
     );
   }
 
-  /** Handles a request. A bad request gets an error response; the promise rejects only on an internal error. */
-  async answer(request: ApiRequest): Promise<ApiAnswer> {
+  /** Handles a request. A bad request gets a refusal; the promise rejects only on an internal error. */
+  async handle(request: ApiRequest): Promise<Handled> {
     try {
-      return await this.#answer(request);
+      const [path = "", query = ""] = request.target.split("?", 2);
+      const { route, handle, parameters = {} } = this.#find(request.method, path);
+      if (route.request.in === "body" && !isJson(request.contentType)) throw refuse("notJson");
+      const answer = handle(readRequest(route, parameters, query, request.body));
+      return { status: 200, route, value: answer instanceof Promise ? await this.#withTimeout(answer) : answer };
     } catch (error) {
-      if (!(error instanceof HttpRefusal)) throw error;
-      return { status: error.status, mediaType: TEXT_TYPE, body: error.message };
+      if (error instanceof HttpRefusal) return error;
+      throw error;
     }
   }
 
-  async #answer(request: ApiRequest): Promise<ApiAnswer> {
-    const [path = "", query = ""] = request.target.split("?", 2);
-    const { route, handle, parameters } = this.#find(request.method, path);
-    if (route.request.in === "body" && !isJson(request.contentType)) throw refuse("notJson");
-    const asked = readRequest(route, parameters, query, request.body);
-    const answer = handle(asked);
-    const body = writeAnswer(route, answer instanceof Promise ? await this.#withTimeout(answer) : answer);
-    return { status: 200, mediaType: route.answer.mediaType, body };
-  }
-
-  #find(method: string, path: string) {
-    const fixed = this.#fixed.get(path)?.map((entry) => ({ ...entry, parameters: {} }));
-    const candidates = fixed ?? this.#matches(path);
+  #find(method: string, path: string): Entry {
+    const candidates = this.#fixed.get(path) ?? this.#matches(path);
     if (candidates.length === 0) throw refuse("noRoute", path);
     const found = candidates.find((entry) => entry.route.method === method);
     if (!found) throw refuse("wrongMethod", method);
@@ -113,6 +120,7 @@ export class Dispatch {
 }
 
 function isJson(contentType: string | undefined): boolean {
+  if (contentType === JSON_TYPE) return true;
   const type = contentType?.split(";", 1)[0]?.trim().toLowerCase() ?? "";
-  return type === "application/json" || /^application\/[^/]+\+json$/.test(type);
+  return type === JSON_TYPE || /^application\/[^/]+\+json$/.test(type);
 }

@@ -6,7 +6,7 @@ import type { Clock } from "../../../core/clock.ts";
 import { errorText, systemCode } from "../../../core/errors.ts";
 import type { NodeConfig } from "../config.ts";
 import { listen } from "../listen.ts";
-import type { ApiAnswer, Dispatch } from "./dispatch.ts";
+import { type ApiAnswer, type Dispatch, encodeAnswer } from "./dispatch.ts";
 import { createRateLimit } from "./rate-limit.ts";
 
 interface HttpServerOptions {
@@ -49,16 +49,16 @@ export async function serveHttp(options: HttpServerOptions): Promise<() => Promi
       if (body === "disconnected") return null;
       if (wait > 0) throw refuse("tooMany", String(wait));
       if (body === "too-large") throw refuse("tooLarge");
-      return await dispatch.answer({
+      const handled = await dispatch.handle({
         method,
         target,
         contentType: headers["content-type"],
         body: body.toString("utf8"),
       });
+      return encodeAnswer(handled);
     } catch (error) {
       if (!(error instanceof HttpRefusal)) onError(`${method} ${target}`, error);
-      const { status, message } = error instanceof HttpRefusal ? error : refuse("failed", errorText(error));
-      return { status, mediaType: TEXT_TYPE, body: message };
+      return encodeAnswer(error instanceof HttpRefusal ? error : refuse("failed", errorText(error)));
     }
   }
 

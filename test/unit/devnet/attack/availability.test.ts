@@ -6,7 +6,6 @@ import { merklePaths } from "../../../../lib/chain/merkle.ts";
 import { blobId } from "../../../../lib/chain/suite.ts";
 import { type Block, type Commitments, type DaParams, type Share, ZERO_ID } from "../../../../lib/chain/types.ts";
 import { signBlobOp } from "../../../../lib/chain/wallet.ts";
-import { bytesToHex } from "../../../../lib/core/bytes.ts";
 import type { Output } from "../../../../lib/devnet/machine/types.ts";
 import { Forge } from "../machine/support/blocks.ts";
 import { CONSENSUS, createWorld, slotTime } from "../machine/support/network.ts";
@@ -131,10 +130,10 @@ function commitTo(columns: readonly Uint8Array[], needed: number, size: number):
   const domain = new TextEncoder().encode("NOMOS_RUN_COLUMN_V1");
   const leaves = columns.map((column, index) => new Writer().bytes(domain).u16(index).bytes(column).finish());
   const { root, paths } = merklePaths(leaves);
-  const commitments: Commitments = { root: bytesToHex(root), shares: columns.length, needed, size };
+  const commitments: Commitments = { root, shares: columns.length, needed, size };
   const id = blobId(commitments);
   return columns.map((column, index) => {
-    return { blob: id, index, column, path: (paths[index] ?? []).map(bytesToHex), commitments };
+    return { blob: id, index, column, path: paths[index] ?? [], commitments };
   });
 }
 
