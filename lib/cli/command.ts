@@ -35,6 +35,8 @@ export interface Command extends CommandSummary, CommandDetail {}
 
 /** A command whose file is not loaded yet. */
 export interface ListedCommand extends CommandSummary {
+  /** The name in earlier versions, which still works. */
+  readonly formerName?: string;
   load(): Promise<CommandDetail>;
 }
 

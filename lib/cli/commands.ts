@@ -1,7 +1,7 @@
 import type { ListedCommand } from "./command.ts";
 
 /** The commands by their usage, in the order that help lists them. To start fast, only the one that runs is loaded. */
-const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load">>> = {
+const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" | "formerName">>> = {
   "run [...files]": {
     summary: "Boot, drive, judge and take down scenarios (the word `run` is optional)",
     load: async () => (await import("./commands/run.ts")).runCommand,
@@ -118,9 +118,10 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load">>
     summary: "Show the version of this build",
     load: async () => (await import("./commands/about.ts")).aboutCommand,
   },
-  upgrade: {
+  "verify-build [file]": {
+    formerName: "upgrade",
     summary: "Verify another build of this program and show what it changes",
-    load: async () => (await import("./commands/upgrade.ts")).upgradeCommand,
+    load: async () => (await import("./commands/verify-build.ts")).verifyBuildCommand,
   },
   node: {
     summary: "Start a single embedded node from a configuration file",

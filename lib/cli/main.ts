@@ -129,6 +129,6 @@ async function choose(argv: readonly string[], folder: string): Promise<{ comman
 }
 
 async function commandNamed(wanted: string | undefined): Promise<Command | undefined> {
-  const listed = COMMANDS.find(({ name }) => name === wanted);
+  const listed = COMMANDS.find(({ name, formerName = name }) => name === wanted || formerName === wanted);
   return listed && loadCommand(listed);
 }

@@ -11,7 +11,7 @@ export const aboutCommand: CommandDetail = {
   options: [{ flags: "--json", summary: "Print one JSON document with commands, scenario API and error codes" }],
   examples: [
     ["about", "version, commit, system and runtime"],
-    ["about --json", "all the data that the upgrade command compares"],
+    ["about --json", "all the data that verify-build compares"],
   ],
   async run(args, { output }, commands) {
     const about = await aboutThis(commands);
@@ -25,7 +25,7 @@ export const aboutCommand: CommandDetail = {
 
 const Names = v.array(v.string());
 
-/** The document that `about --json` prints. Other versions of this program parse it, in `upgrade --check`. */
+/** The document that `about --json` prints. Other versions of this program parse it, in `verify-build`. */
 export const AboutSchema = v.object({
   v: v.literal(1),
   /** The version, the commit and a digest of the sources. */

@@ -15,23 +15,23 @@ import { type About, AboutSchema, aboutThis, changesBetween } from "./about.ts";
 const ANSWER_TIMEOUT_MS = 30_000;
 
 /** Verifies another build of this program before you switch to it. Doesn't download or replace anything. */
-export const upgradeCommand: CommandDetail = {
+export const verifyBuildCommand: CommandDetail = {
   options: [
-    { flags: "--check <file>", summary: "Path of the downloaded executable to verify" },
+    { flags: "--check <file>", summary: "The same as the argument. The former name, upgrade --check, still works" },
     {
       flags: "--sha256 <hex>",
       summary: "Its expected checksum; by default read from FILE.sha256 or SHA256SUMS next to it",
     },
   ],
   examples: [
-    ["upgrade --check ~/Downloads/nomos-run-0.2.0-linux-x64", "check that it is intact, and show what it changes"],
-    ["upgrade --check nomos-run.new --sha256 9f86d081...", "verify it against the published checksum"],
+    ["verify-build ~/Downloads/nomos-run-0.2.0-linux-x64", "check that it is intact, and show what it changes"],
+    ["verify-build nomos-run.new --sha256 9f86d081...", "verify it against the published checksum"],
   ],
   async run(args, { output, folder }, commands) {
-    const written = args.value("check");
-    if (written === undefined) {
+    const [written, second] = [...args.positionals, ...args.values("check")];
+    if (written === undefined || second !== undefined) {
       throw optionError(
-        "upgrade needs --check <file>",
+        "verify-build needs one file",
         "Download the executable and its SHA256SUMS first, then name the executable.",
       );
     }

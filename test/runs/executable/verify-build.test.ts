@@ -50,13 +50,13 @@ error code: \\+ NR-NEW
   assert.match(sums.stdout, new RegExp(`^${verified} SHA256SUMS\n${changes}$`));
   rmSync(join(folder, "SHA256SUMS"));
   writeFileSync(`${path}.sha256`, `${sha256(path).toUpperCase()}\n`);
-  assert.match(nomosRun(folder, "upgrade", "--check", path).stdout, /which matches nomos-run-9\.9\.9\.sha256/);
+  assert.match(nomosRun(folder, "verify-build", path).stdout, /which matches nomos-run-9\.9\.9\.sha256/);
   rmSync(`${path}.sha256`);
   const given = nomosRun(folder, "upgrade", "--check", "nomos-run-9.9.9", "--sha256", sha256(path));
   assert.match(given.stdout, /which matches --sha256/);
 });
 
-test("upgrade recognises the build that is already installed", (t) => {
+test("the former name upgrade recognises the build that is already installed", (t) => {
   const folder = scratch(t);
   copyFileSync(EXECUTABLE, join(folder, "copy"));
   const { status, stdout } = nomosRun(folder, "upgrade", "--check", "copy", "--sha256", sha256(EXECUTABLE));
@@ -66,12 +66,12 @@ test("upgrade recognises the build that is already installed", (t) => {
 
 test("doesn't run a file without the published checksum", (t) => {
   const { folder, path } = nextBuild(t);
-  const none = nomosRun(folder, "upgrade", "--check", path);
+  const none = nomosRun(folder, "verify-build", path);
   assert.equal(none.status, 3);
   assert.match(none.stderr, /NR-CLI-CHECKSUM: no checksum was found for /);
   writeFileSync(join(folder, "SHA256SUMS"), `${sha256(path)}  nomos-run-9.9.9\n`);
   writeFileSync(path, `${readFileSync(path, "utf8")}#`);
-  const altered = nomosRun(folder, "upgrade", "--check", path);
+  const altered = nomosRun(folder, "verify-build", path);
   assert.equal(altered.status, 3);
   assert.match(
     altered.stderr,
@@ -80,12 +80,12 @@ test("doesn't run a file without the published checksum", (t) => {
   assert.equal(spawnSync("ls", [join(folder, "was-run")]).status, 2);
 });
 
-test("upgrade refuses files that it can't verify", (t) => {
+test("verify-build refuses files that it can't verify", (t) => {
   const folder = scratch(t);
   const text = join(folder, "text");
   writeFileSync(text, "no program");
   for (const [args, status, message] of [
-    [[], 64, /NR-CLI-OPTION: upgrade needs --check <file>/],
+    [[], 64, /NR-CLI-OPTION: verify-build needs one file/],
     [["--check", "absent", "--sha256", "0".repeat(64)], 64, /NR-CLI-VALUE: absent can't be read: ENOENT/],
     [["--check", "text", "--sha256", "xyz"], 64, /NR-CLI-VALUE: --sha256 can't be "xyz"/],
     [
