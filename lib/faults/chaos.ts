@@ -164,8 +164,8 @@ function plannedText(fault: ForeseenFault, schedule: readonly ForeseenFault[], p
 }
 
 function faultText(fault: PlannedFault, plan: Plan): string {
-  const { at, kind, options, follows } = fault;
-  const whom = targetsText(fault, plan);
+  const { at, kind, options, follows, program } = fault;
+  const whom = targetsText(fault, plan) + (program === undefined ? "" : ` to ${program}`);
   if (follows) return `then of ${whom}, ${formatDuration(follows.pauseMs)} after that has recovered`;
   const held = heldMs(options);
   return `${kind}${detailsText(fault)} of ${whom} at ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;

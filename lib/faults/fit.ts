@@ -1,4 +1,5 @@
 import type { PlannedNode } from "../model/plan.ts";
+import type { NodePrograms } from "../model/programs.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
 import { stopsAll } from "./checks/faults.ts";
@@ -66,4 +67,13 @@ export function whyUnfit(
   const alive = stakeOf(nodes.filter(({ name }) => !missing.has(name)));
   if (keepsQuorum(alive, total)) return null;
   return `only ${alive} of ${total} stake would stay up, but more than half must`;
+}
+
+/** Returns why an upgrade would not change a target's program; null if it would, and for other faults. */
+export function whyNoChange(
+  { program, targets }: Pick<PlannedFault, "program" | "targets">,
+  programs: NodePrograms,
+): string | null {
+  const same = targets.find((name) => program !== undefined && programs.get(name) === program);
+  return same === undefined ? null : `${same} already runs the program ${program}`;
 }

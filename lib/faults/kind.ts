@@ -5,6 +5,7 @@ import type { Capability } from "../model/capability.ts";
 import type { LinkCondition } from "../model/cluster.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Json, Plan, PlannedNode } from "../model/plan.ts";
+import type { NodePrograms } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Read } from "../plan/read.ts";
@@ -69,6 +70,15 @@ export interface Apart {
   readonly option?: string;
 }
 
+/** One part of a sequence. It is scheduled and verified as a fault of its own. */
+export interface Turn {
+  /** Set if it is recorded as another kind than the sequence. */
+  readonly kind?: "restart";
+  readonly targets: readonly string[];
+  /** The program that its targets change to. */
+  readonly program?: string;
+}
+
 /** Defines a kind of fault: its options, its checks and how to inject it. */
 export interface FaultKind<Options = unknown> {
   /** The fault's options, by the names that authors use. Messages list them in this order. */
@@ -83,8 +93,12 @@ export interface FaultKind<Options = unknown> {
   readonly isolates?: true;
   /** Set if the targets aren't started until this fault runs. */
   readonly joins?: true;
-  /** If set, this fault is applied to one target at a time, each after the previous one has recovered. */
-  readonly inTurn?: "restart";
+  /** Returns true if the fault takes down one target at a time. */
+  inTurn?(options: Options): boolean;
+  /** Splits the fault into a sequence. Each turn begins when the targets of the previous one have recovered. */
+  turns?(options: Options, targets: readonly string[], programs: NodePrograms): readonly Turn[];
+  /** Returns the program that the targets change to. Nodes that already run it aren't chosen. */
+  installs?(options: Options): string;
   /** Returns the longest uninterrupted split that the fault causes. Defaults to the fault's duration. */
   apart?(options: Options, plan: Plan): Apart;
   /** Returns how much extra time the targets need to recover, in ms. */
@@ -100,7 +114,7 @@ export interface FaultKind<Options = unknown> {
   /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */
   whom?(options: Options, targets: readonly string[], nodes: readonly PlannedNode[]): string;
   /** Returns the steps that inject, verify and undo the fault on these targets. */
-  act(options: Options, targets: readonly string[], book: LinkBook): Act;
+  act(options: Options, targets: readonly string[], book: LinkBook, program?: Turn["program"]): Act;
 }
 
 /** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, or `minDelay` with `maxDelay`. */

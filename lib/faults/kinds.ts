@@ -10,6 +10,7 @@ import { partition } from "./kinds/partition.ts";
 import { pause } from "./kinds/pause.ts";
 import { restart } from "./kinds/restart.ts";
 import { rollingRestart } from "./kinds/rolling-restart.ts";
+import { upgrade } from "./kinds/upgrade.ts";
 import { wipe } from "./kinds/wipe.ts";
 
 /** All kinds of faults, by their names in the plan. `ChaosBuilder` has a method for each. */
@@ -27,6 +28,7 @@ export const FAULT_KINDS = {
   flap,
   bandwidth,
   "clock-offset": clockOffset,
+  upgrade,
 } as const satisfies Readonly<Record<string, FaultKind>>;
 export type FaultName = keyof typeof FAULT_KINDS;
 

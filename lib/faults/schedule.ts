@@ -1,10 +1,11 @@
 import { type Random, randomStream } from "../core/random.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
+import type { NodePrograms } from "../model/programs.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
-import { chooseTargets, keepsQuorum } from "./targets.ts";
+import { candidates, chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
 export interface PlannedFault {
@@ -13,6 +14,8 @@ export interface PlannedFault {
   readonly kind: FaultName;
   /** The target nodes. Empty for `leaders()`, which is resolved at run time. */
   readonly targets: readonly string[];
+  /** The program that the targets change to. Set for an upgrade and for its rollback. */
+  readonly program?: string;
   /** Start, in ms from the start of the drive. */
   readonly at: number;
   /** The shortest time that its targets stay down, in ms. Absent if they need no rest. */
@@ -49,12 +52,47 @@ export function faultSchedule(plan: Plan, options: ChaosOptions): readonly Plann
     const restarts = restartSchedule(seed, WORKLOAD, nodes, options.restart, durationMs, joins);
     drawn.push(...restarts.map(({ target, at }) => ({ kind: "restart" as const, targets: [target], at })));
   }
-  for (const [i, fault] of options.faults.entries()) {
+  const due = options.faults.flatMap((fault, i) => {
     const random = entryStream(seed, i);
-    for (const at of times(fault, durationMs, random))
-      drawn.push(...occurrence(fault, `${i} at ${at}`, at, { nodes, absent: absentAt(joins, at) }, random));
+    return times(fault, durationMs, random).map((at, round) => ({ fault, id: `${i} at ${at}`, at, round, random }));
+  });
+  // The targets of an upgrade depend on all earlier upgrades.
+  const programs = firstPrograms(nodes);
+  for (const { fault, id, at, round, random } of due.toSorted((a, b) => a.at - b.at)) {
+    const network = { nodes, absent: absentAt(joins, at), programs };
+    // A repeated upgrade is over when all its targets have the program.
+    if (round > 0 && upgraded(fault, network).isAll) continue;
+    const turns = occurrence(fault, id, at, network, random);
+    for (const turn of turns) install(turn, programs);
+    drawn.push(...turns);
   }
   return numbered(drawn.map((fault) => (restMs !== undefined && stopsNodes(fault) ? { ...fault, restMs } : fault)));
+}
+
+/** Returns the program that each node starts with. */
+export function firstPrograms(nodes: readonly PlannedNode[]): Map<string, string> {
+  return new Map(nodes.flatMap(({ name, program }) => (program === undefined ? [] : [[name, program]])));
+}
+
+/** Records the change of programs that a fault makes. */
+export function install({ program, targets }: Drawn, programs: Map<string, string>): void {
+  if (program !== undefined) for (const name of targets) programs.set(name, program);
+}
+
+/** The nodes among which a fault's targets are chosen. */
+interface Network {
+  readonly nodes: readonly PlannedNode[];
+  readonly absent: ReadonlySet<string>;
+  readonly programs?: NodePrograms;
+}
+
+/** Returns the possible targets that already run the program which a fault installs, and whether that is all of them. */
+function upgraded(options: FaultOptions, { nodes, absent, programs }: Network) {
+  const program = kindOf(options).installs?.(options);
+  if (program === undefined) return { names: [], isAll: false };
+  const possible = candidates(options.targets, nodes).filter(({ name }) => !absent.has(name));
+  const names = possible.map(({ name }) => name).filter((name) => programs?.get(name) === program);
+  return { names, isAll: names.length === possible.length };
 }
 
 /** Returns true if a fault ends the processes of running nodes. */
@@ -83,23 +121,21 @@ function entryStream(seed: string, entry: number): Random {
 }
 
 /** Chooses the targets of one occurrence. A fault that takes them in turn becomes one fault for each. */
-export function occurrence(
-  options: FaultOptions,
-  id: string,
-  at: number,
-  { nodes, absent }: { readonly nodes: readonly PlannedNode[]; readonly absent: ReadonlySet<string> },
-  random: Random,
-): Drawn[] {
+export function occurrence(options: FaultOptions, id: string, at: number, network: Network, random: Random): Drawn[] {
+  const { nodes, absent, programs = firstPrograms(nodes) } = network;
+  const done = upgraded(options, network);
+  // If no other node is left, the choice is among these, so that the checks can name one.
+  const spared = new Set(done.isAll ? [] : done.names);
   const total = stakeOf(nodes);
   const present = stakeOf(nodes.filter(({ name }) => !absent.has(name)));
-  const { takesDown, inTurn } = kindOf(options);
+  const { takesDown, turns } = kindOf(options);
   const dispensable = ({ stake }: { stake: number }) => !takesDown || keepsQuorum(present - stake, total);
-  const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable);
+  const targets = namedIn(options) ?? chooseTargets(options.targets, nodes, random, absent, dispensable, spared);
   // A sequence without targets stays in the schedule, so that the plan's checks can report it.
-  if (!inTurn || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
+  if (!turns || targets.length === 0) return [{ kind: options.kind, targets, at, options }];
   const pauseMs = "pauseMs" in options ? options.pauseMs : 0;
   const sequence = { id, pauseMs };
-  return targets.map((target) => ({ kind: inTurn, targets: [target], at, options, sequence }));
+  return turns(options, targets, programs).map((turn) => ({ kind: options.kind, ...turn, at, options, sequence }));
 }
 
 /** Returns the nodes that a fault names as sides or as ends of links, instead of `targets`. */

@@ -88,6 +88,7 @@ export function candidates(targets: Targets, nodes: readonly RosterEntry[]): rea
  * Returns a fault's targets. The list is empty if they are chosen at run time or if no node qualifies.
  * @param absent nodes that haven't joined yet. They are never picked, but they don't change the number of random draws
  * @param dispensable returns true if the network keeps a quorum without this node
+ * @param spared running nodes that are never picked
  */
 export function chooseTargets(
   targets: Targets,
@@ -95,9 +96,10 @@ export function chooseTargets(
   random: Random,
   absent: ReadonlySet<string>,
   dispensable: (node: Pick<RosterEntry, "stake">) => boolean,
+  spared: ReadonlySet<string> = new Set(),
 ): readonly string[] {
   if (Array.isArray(targets)) return targets;
-  const among = candidates(targets, nodes);
+  const among = candidates(targets, nodes).filter(({ name }) => !spared.has(name));
   const present = (some: readonly RosterEntry[]) => some.filter(({ name }) => !absent.has(name));
   const total = stakeOf(present(nodes));
   switch (targets.pick) {

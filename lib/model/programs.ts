@@ -1,5 +1,7 @@
 /** Programs by name: the builds and configurations that the nodes of one run can have side by side. */
 
+import type { Cluster } from "./cluster.ts";
+import type { ProgramBuild } from "./events.ts";
 import type { Plan, PlannedNode, PlannedProgram } from "./plan.ts";
 import type { StartSettings } from "./start-settings.ts";
 
@@ -11,4 +13,22 @@ export function programOf(
 ): PlannedProgram | undefined {
   const wanted = settings.program ?? node.program;
   return programs?.find(({ name }) => name === wanted);
+}
+
+/** The name of each node's program, by node. It is empty if the plan names no programs. */
+export type NodePrograms = ReadonlyMap<string, string>;
+
+/** Returns the program that each node runs now, or will start with. */
+export function programsIn(cluster: Cluster): NodePrograms {
+  return new Map(
+    cluster.nodes().flatMap(({ planned }) => {
+      const program = cluster.starts?.settingsOf(planned.name).program ?? planned.program;
+      return program === undefined ? [] : [[planned.name, program]];
+    }),
+  );
+}
+
+/** Names a program with its version and the start of its checksum: `new 0.3.2 [1f2e3d4c]`. */
+export function buildText({ name, version, sha256 }: ProgramBuild): string {
+  return `${name} ${version}${sha256 === undefined ? "" : ` [${sha256.slice(0, 8)}]`}`;
 }

@@ -1,3 +1,5 @@
+import type { Upgrade } from "../faults/kinds/upgrade.ts";
+import { programsIn } from "../model/programs.ts";
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldFaults } from "../evidence/folds/faults.ts";
@@ -5,7 +7,7 @@ import { NO_LEADER } from "../evidence/folds/leaders.ts";
 import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
 import { checkNames } from "../faults/checks/faults.ts";
 import type { LastingFault, NodeFault } from "../faults/fields.ts";
-import { missingFor } from "../faults/fit.ts";
+import { missingFor, whyNoChange } from "../faults/fit.ts";
 import type { FaultTimes, Field } from "../faults/kind.ts";
 import type { Bandwidth } from "../faults/kinds/bandwidth.ts";
 import type { ClockOffset } from "../faults/kinds/clock-offset.ts";
@@ -36,7 +38,7 @@ type WithNodes<T> = T extends string
     ? { [I in keyof T]: WithNodes<T[I]> }
     : T;
 type InStep<Options> = {
-  [Name in keyof Options as Exclude<Name, keyof FaultTimes>]: Name extends "targets" | "groups" | "links"
+  [Name in keyof Options as Exclude<Name, keyof FaultTimes>]: Name extends "targets" | "groups" | "links" | "rollback"
     ? WithNodes<Options[Name]> | StepNode
     : Options[Name];
 };
@@ -50,6 +52,7 @@ type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unkno
 export interface StepFaults extends Record<FaultMethod, unknown> {
   readonly restart: Inject<NodeFault>;
   readonly rollingRestart: Inject<RollingRestart>;
+  readonly upgrade: Inject<Upgrade>;
   readonly join: Inject<Join>;
   readonly stop: Hold<LastingFault>;
   readonly kill: Hold<LastingFault>;
@@ -74,7 +77,7 @@ export function stepFaults(tools: StepTools): StepFaults {
       // Without `for`, only the steps decide how long the fault lasts.
       const isOpen = meanwhile !== undefined && !("for" in written) && kind !== "flap";
       if (!isOpen) refuse(tooLong(tools, faults));
-      const nodes = faults.flatMap(({ targets }) => targets);
+      const nodes = [...new Set(faults.flatMap(({ targets }) => targets))];
       const time = !isOpen && "forMs" in options ? ` for ${formatDuration(options.forMs)}` : "";
       const title = `inject ${kind} of ${nodes.length > 0 ? nodesText(nodes) : "the newest leader"}${time}`;
       return tools.step({ title, nodes, isGroup: meanwhile !== undefined }, async () => {
@@ -129,9 +132,9 @@ function drawFaults({ ctx }: StepTools, id: string, options: FaultOptions): read
   const { nodes } = ctx.plan.topology;
   const stopped = ctx.cluster.nodes().filter(({ state }) => state === "stopped");
   const absent = new Set(stopped.map(({ planned }) => planned.name));
-  const drawn = occurrence(options, id, 0, { nodes, absent }, ctx.random(id));
-  return drawn.map(({ kind, targets, at }, i) => {
-    return { kind, targets, at, options, fault: drawn.length === 1 ? id : `${id}.${i + 1}` };
+  const drawn = occurrence(options, id, 0, { nodes, absent, programs: programsIn(ctx.cluster) }, ctx.random(id));
+  return drawn.map(({ sequence: _sequence, ...fault }, i) => {
+    return { ...fault, fault: drawn.length === 1 ? id : `${id}.${i + 1}` };
   });
 }
 
@@ -150,13 +153,18 @@ async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhil
   const missing = joins ? null : missingFor(planned, { stopped, toJoin: new Set() }, ctx.plan.topology.nodes);
   for (const name of missing ?? []) runningNode(tools, name);
   if (missing) throw wrongUse(`no link of this ${kind} has a running node at both ends`, "Start the nodes first.");
+  const same = whyNoChange(planned, programsIn(ctx.cluster));
+  if (same !== null) throw wrongUse(`faults.${kind}: ${same}`, "Choose other nodes or another program.");
   ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
-  const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster));
+  const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster), planned.program);
   if (joins) for (const name of targets) leftDown.delete(name);
   // A node that the steps have stopped can't recover.
   const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
   await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);
   const life = foldFaults(tools.recorded).find((one) => one.fault === fault);
+  if (life?.state === "ineffective" && planned.program !== undefined) {
+    throw new StepFailure({ nodes: [...targets], expected: `the nodes to run ${planned.program}`, seen: life.seen });
+  }
   if (life?.state !== "unhealed") return;
   throw new StepFailure({ nodes: [...targets], expected: `the nodes to recover from the ${kind}`, seen: life.seen });
 }

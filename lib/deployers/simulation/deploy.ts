@@ -41,7 +41,10 @@ export function configure({ plan, nodeKind, genesis }: DeployContext, binding: B
     const others = [...known].map(placeOf);
     const request = { plan: { ...plan, da }, binding, genesis, node: planned };
     const configWith = (settings: StartSettings) =>
-      checkConfig(`the configuration of ${name}`, withSettings(patchedConfig(request, bound, others), settings));
+      checkConfig(
+        `the configuration of ${name}`,
+        withSettings(patchedConfig(request, bound, others), request, settings),
+      );
     return { planned, bound, config: configWith({}), configWith };
   });
 }

@@ -7,6 +7,7 @@ import { Dispatch } from "../../devnet/io/http/dispatch.ts";
 import { createHandlers } from "../../devnet/io/http/handlers.ts";
 import { createLog, type Log } from "../../devnet/io/log.ts";
 import type { Output } from "../../devnet/machine/types.ts";
+import { VERSION } from "../../host/runtime/build-stamp.ts";
 import type { NodeEnd, ProcessObservation } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { NodeClient, NodeRequest, Transport } from "../../model/node-client.ts";
@@ -149,8 +150,10 @@ export class SimulatedNode extends BackendNode<Life> {
     const life: Life = { start, handle, client, died, dispatches: new Map(), answered, finalBlocks };
     this.life = life;
     this.why = undefined;
-    events.emit("node.started", { node: this.#name, start, handle, by });
     const { settings } = this;
+    const name = settings.program ?? this.planned.program;
+    const named = name !== undefined && { program: { name, version: VERSION } };
+    events.emit("node.started", { node: this.#name, start, handle, ...named, by });
     clock.at(clock.now() + BOOT_MS, () => {
       if (this.life === life && this.#configure(life, settings)) network.start(this.#name);
     });

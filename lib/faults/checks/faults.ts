@@ -84,14 +84,14 @@ export function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): 
 export function stopsAll(fault: FaultOptions | undefined, nodes: readonly RosterEntry[]): boolean {
   if (!fault) return false;
   const { takesDown, inTurn, joins, needs } = kindOf(fault);
-  if (takesDown !== "stopped" || inTurn || joins || needs.includes("disk.wipe")) return false;
+  if (takesDown !== "stopped" || inTurn?.(fault) || joins || needs.includes("disk.wipe")) return false;
   const { targets } = fault;
   return (Array.isArray(targets) || targets.pick === "all") && candidates(targets, nodes).length === nodes.length;
 }
 
 function checkQuorum(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
   const total = stakeOf(nodes);
-  const { inTurn } = kindOf(fault);
+  const inTurn = kindOf(fault).inTurn?.(fault);
   const gone = mostTargets(fault.targets, nodes);
   const groups = inTurn ? gone.map((node) => [node]) : [gone];
   const worst = groups.find((group) => !keepsQuorum(total - stakeOf(group), total));

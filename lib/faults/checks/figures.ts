@@ -12,6 +12,7 @@ import { absentAt, type PlannedFault } from "../schedule.ts";
 import { keepsQuorum, stakePercent } from "../targets.ts";
 import { checkCuts, checkSilence, lastsMs, RETURN_MS } from "./cuts.ts";
 import { checkOverlappingDelays } from "./delays.ts";
+import { checkUpgrades } from "./upgrades.ts";
 
 /**
  * Returns the minimum time from an instant fault, such as a restart, to the end of the drive, in ms. This lets the
@@ -50,8 +51,9 @@ export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: N
       ...checkEarly(occurrences, joins, plan),
     ]);
   });
-  const slow = objections.length > 0 ? [] : checkOverlappingDelays(planned, plan);
-  return [...within("options.restart", cuts(random)), ...objections, ...slow, ...checkHolders(plan)];
+  const together =
+    objections.length > 0 ? [] : [...checkOverlappingDelays(planned, plan), ...checkUpgrades(planned, plan)];
+  return [...within("options.restart", cuts(random)), ...objections, ...together, ...checkHolders(plan)];
 }
 
 function checkFits(kind: string, occurrences: readonly PlannedFault[], plan: Plan): Objection[] {

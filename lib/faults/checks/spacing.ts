@@ -65,7 +65,7 @@ class Room {
     if (this.#plan.topology.restMs === undefined) return [];
     const single = faults
       .flatMap((fault, index) => {
-        const isSingle = fault.everyMs === null && fault.minDelayMs === null && !kindOf(fault).inTurn;
+        const isSingle = fault.everyMs === null && fault.minDelayMs === null && !kindOf(fault).inTurn?.(fault);
         return isSingle && stopsNodes(fault) && fault.atMs !== null ? [{ fault, index, at: fault.atMs }] : [];
       })
       .toSorted((a, b) => a.at - b.at);

@@ -23,7 +23,8 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
   fields,
   needs: ["node.restart"],
   takesDown: "stopped",
-  inTurn: "restart",
+  inTurn: () => true,
+  turns: (_options, targets) => targets.map((target) => ({ kind: "restart", targets: [target] })),
   links: null,
 
   checkWritten({ targets }) {

@@ -63,8 +63,14 @@ export class FaultRun {
     const { clock, events, signal } = ctx;
     this.#phase = "begun";
     this.#startedAt = clock.now();
-    const { fault, kind, targets } = this.planned;
-    events.emit("fault.started", { fault, kind, target: targets.join(", "), targets: [...targets] });
+    const { fault, kind, targets, program } = this.planned;
+    events.emit("fault.started", {
+      fault,
+      kind,
+      target: targets.join(", "),
+      targets: [...targets],
+      ...(program && { program }),
+    });
     try {
       await this.#act.begin(ctx);
       await this.#hold(ctx);

@@ -1,9 +1,10 @@
 import { TaskSet } from "../../core/task-set.ts";
 import { NO_LEADER } from "../../evidence/folds/leaders.ts";
+import { programsIn } from "../../model/programs.ts";
 import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { spanMs } from "../checks/figures.ts";
-import { missingFor, whyUnfit } from "../fit.ts";
+import { missingFor, whyNoChange, whyUnfit } from "../fit.ts";
 import { chaosIn, type ForeseenFault, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import type { ChaosOptions } from "../options.ts";
@@ -69,7 +70,7 @@ export class ChaosWorkload implements Workload {
     const others = () => new Set([...this.#runs.values()].filter((one) => one !== run).flatMap((one) => one.held(ctx)));
     const run = new FaultRun(
       planned,
-      kindOf(planned).act(planned.options, planned.targets, linkBookOf(ctx.cluster)),
+      kindOf(planned).act(planned.options, planned.targets, linkBookOf(ctx.cluster), planned.program),
       others,
     );
     this.#runs.set(planned.fault, run);
@@ -92,7 +93,9 @@ export class ChaosWorkload implements Workload {
       return `${first.planned.name} is not running: ${first.why ?? "it was never started"}`;
     }
     const open = [...this.#runs.values()].filter(({ isOpen }) => isOpen).map((run) => run.planned);
-    const unfit = whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable);
+    const unfit =
+      whyUnfit(planned, { open, stopped, toJoin }, nodes, this.#options.maxUnavailable) ??
+      whyNoChange(planned, programsIn(cluster));
     if (unfit !== null) return unfit;
     const left = driveEnds - clock.now();
     const { slotMs } = plan.consensus;

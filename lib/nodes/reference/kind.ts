@@ -12,13 +12,21 @@ import { boundNode } from "../../model/binding.ts";
 import { CAPABILITIES, NODE_CONDITIONS } from "../../model/capability.ts";
 import type { NodeChain } from "../../model/node-chain.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
-import type { NodeAccess, NodeProgram, RenderedNode } from "../../model/node-program.ts";
-import type { Json, Plan } from "../../model/plan.ts";
+import type {
+  NodeAccess,
+  NodeProgram,
+  PreparedNodes,
+  PreparedProgram,
+  RenderedNode,
+} from "../../model/node-program.ts";
+import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
+import { programOf } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { createNodeClient } from "../client/node-client.ts";
 import { walletTokens } from "../wallet-tokens.ts";
 import { daLayout } from "./da-layout.ts";
 import { embeddedWallets, namedNotes } from "./named-wallets.ts";
+import { findEmbedded, programObjections } from "./programs.ts";
 import {
   CONFIG_FILE,
   checkPatch,
@@ -57,30 +65,45 @@ const program: NodeProgram = {
   // The wrapper keeps render.ts lazy: a direct reference would load it on every `plan`.
   checkPatch: (patch) => checkPatch(patch),
   attach: access,
-  source: () => ({ type: "embedded" }),
+  programSources: ["file"],
+  source: ({ programs }) => ({ type: programs?.some(({ source }) => source) ? "file" : "embedded" }),
   snapshots: {
     // Imported on demand, because SQLite is slow to load.
     handOver: async (folder, node) =>
       (await import("../../devnet/io/store.ts")).handOver(`${folder}/${STORE_FILE}`, node),
   },
 
-  prepare: async ({ plan }) => ({
-    found: { program: "embedded in nomos-run", version: VERSION },
-    executableOf: () => "self",
+  prepare: async ({ plan }) => prepared(plan, plan.programs && (await Promise.all(plan.programs.map(findEmbedded)))),
+};
+
+function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined): PreparedNodes {
+  const named = (node: PlannedNode, settings?: StartSettings) =>
+    programs?.find(({ build }) => build.name === programOf(plan, node, settings)?.name);
+  const first = programs?.[0];
+  return {
+    found:
+      first && first.executable !== "self"
+        ? { program: first.executable.path, version: first.build.version }
+        : { program: "embedded in nomos-run", version: VERSION },
+    ...(programs && { programs }),
+    executableOf: (node) => named(node)?.executable ?? "self",
     bind: async (binding, { genesis }) => ({
       ...access(false),
       binding,
-      startSettings: ["peers", "downloadFrom", "patch"],
+      startSettings: ["peers", "downloadFrom", "patch", ...(programs ? (["program"] as const) : [])],
       identityOf(name) {
         const { host, peerPort } = boundNode(binding, name);
         const address = `/ip4/${host}/tcp/${peerPort}/p2p/${name}`;
         return { peerId: name, address, keys: { stake: leaderKey(plan.seed, name) } };
       },
-      render: (node, conditions, settings) =>
-        renderNode({ plan, binding, genesis, node, ...(conditions && { conditions }) }, settings),
+      render(node, conditions, settings) {
+        const rendered = renderNode({ plan, binding, genesis, node, ...(conditions && { conditions }) }, settings);
+        const own = named(node, settings);
+        return own ? { ...rendered, program: own.executable, build: own.build } : rendered;
+      },
     }),
-  }),
-};
+  };
+}
 
 const chain: NodeChain = {
   predictableMessageIds: true,
@@ -109,7 +132,12 @@ const chain: NodeChain = {
 };
 
 /** The embedded node: a nomos-run process that serves the real node's HTTP API. */
-export const referenceKind: ChainKind = { name: "reference", program, chain };
+export const referenceKind: ChainKind = {
+  name: "reference",
+  program,
+  chain,
+  objections: (plan) => (plan.programs ? programObjections(plan) : []),
+};
 
 function access(isForeign: boolean): NodeAccess {
   return {
@@ -120,7 +148,7 @@ function access(isForeign: boolean): NodeAccess {
 
 /** Renders the files and the command of one embedded node. */
 export function renderNode(request: RenderRequest, settings: StartSettings = {}): RenderedNode {
-  const config = withSettings(renderConfig(request) as unknown as Json, settings);
+  const config = withSettings(renderConfig(request) as unknown as Json, request, settings);
   return {
     files: [{ path: CONFIG_FILE, content: `${JSON.stringify(config, null, 1)}\n` }],
     program: "self",

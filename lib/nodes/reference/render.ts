@@ -7,6 +7,7 @@ import { MISBEHAVIOURS, misbehaviourDefect } from "../../devnet/misbehaviour/mis
 import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
+import { programOf } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { isObject, merge } from "../merge.ts";
@@ -78,8 +79,10 @@ export function patchedConfig(
  * Applies the settings of a start, without checking the result: it is the node that refuses a wrong patch.
  * `downloadFrom` changes nothing, because the node always gets its peers' chain before it goes online.
  */
-export function withSettings(config: Json, { peers, patch }: StartSettings): Json {
-  return merge(merge(config, peers && { peers: { neighbours: peers } }), patch);
+export function withSettings(config: Json, { plan, node }: RenderRequest, settings: StartSettings): Json {
+  const { peers, patch } = settings;
+  const ofProgram = merge(config, programOf(plan, node, settings)?.configPatch);
+  return merge(merge(ofProgram, peers && { peers: { neighbours: peers } }), patch);
 }
 
 const FIELDS = Object.keys(NodeConfigSchema.entries);

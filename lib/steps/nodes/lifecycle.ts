@@ -1,5 +1,8 @@
 import { type Duration, formatDuration } from "../../core/duration.ts";
+import { whyNoChange } from "../../faults/fit.ts";
+import { lookForProgram } from "../../faults/kinds/upgrade.ts";
 import type { RunningNode } from "../../model/cluster.ts";
+import { programsIn } from "../../model/programs.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { readDuration } from "../../plan/read.ts";
 import { checkKeys, type Sight } from "../check.ts";
@@ -7,7 +10,7 @@ import { argument, StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { Launch } from "./launch.ts";
 import type { StepNode } from "./node.ts";
-import { peerNames, SETTINGS, type StartOptions, settingsWith, startsOf } from "./start-options.ts";
+import { peerNames, readProgram, SETTINGS, type StartOptions, settingsWith, startsOf } from "./start-options.ts";
 import { askEach } from "./state-waits.ts";
 import { nodesText, runningNode } from "./views.ts";
 
@@ -21,6 +24,8 @@ export interface Lifecycle {
   kill(): Promise<void>;
   /** Stops the node and starts it again. It keeps its state. */
   restart(options?: StartOptions): Promise<void>;
+  /** Stops the node if it runs, and starts it with another of the scenario's programs. It keeps its state. */
+  upgrade(program: string, options?: Omit<StartOptions, "program">): Promise<void>;
   /** Adds a running node to this one's peers, and waits until the two are connected. */
   connect(other: StepNode, options?: { readonly within?: Duration }): Promise<void>;
 }
@@ -53,6 +58,7 @@ export function lifecycle(tools: StepTools, name: string): Lifecycle {
     stop: end("stop"),
     kill: end("kill"),
     restart: begin("restart"),
+    upgrade: (program, options = {}) => upgrade(tools, name, program, options),
     connect: (other, options = {}) => connect(tools, name, other, options),
   };
 }
@@ -62,9 +68,10 @@ function deadlineOf({ within }: Pick<StartOptions, "within">): number {
 }
 
 /** Describes settings in a title: ` with the peer validator-0 and a patch`. */
-function described({ peers = [], downloadFrom = [], args = [], patch }: StartSettings): string {
+function described({ peers = [], downloadFrom = [], args = [], patch, program }: StartSettings): string {
   const others = peers.filter((peer) => !downloadFrom.includes(peer));
   const parts = [
+    ...(program === undefined ? [] : [`the program ${program}`]),
     ...(downloadFrom.length > 0 ? [`the chain of ${nodesText(downloadFrom)}`] : []),
     ...(others.length > 0 ? [`${nodesText(others)} as ${others.length === 1 ? "its peer" : "peers"}`] : []),
     ...(args.length > 0 ? ["further arguments"] : []),
@@ -81,6 +88,26 @@ async function start(tools: StepTools, name: string, settings: StartSettings, wi
   if (!wrong) return;
   const expected = `${name} to answer within ${formatDuration(withinMs)} of its start`;
   throw new StepFailure({ nodes: [name], expected, seen: wrong.seen + (await launch.logEnd()) });
+}
+
+function upgrade(tools: StepTools, name: string, to: unknown, options: StartOptions): Promise<void> {
+  const { cluster, signal } = tools.ctx;
+  const program = readProgram(tools, "upgrade", to);
+  checkKeys("upgrade", options, [...SETTINGS.filter((option) => option !== "program"), "within"]);
+  const settings = { ...settingsWith(tools, "upgrade", name, options), program };
+  const withinMs = deadlineOf(options);
+  const same = whyNoChange({ program, targets: [name] }, programsIn(cluster));
+  if (same !== null) throw wrongUse(`upgrade: ${same}`, "Name another program, or use start() or restart().");
+  return tools.step({ title: `upgrade ${name} to ${program}`, nodes: [name], withinMs }, async () => {
+    const { identity } = await cluster.observe(name);
+    if (cluster.node(name).state === "running") await cluster.control.stop(name, signal);
+    await start(tools, name, settings, withinMs);
+    const wrong = await until(tools, [name], withinMs, async () => {
+      const look = await lookForProgram(tools.ctx, name, program, identity);
+      return { holds: look.done, seen: look.done ? look.value : look.seen };
+    });
+    if (wrong) throw new StepFailure({ nodes: [name], expected: `${name} to run ${program}`, seen: wrong.seen });
+  });
 }
 
 function connect(tools: StepTools, name: string, other: unknown, options: Pick<StartOptions, "within">): Promise<void> {

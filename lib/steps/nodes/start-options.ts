@@ -1,7 +1,8 @@
+import { unknownProgram } from "../../plan/programs.ts";
 import type { Duration } from "../../core/duration.ts";
 import type { NodeStarts } from "../../model/cluster.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
-import { readJsonObject } from "../../plan/read.ts";
+import { readJsonObject, readName } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
@@ -18,11 +19,13 @@ export interface StartOptions {
   readonly args?: readonly string[];
   /** Merged into its configuration, after that of `nodeConfigPatch`. */
   readonly patch?: Readonly<Record<string, unknown>>;
+  /** One of the programs that the scenario names. */
+  readonly program?: string;
   /** The deadline for its first answer; 60 s by default. Later starts don't keep it. */
   readonly within?: Duration;
 }
 
-export const SETTINGS = ["peers", "downloadFrom", "args", "patch"] as const;
+export const SETTINGS = ["peers", "downloadFrom", "args", "patch", "program"] as const;
 
 /** @throws CodedError NR-STEP-USE if the run can't start its nodes */
 export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeStarts {
@@ -33,6 +36,7 @@ export function startsOf({ ctx: { cluster } }: StepTools, call: string): NodeSta
 /** Returns the settings of a node's next start: its earlier ones, with these options on top. */
 export function settingsWith(tools: StepTools, call: string, name: string, options: StartOptions): StartSettings {
   const { bound, ctx } = tools;
+  const program = options.program !== undefined && { program: readProgram(tools, call, options.program) };
   const known = bound.startSettings ?? [];
   const unknown = SETTINGS.find((option) => options[option] !== undefined && !known.includes(option));
   if (unknown) {
@@ -48,6 +52,7 @@ export function settingsWith(tools: StepTools, call: string, name: string, optio
   const downloadFrom = given("downloadFrom") ?? (options.peers === undefined ? sources : undefined);
   return {
     ...earlier,
+    ...program,
     ...(dialled && { peers: [...new Set([...dialled, ...(downloadFrom ?? [])])] }),
     ...(downloadFrom && { downloadFrom }),
     ...(options.args !== undefined && { args: readArgs(options.args) }),
@@ -66,6 +71,13 @@ export function peerNames({ ctx }: StepTools, option: string, name: string, node
     `${option}: the layout ${ctx.plan.topology.layout} has no link between ${name} and ${stranger}`,
     "Use startedBySteps() or networkFull(), which allow every link.",
   );
+}
+
+export function readProgram({ ctx }: StepTools, call: string, written: unknown): string {
+  const name = argument(readName(call, written));
+  const [unknown] = unknownProgram(name, ctx.plan.programs);
+  if (unknown) throw wrongUse(`${call}: ${unknown.message}`, unknown.hint);
+  return name;
 }
 
 function readArgs(args: unknown): readonly string[] {

@@ -1,0 +1,200 @@
+import * as v from "valibot";
+import { branchOf, type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
+import { type Exchange, foldExchanges } from "../evidence/folds/exchanges.ts";
+import { foldWipes } from "../evidence/folds/faults.ts";
+import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
+import { foldProgramStarts, isChange, type ProgramChange, type ProgramStart } from "../evidence/folds/programs.ts";
+import type { Window } from "../evidence/folds/window.ts";
+import { lastLines } from "../evidence/log-quote.ts";
+import { atTime, counted, names, seconds } from "../evidence/text.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import { buildText } from "../model/programs.ts";
+import type { RunContext } from "../model/run-context.ts";
+import { hasSteps } from "../model/steps.ts";
+import type { Judgement } from "../model/verdict.ts";
+import { notNegative } from "../plan/bounds.ts";
+import type { BuiltInExpectation } from "./built-in.ts";
+import { inWindow, listed, resultWith } from "./findings.ts";
+
+const KIND = "compatibility";
+const count = v.pipe(v.number(), v.integer(), v.minValue(0));
+/** The time that a node needs to dial its peers. */
+const REJOIN_MS = 3_000;
+/** A node gets this long to show its stored chain. */
+const LOAD_MS = 30_000;
+
+/** Limits on the exchange of blocks between programs. */
+const schema = v.strictObject({
+  /** Number of blocks that each program must accept from each other that ran beside it. With steps, it is 0 by default. */
+  minAccepted: v.optional(count, 1),
+  /** Number of a program's blocks in a row that all nodes of another may miss. */
+  maxMissed: v.optional(count, 7),
+  /** Time after a start or a fault in which missed blocks don't count. The default is longer for real nodes. No profile scales it. */
+  rejoinMs: v.optional(notNegative, REJOIN_MS),
+});
+type Options = v.InferOutput<typeof schema>;
+
+/** Expects that named programs go on from each other's state, and accept each other's blocks. */
+export const compatibility: BuiltInExpectation<typeof schema> = {
+  kind: KIND,
+  options: schema,
+  comes: "with-programs",
+  isReplaceable: true,
+  needsChain: true,
+  // The machine's trouble explains no exit, so `judge` weighs it itself.
+  dependsOnPace: false,
+  isMachineTime: () => true,
+
+  defaults: (plan, { chain }) => ({
+    rejoinMs: REJOIN_MS + (chain?.unheardMs ?? 0),
+    // Steps decide how long programs run side by side.
+    ...(hasSteps(plan) && { minAccepted: 0 }),
+  }),
+
+  figures: () => ["changes", "accepted", "missed"],
+  describe: () => ["a node keeps its final blocks when its program changes, and programs accept each other's blocks"],
+
+  object(_options, { programs = [] }) {
+    if (programs.length > 1) return [];
+    const message = `${KIND} needs at least two programs, but the scenario names ${programs.length}`;
+    return [{ code: "NR-PLAN-EXPECTATION", path: "", message, hint: 'Add .program("old").program("new").' }];
+  },
+
+  collect: recordComplaints,
+  judge: inWindow(judge),
+};
+
+/** Something that a program did wrong, beginning at the time `t`. */
+interface Defect {
+  readonly t: number;
+  readonly nodes: readonly string[];
+  readonly text: string;
+  /** Set if a busy machine can't have caused it. */
+  readonly isCertain?: true;
+}
+
+function judge(evidence: Evidence, window: Window, options: Options): Judgement {
+  const { events, plan } = evidence;
+  const { minAccepted, maxMissed, rejoinMs } = options;
+  const { blocks } = foldChain(events, window.closedSeq);
+  const starts = foldProgramStarts(events, window.closedSeq);
+  const changes = starts.filter(isChange);
+  const exchanges = foldExchanges(evidence, window, { blocks, starts }, rejoinMs);
+  const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
+  const defects = [
+    ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
+    ...(diverges ? [] : exchanges.flatMap((exchange) => refusal(exchange, maxMissed) ?? [])),
+  ].sort((a, b) => a.t - b.t);
+  const result = resultWith({
+    figures: {
+      changes: changes.length,
+      accepted: exchanges.reduce((sum, { accepted }) => sum + accepted, 0),
+      missed: Math.max(0, ...exchanges.flatMap(({ streaks }) => streaks.map(({ length }) => length))),
+    },
+    limits: { minAccepted, maxMissed },
+    findings: listed(defects.flatMap(({ text, nodes }) => [text, ...complaintOf(nodes, events)])),
+  });
+  if (defects[0]) {
+    const failed = result("failed", defects[0].text);
+    return defects.some(({ isCertain }) => isCertain) ? failed : excused(failed, foldMachineTrouble(events));
+  }
+  const doubt = minAccepted > 0 ? whyUnproven(starts, exchanges, events, minAccepted) : null;
+  if (doubt !== null) return result("inconclusive", doubt);
+  const kept = changes.length > 0 ? [`no final block was lost in ${counted(changes.length, "change")} of program`] : [];
+  const exchanged = exchanges.map(acceptedText).join(", ") || "no two programs ran side by side";
+  return result("passed", [...kept, exchanged].join("; "));
+}
+
+function changeText({ earlier, program, from }: ProgramChange): string {
+  return `its change from ${buildText(earlier.program)} to ${buildText(program)} ${atTime(from)}`;
+}
+
+function hadTimeToLoad({ from, to }: ProgramStart, { closedAt }: Window): boolean {
+  return Math.min(to, closedAt) - from > LOAD_MS;
+}
+
+function failedStart(change: ProgramChange, window: Window): Defect | null {
+  const { node, from: t, ended, views } = change;
+  if (ended && !ended.expected && ended.cause !== "backend") {
+    const text = `${node} ended ${seconds(ended.t - t)} after ${changeText(change)}: ${ended.why}`;
+    return { t, nodes: [node], text, isCertain: true };
+  }
+  if (views.length > 0 || !hadTimeToLoad(change, window)) return null;
+  return { t, nodes: [node], text: `${node} never showed its chain after ${changeText(change)}` };
+}
+
+/** Checks that the node's last final block before the change is in the last chain that the new program showed. */
+function lostFinalBlock(
+  change: ProgramChange,
+  events: readonly RunEvent[],
+  blocks: ChainEvidence["blocks"],
+  window: Window,
+): Defect | null {
+  const { node, from: t, views } = change;
+  let shown = change.earlier;
+  while (shown.views.length === 0 && shown.earlier) shown = shown.earlier;
+  const [before, after] = [shown.views.at(-1), views.at(-1)];
+  const final = before && blocks.get(before.lib);
+  if (!final || !after) return null;
+  if (foldWipes(events).some((wipe) => wipe.node === node && wipe.to >= before.t && wipe.from <= t)) return null;
+  const lost = (why: string) => {
+    const text = `${node} lost its final block at height ${final.height} in ${changeText(change)}: ${why}`;
+    return { t, nodes: [node], text };
+  };
+  if (after.height < final.height) {
+    return hadTimeToLoad(change, window) ? lost(`its chain ends at height ${after.height}`) : null;
+  }
+  const now = branchOf(blocks, after.tip).find(({ height }) => height === final.height);
+  if (!now || now.block === final.block) return null;
+  return { ...lost(`it has ${now.block.slice(0, 8)} in place of ${final.block.slice(0, 8)}`), isCertain: true };
+}
+
+function refusal({ maker, taker, streaks }: Exchange, maxMissed: number): Defect | null {
+  const streak = streaks.find(({ length }) => length > maxMissed);
+  if (!streak?.[0]) return null;
+  const { block, leader, nodes } = streak[0];
+  const who = nodes.length > 3 ? `${nodes[0]} and ${nodes.length - 1} more` : names(nodes);
+  const text =
+    `${buildText(taker)} doesn't accept the blocks of ${buildText(maker)}: it missed ${streak.length} in a row, at most ${maxMissed} allowed; ` +
+    `first ${who} missed block ${block.block.slice(0, 8)} of ${leader} ${atTime(block.t)}`;
+  return { t: block.t, nodes, text };
+}
+
+function acceptedText({ maker, taker, accepted }: Exchange): string {
+  return `${taker.name} accepted ${counted(accepted, "block")} of ${maker.name}`;
+}
+
+/** Returns why the run shows too little to pass; null if it shows enough. */
+function whyUnproven(
+  starts: readonly ProgramStart[],
+  exchanges: readonly Exchange[],
+  events: readonly RunEvent[],
+  minAccepted: number,
+): string | null {
+  const ran = new Set(starts.filter(({ views }) => views.length > 0).map(({ program }) => program.name));
+  if (ran.size < 2) return "no second program was seen running; upgrade a node, or let one start with it";
+  const scarce = exchanges.find(({ accepted }) => accepted < minAccepted);
+  if (!scarce) return null;
+  if (foldLeaders(events).size === 0) return `the leaders of the blocks are unknown (${NO_LEADER})`;
+  return `${acceptedText(scarce)}, at least ${minAccepted} needed; let them run side by side for longer`;
+}
+
+const COMPLAINT = /\b(WARN|ERROR|Error|error)\b/;
+
+/** Records the line of each node's log that is most likely to explain a defect. */
+async function recordComplaints({ cluster, events }: RunContext): Promise<void> {
+  for (const { planned, state } of cluster.nodes()) {
+    const line = lastLines(cluster, planned.name, state === "stopped" ? /\S/ : COMPLAINT).at(-1);
+    if (line !== undefined) events.emit("observation", { by: KIND, data: { node: planned.name, line } });
+  }
+}
+
+function complaintOf([node]: readonly string[], events: readonly RunEvent[]): readonly string[] {
+  return events.flatMap((event) =>
+    event.type === "observation" && event.by === KIND && event.data["node"] === node
+      ? [`${node} logged: ${String(event.data["line"])}`]
+      : [],
+  );
+}

@@ -1,0 +1,44 @@
+import { readlinkSync } from "node:fs";
+import { stat } from "node:fs/promises";
+import { systemCode } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { ProcessObservation } from "../../model/cluster.ts";
+import type { RenderedNode } from "../../model/node-program.ts";
+import { checkedDigest } from "../files/file-digest.ts";
+import { readProc } from "../processes/process-table.ts";
+import { selfCommand } from "../runtime/self.ts";
+import { linuxProgram } from "./elf.ts";
+
+const digests = new Map<string, Promise<string>>();
+
+/** Returns the SHA-256 of a program. It reads the file again only if that has changed, because programs are large. */
+export async function programDigest(path: string): Promise<string> {
+  const { dev, ino, size, mtimeMs } = await stat(path);
+  const key = `${dev}:${ino}:${size}:${mtimeMs}`;
+  return await getOrMake(digests, key, () => checkedDigest(path)).catch((thrown: unknown) => {
+    digests.delete(key);
+    throw thrown;
+  });
+}
+
+/**
+ * Checks that a process runs the bytes of its named program. Linux shows the file that a process executes. For a
+ * script, and on other systems, the file that was started must still have those bytes.
+ */
+export async function runningProgram(
+  pid: number,
+  { program, build }: RenderedNode,
+): Promise<Pick<ProcessObservation, "executable">> {
+  if (build?.sha256 === undefined) return {};
+  const started = program === "self" ? selfCommand([]).command : program.path;
+  try {
+    const executed = (await linuxProgram(started)) && readProc(pid, "exe", (link) => readlinkSync(link));
+    const sha256 = await programDigest(executed ? `/proc/${pid}/exe` : started);
+    const seen = `${executed ?? started} [${sha256.slice(0, 8)}]`;
+    return { executable: { seen, isRendered: sha256 === build.sha256 } };
+  } catch (thrown) {
+    const code = systemCode(thrown);
+    if (code === undefined) throw thrown;
+    return { executable: { seen: `a file that can't be read (${code})`, isRendered: false } };
+  }
+}

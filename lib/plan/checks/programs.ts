@@ -1,0 +1,74 @@
+import { digestOf } from "../../core/canonical-json.ts";
+import type { PreparedProgram } from "../../model/node-program.ts";
+import type { Plan, PlannedProgram } from "../../model/plan.ts";
+import type { Objection } from "../../model/workload.ts";
+import { DEFAULT_DEPLOYER } from "../choose.ts";
+import { unknownProgram } from "../programs.ts";
+import type { CheckContext } from "./context.ts";
+
+/** Checks that the backend and the node kind can run the plan's programs, and that these differ. */
+export function checkPrograms(context: CheckContext): Objection[] {
+  const { plan, nodeKind } = context;
+  const { programs = [], topology } = plan;
+  const [first] = programs;
+  if (!first) return [];
+  if (!nodeKind.program.programSources) {
+    const hint = "Use embedded or logos nodes, or remove program().";
+    return [objection(first, `${nodeKind.name} nodes can't run programs by name`, hint)];
+  }
+  return [
+    ...programs.flatMap((program) => checkSource(program, context)),
+    ...topology.nodes.flatMap(({ name, program = first.name }) =>
+      unknownProgram(program, programs, `topology.nodes.${name}.program`),
+    ),
+    ...checkDistinct(programs, ({ source }) => (source ? `the ${source.type} ${source.name}` : "the same executable")),
+  ];
+}
+
+/** Refuses programs whose files have different names, but the same bytes. */
+export function checkBuilds({ programs = [] }: Plan, found: readonly PreparedProgram[] = []): Objection[] {
+  return checkDistinct(programs, ({ name }) => {
+    const sha256 = found.find(({ build }) => build.name === name)?.build.sha256;
+    return sha256 && `the same bytes (SHA-256 ${sha256})`;
+  });
+}
+
+/** @param contentOf names what a program runs; undefined if that is unknown */
+function checkDistinct(
+  programs: readonly PlannedProgram[],
+  contentOf: (program: PlannedProgram) => string | undefined,
+): Objection[] {
+  const known = programs.filter((program) => contentOf(program) !== undefined);
+  const alike = Map.groupBy(known, (program) => digestOf([contentOf(program), program.configPatch ?? {}]));
+  return [...alike.values()].flatMap(([first, ...twins]) =>
+    twins.map((twin) =>
+      objection(
+        twin,
+        `the programs ${first?.name} and ${twin.name} don't differ: both run ${contentOf(twin)} with the same configuration`,
+        `Name another build with --node-bin ${twin.name}=FILE, or give one of them a patch.`,
+      ),
+    ),
+  );
+}
+
+function checkSource(program: PlannedProgram, { deployer, nodeKind }: CheckContext): Objection[] {
+  const { name, source } = program;
+  if (!source) return [];
+  const refuse = (why: string, hint: string) => [
+    objection(program, `the program ${name} is the ${source.type} ${source.name}, but ${why}`, hint),
+  ];
+  if (deployer.nodeKinds) {
+    const hint = `Use --deployer ${DEFAULT_DEPLOYER}, or let the programs differ only by a patch.`;
+    return refuse(`the backend ${deployer.name} only runs the node in this executable`, hint);
+  }
+  const giveFile = `a file with --node-bin ${name}=FILE.`;
+  if (!nodeKind.program.programSources?.includes(source.type)) {
+    return refuse(`${nodeKind.name} nodes can't come from one`, `Name ${giveFile}`);
+  }
+  if (source.type !== "image" || deployer.name !== DEFAULT_DEPLOYER) return [];
+  return refuse("local processes can't use an image", `Use --deployer compose, or name ${giveFile}`);
+}
+
+function objection({ name }: PlannedProgram, message: string, hint: string): Objection {
+  return { code: "NR-PLAN-PROGRAM", path: `programs.${name}`, message, hint };
+}
