@@ -43,6 +43,7 @@ export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/e
 export type { InscriptionsBuilder } from "./scenario/inscriptions.ts";
 export type { KubernetesOptions } from "./scenario/kubernetes.ts";
 export type { Limits, MemorySize } from "./scenario/limits.ts";
+export type { ProgramOptions } from "./scenario/programs.ts";
 export { type ScenarioBuilder, scenario } from "./scenario/scenario.ts";
 export type { Capabilities, WalletConfig } from "./scenario/shapes.ts";
 export type { TopologyBuilder } from "./scenario/topology.ts";

@@ -20,6 +20,7 @@ import type { Arguments } from "./arguments.ts";
 import { loadPlanFor } from "./load-plans.ts";
 import { notes } from "./notes.ts";
 import { planSettings } from "./plan-flags.ts";
+import { nodeBinaryOf } from "./program-flags.ts";
 import { readPlannedRun, revealedPlan } from "./recorded-run.ts";
 import { optionError, valueError } from "./refusals.ts";
 import { builtIn } from "./registry.ts";
@@ -80,7 +81,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
 
 async function plannedNetwork(deployer: string, args: Arguments, world: World) {
   const [written = ""] = args.positionals;
-  const { registry } = builtIn(args.value("node-bin"));
+  const { registry } = builtIn(nodeBinaryOf(args));
   const environment = readEnvironment(world.env);
   if (/\.([cm]?[jt]s|tgz)(#.*)?$/.test(written)) {
     const settings = { ...planSettings(args, world), deployer };

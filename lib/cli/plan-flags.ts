@@ -1,9 +1,10 @@
-import { spawnSync } from "node:child_process";
 import { durationMs } from "../core/duration.ts";
-import { kindByName, type SetField, type Settings } from "../plan/choose.ts";
+import { kindOfFile } from "../host/programs/kind-of-file.ts";
+import { type SetField, type Settings } from "../plan/choose.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
+import { filledProgramsOf, nodeBinaryOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 import { invalidFlag, valueError } from "./refusals.ts";
 import type { World } from "./world.ts";
 
@@ -17,7 +18,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
   },
   { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
   { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
-  { flags: "--node-bin <file>", summary: "Path of the node binary to run: logos-blockchain-node or nomos-node" },
+  ...PROGRAM_OPTIONS,
   { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
   { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
   { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
@@ -25,7 +26,7 @@ export const PLAN_OPTIONS: readonly OptionSpec[] = [
 
 export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
   const environment = readEnvironment(env);
-  const nodeBinary = args.value("node-bin");
+  const nodeBinary = nodeBinaryOf(args);
   return {
     seed: args.value("seed"),
     drawnSeed: drawSeed(),
@@ -33,29 +34,15 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     deployer: args.value("deployer"),
     nodeKind: args.value("node-kind"),
     nodeBinary,
-    nodeBinaryKind: nodeBinary === undefined || args.has("node-kind") ? undefined : kindOfBinary(nodeBinary),
+    nodeBinaryKind: nodeBinary === undefined ? undefined : kindOfFile(nodeBinary),
+    programs: filledProgramsOf(args),
+    kindOfFile,
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     durationMs: readDuration(args.value("duration")),
     sets: args.values("set").map((written) => readSet(written)),
     environment,
   };
-}
-
-/** A program that takes longer is taken for the newer kind, whose check then reports the delay. */
-const VERSION_MS = 5_000;
-
-/** Returns the kind of node that a program is. Asks the program if its name doesn't show that. */
-function kindOfBinary(path: string): string | undefined {
-  const named = kindByName(path);
-  if (named !== undefined || path === "") return named;
-  const { stdout } = spawnSync(path, ["--version"], {
-    env: {},
-    encoding: "utf8",
-    timeout: VERSION_MS,
-    killSignal: "SIGKILL",
-  });
-  return kindByName(String(stdout).split(" ")[0] ?? "");
 }
 
 /** Returns 12 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */

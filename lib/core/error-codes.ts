@@ -175,6 +175,7 @@ export const ERROR_CODES = {
   "NR-PLAN-OPTION": { class: "refused", title: "Unknown option in the plan" },
   "NR-PLAN-PARTITION": { class: "refused", title: "A partition is long enough to split the chain for good" },
   "NR-PLAN-PROFILE": { class: "refused", title: "The profile is unknown or doesn't fit the node kind" },
+  "NR-PLAN-PROGRAM": { class: "refused", title: "A named program can't be used as planned" },
   "NR-PLAN-QUORUM": { class: "refused", title: "A fault takes down too many nodes at the same time" },
   "NR-PLAN-REFUSED": { class: "refused", title: "The plan can't be run as written" },
   "NR-PLAN-RUN-LONG": { class: "refused", title: "The run is too long" },

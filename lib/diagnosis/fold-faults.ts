@@ -55,6 +55,7 @@ type Link = EventOf<"links.set">["conditions"][number];
 const EFFECTS: Readonly<Record<FaultName, Harm["effect"]>> = {
   restart: "down",
   "rolling-restart": "down",
+  upgrade: "down",
   stop: "down",
   kill: "down",
   wipe: "wiped",

@@ -6,6 +6,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { duration } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
+import { buildText } from "../model/programs.ts";
 import type { NodeHistory } from "./history.ts";
 
 type Blocks = ChainEvidence["blocks"];
@@ -25,10 +26,14 @@ export function foldNodes(
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
     const views = own.filter((event) => event.type === "chain.view").filter(({ seq }) => seq <= window.closedSeq);
+    const programs = own.flatMap((event) =>
+      event.type === "node.started" && event.program ? [{ ...event.program, t: event.t }] : [],
+    );
     return {
       name,
       stake,
       starts: own.filter(({ type }) => type === "node.started").length,
+      ...(programs.length > 0 && { programs }),
       steps: own.flatMap((event) => stepOf(event).map((text) => ({ t: event.t, text }))),
       // JSON has no infinity.
       absences: (away.get(name) ?? []).map(({ cause, from, to }) => ({
@@ -62,7 +67,7 @@ function offencesOf(own: readonly RunEvent[], absences: readonly Absence[]): Nod
 function stepOf(event: RunEvent): readonly string[] {
   switch (event.type) {
     case "node.started":
-      return [`started (${event.handle})`];
+      return [`started (${event.handle})${event.program ? ` with ${buildText(event.program)}` : ""}`];
     case "node.answered":
       return ["answered for the first time since its start"];
     case "node.ended":

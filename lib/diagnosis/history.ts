@@ -2,6 +2,7 @@
 
 import { type Absence, overlap, type Span } from "../evidence/folds/away.ts";
 import type { FaultState } from "../evidence/folds/faults.ts";
+import type { ProgramBuild } from "../model/events.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {
@@ -46,6 +47,8 @@ export interface NodeHistory {
   readonly name: string;
   readonly stake: number;
   readonly starts: number;
+  /** The program of each start. Absent if the plan names no programs. */
+  readonly programs?: readonly (ProgramBuild & { readonly t: number })[];
   readonly steps: readonly Step[];
   readonly absences: readonly Absence[];
   /** Its unplanned exits and silences, and its false statements. */

@@ -10,7 +10,13 @@ const MOST_CHARACTERS = 300;
  * @param intro text that introduces the lines: `; its log ends with`
  * @param matching selects the lines to quote; all by default
  */
-export function quoteLog({ log }: Pick<Cluster, "log">, node: string, intro: string, matching = /\S/): string {
+export function quoteLog(cluster: Pick<Cluster, "log">, node: string, intro: string, matching = /\S/): string {
+  const last = lastLines(cluster, node, matching);
+  return last.length === 0 ? "" : [`${intro}:`, ...last].join("\n    ");
+}
+
+/** Returns the last few matching lines of a node's log, shortened and without repeats. */
+export function lastLines({ log }: Pick<Cluster, "log">, node: string, matching: RegExp): readonly string[] {
   const last: string[] = [];
   for (const written of log?.(node) ?? []) {
     const line = plainLine(written);
@@ -22,7 +28,7 @@ export function quoteLog({ log }: Pick<Cluster, "log">, node: string, intro: str
     last.push(shown);
     if (last.length > MOST_LINES) last.shift();
   }
-  return last.length === 0 ? "" : [`${intro}:`, ...last].join("\n    ");
+  return last;
 }
 
 function withoutTime(line: string): string {

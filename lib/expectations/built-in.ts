@@ -3,6 +3,7 @@ import type { Duration } from "../core/duration.ts";
 import type { ExpectationKind, OptionsSchema } from "../model/expectation.ts";
 import { agreement } from "./agreement.ts";
 import { bench } from "./bench.ts";
+import { compatibility } from "./compatibility.ts";
 import { conservation } from "./conservation.ts";
 import { convergence } from "./convergence.ts";
 import { coverage } from "./coverage.ts";
@@ -49,6 +50,7 @@ const WITH_FIGURES = {
   propagation,
   "keep-up": keepUp,
   steps,
+  compatibility,
 } as const;
 
 const thresholds = createThresholds(

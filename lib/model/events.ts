@@ -213,6 +213,8 @@ export const EVENT_SCHEMAS = {
     target: v.string(),
     /** The nodes that `target` names. */
     targets: v.optional(v.array(id)),
+    /** The program that an upgrade or its rollback changes them to. */
+    program: v.optional(v.string()),
   }),
   /** An observer saw the effect of the fault, independently of the call that caused it. */
   "fault.effective": v.object({ fault: v.string(), seen: v.string() }),

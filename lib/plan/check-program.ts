@@ -2,6 +2,7 @@ import { CodedError } from "../core/errors.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { FoundProgram, PreparedNodes } from "../model/node-program.ts";
 import type { Plan } from "../model/plan.ts";
+import { checkBuilds } from "./checks/programs.ts";
 import { type Problem, RefusedPlan } from "./problem.ts";
 import type { ResolvedPlan } from "./resolve.ts";
 import { shown } from "./shown.ts";
@@ -16,9 +17,9 @@ type Located = Pick<ResolvedPlan, "plan" | "sources">;
  */
 export function checkPrepared(
   { plan, sources }: Located,
-  { found, objections: own = [], warnings = [] }: PreparedNodes,
+  { found, programs, objections: own = [], warnings = [] }: PreparedNodes,
 ): Problem[] {
-  const objections = [...own, ...checkSnapshotVersion(plan, found)];
+  const objections = [...own, ...checkBuilds(plan, programs), ...checkSnapshotVersion(plan, found)];
   if (objections.length > 0)
     throw refusal(
       plan,

@@ -8,6 +8,7 @@ import type { Objection } from "../model/workload.ts";
 import { DEFAULT_RUN_MS } from "./bounds.ts";
 import type { Environment } from "./environment.ts";
 import { available } from "./nearest.ts";
+import { type FilledProgram, kindOfPrograms } from "./programs.ts";
 import { shown } from "./shown.ts";
 import type { Sources } from "./sources.ts";
 import type { WrittenPlan } from "./written.ts";
@@ -38,6 +39,10 @@ export interface Settings {
   readonly nodeBinary?: string | undefined;
   /** The kind of node that this program is. */
   readonly nodeBinaryKind?: string | undefined;
+  /** The files, images and releases that flags give the scenario's named programs. */
+  readonly programs?: readonly FilledProgram[];
+  /** Returns the kind of node that a program's file is; undefined if it doesn't show that. */
+  kindOfFile?(path: string): string | undefined;
   /** `--snapshot`: path of the snapshot to start from. */
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
@@ -101,7 +106,8 @@ export function choose(inputs: Inputs): Choice & { readonly objections: readonly
   const deployerName = pick("deployer") ?? DEFAULT_DEPLOYER;
   const deployer = lookUp("deployer", deployerName, registry.deployers);
   if (settings.nodeKind !== undefined) sources.override("nodeKind", "--node-kind");
-  const kindName = settings.nodeKind ?? customs.nodeKind?.name ?? kindOfProgram(inputs, deployerName);
+  const kindName =
+    settings.nodeKind ?? customs.nodeKind?.name ?? kindOfPrograms(inputs) ?? kindOfProgram(inputs, deployerName);
   const nodeKind = lookUp("nodeKind", kindName, registry.nodeKinds);
   if (deployer?.nodeKinds && nodeKind && !deployer.nodeKinds.includes(nodeKind.name)) {
     const message = `${nodeKind.name} nodes can't run on the backend ${deployer.name}, which only runs embedded nodes`;
@@ -140,6 +146,7 @@ function kindOfProgram({ settings, environment, registry, sources }: Inputs, bac
 /** Returns the node kind that the name of a program's file shows; undefined if it shows none. */
 export function kindByName(path: string): string | undefined {
   if (/(^|\/)nomos-node[^/]*$/.test(path)) return "nomos";
+  if (/(^|\/)nomos-run[^/]*$/.test(path)) return DEFAULT_NODE_KIND;
   return /(^|\/)logos-blockchain-node[^/]*$/.test(path) ? "logos" : undefined;
 }
 

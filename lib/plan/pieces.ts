@@ -86,7 +86,7 @@ export class PieceResolver {
 
 /** Returns the expectations that are added to a plan automatically, keyed by name. */
 function defaultExpectations(
-  { nodeControl }: WrittenDocument,
+  { nodeControl, programs = [] }: WrittenDocument,
   workloads: readonly PlannedPiece[],
   hasChain: boolean,
   kinds: Kinds,
@@ -96,7 +96,7 @@ function defaultExpectations(
   const control = nodeControl || others.some(({ kind, custom }) => custom || kinds.workloads.get(kind)?.controlsNodes);
   const pieces = [
     ...(hasSteps({ workloads }) ? [{ kind: STEPS, name: STEPS, options: {} }] : []),
-    ...["always", ...(control ? ["with-control"] : [])]
+    ...[...(programs.length > 1 ? ["with-programs"] : []), "always", ...(control ? ["with-control"] : [])]
       .flatMap((when) => [...kinds.expectations.values()].filter(({ comes }) => comes === when))
       .filter(({ needsChain }) => hasChain || !needsChain)
       .map(({ kind }) => ({ kind, name: kind, options: {} })),

@@ -19,6 +19,7 @@ import { kubernetesSettings } from "./kubernetes.ts";
 import { withNodeCounts } from "./node-counts.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
+import { planPrograms } from "./programs.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
@@ -150,10 +151,11 @@ function fitToNodes(
 
 /** Returns the plan before `--set` changes it. */
 function draftPlan(
-  { document, customs, settings, environment, registry, sources }: Inputs,
+  inputs: Inputs,
   { deployer, nodeKind, profile, seed }: Choice,
   { consensus, timeScale: chainScale }: ResolvedConsensus,
 ): { readonly plan: Plan; readonly objections: readonly Objection[]; readonly writtenMs: ReadonlyMap<string, number> } {
+  const { document, customs, settings, environment, registry, sources } = inputs;
   // Without a blockchain, no duration depends on slots.
   const timeScale = nodeKind.service ? 1 : chainScale;
   const { topology, wallets } = document;
@@ -171,7 +173,8 @@ function draftPlan(
   if (settings.durationMs !== undefined) sources.override("durationMs", "--duration");
   // Custom nodes connect to each other on their own; a layout only matters for a blockchain.
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
-  const nodes = withNeighbours(layout, roster(topology));
+  const named = planPrograms(inputs, nodeKind.name, roster(topology));
+  const nodes = withNeighbours(layout, named.nodes);
   const { restMs } = nodeKind.program;
   const plan: Plan = {
     v: 1,
@@ -181,6 +184,7 @@ function draftPlan(
     deployer: deployer.name,
     nodeKind: nodeKind.name,
     ...(nodeKind.service && { customNodeKind: true as const }),
+    ...(named.programs.length > 0 && { programs: named.programs }),
     durationMs: settings.durationMs ?? asWritten * (isLimit ? 1 : timeScale),
     timeScale,
     consensus: { ...consensus },
@@ -201,7 +205,7 @@ function draftPlan(
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
   };
-  return { plan, objections: pieces.objections, writtenMs: pieces.writtenMs };
+  return { plan, objections: [...pieces.objections, ...named.objections], writtenMs: pieces.writtenMs };
 }
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */

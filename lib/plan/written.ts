@@ -8,6 +8,7 @@ import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
 import type { Problem, RefusedPlan } from "./problem.ts";
+import type { WrittenProgram } from "./programs.ts";
 import type { Layout } from "./topology.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
@@ -74,6 +75,7 @@ export interface WrittenDocument {
   };
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;
+  readonly programs?: readonly WrittenProgram[];
   readonly wallets: Plan["wallets"];
   /** The path of the snapshot to start from. */
   readonly snapshot?: string;

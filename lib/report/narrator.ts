@@ -99,7 +99,7 @@ export class Narrator {
         if (event.by !== "fault") return eventLine(event);
         return this.steps.size > 0 || this.#faultOn(event.node) ? null : plain(`${event.node} started again`);
       case "fault.started":
-        return event.kind === "restart" || this.steps.size > 0 ? null : eventLine(event);
+        return event.kind === "restart" || event.program || this.steps.size > 0 ? null : eventLine(event);
       case "fault.effective":
         return null;
       case "fault.healed":
@@ -121,7 +121,7 @@ export class Narrator {
   ): EventLine | null {
     const started = this.faults.get(event.fault);
     if (!started) return eventLine(event);
-    const fault = `${event.fault}: ${started.kind} ${started.target}`;
+    const fault = `${event.fault}: ${started.kind} ${started.target}${started.program ? ` to ${started.program}` : ""}`;
     if (event.type !== "fault.healed") return eventLine({ ...event, fault: `${fault},` });
     return this.steps.size > 0 ? null : plain(`fault ${fault}, healed after ${seconds(event.t - started.t)}`);
   }

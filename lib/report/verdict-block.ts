@@ -1,5 +1,6 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { versionTexts } from "../diagnosis/versions.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import { counted, names, seconds } from "../evidence/text.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
@@ -70,6 +71,7 @@ export function verdictBlock(
   const results = resultsOf(report, events);
   const figures = figureLines(keyFigures(report, events), view);
   const verdict = verdictLines(report, results, events, view);
+  const versions = versionTexts(events);
   const mostRows = report.verdict === "passed" ? PASSED_ROWS : OTHER_ROWS;
   let lines: readonly string[] = [];
   for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
@@ -78,7 +80,7 @@ export function verdictBlock(
       overview(results.rows, layout, view),
       figures,
       ...failures,
-      factLines(report, header, layout, view),
+      factLines(report, versions, header, layout, view),
       verdict,
     ].filter((part) => part.length > 0);
     const spare = view.verbose ? ALL : mostRows - heightOf(parts.flat(), view.columns);
@@ -113,7 +115,13 @@ function explanations({ failures }: Results, { room, most }: Layout, view: View)
 }
 
 /** Says what was tested, what is left of the run, and how to repeat it. */
-function factLines(report: RunReport, { folder, command }: RunHeader, { room }: Layout, view: View): string[] {
+function factLines(
+  report: RunReport,
+  versions: readonly string[],
+  { folder, command }: RunHeader,
+  { room }: Layout,
+  view: View,
+): string[] {
   const { paint, columns, verbose, cwd } = view;
   const line = (label: string, text: string) => `  ${paint("dim", label.padEnd(8))}${text}`;
   const fact = (label: string, text: string, most: number) =>
@@ -124,11 +132,15 @@ function factLines(report: RunReport, { folder, command }: RunHeader, { room }: 
   );
   const left = room > 4 ? 0 : fitted.length - 2;
   const changes = left > 0 ? [...fitted.slice(0, 1), `… ${left + 1} more: nomos-run report ${view.run}`] : fitted;
+  const tested =
+    versions.length > 0
+      ? `${report.nodeKind} nodes: ${versions.join("; ")}`
+      : nodesText(report.nodeKind, report.nodeProgram);
   const page = join(folder, PAGE_FILE);
   const hasPage = existsSync(page);
   const path = (whole: string) => printable(verbose ? whole : shortPath(whole, cwd));
   return [
-    ...fact("tested", nodesText(report.nodeKind, report.nodeProgram), 2),
+    ...fact("tested", tested, Math.max(2, versions.length + 1)),
     ...changes.flatMap((text) => fact("fitted", text, room > 4 ? 2 : 1)),
     ...(verbose || (created !== removed && !report.kept)
       ? [line("cleanup", `${counted(created, "resource")} created, ${removed} removed`)]

@@ -9,6 +9,7 @@ import type { Join } from "../faults/kinds/join.ts";
 import type { Loss } from "../faults/kinds/loss.ts";
 import type { Partition } from "../faults/kinds/partition.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
+import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod } from "../faults/kinds.ts";
 import { ChaosOptionsSchema, RandomRestartsSchema } from "../faults/options.ts";
 import type { FaultTargets } from "../faults/targets.ts";
@@ -17,7 +18,19 @@ import { callSite } from "../plan/call-site.ts";
 import type { Site } from "./part.ts";
 import { readOption, WorkloadBuilder } from "./workload-builder.ts";
 
-export type { Bandwidth, ClockOffset, Delay, Flap, Join, LastingFault, Loss, NodeFault, Partition, RollingRestart };
+export type {
+  Bandwidth,
+  ClockOffset,
+  Delay,
+  Flap,
+  Join,
+  LastingFault,
+  Loss,
+  NodeFault,
+  Partition,
+  RollingRestart,
+  Upgrade,
+};
 
 /** With any of these options, `restart` adds a scheduled fault instead of random restarts. */
 const SCHEDULED = ["at", "every", "targets"];
@@ -74,6 +87,14 @@ export class ChaosBuilder extends WorkloadBuilder implements FaultMethods {
   /** Restarts nodes one by one, each after the previous one has recovered. */
   rollingRestart(options: RollingRestart): this {
     return this.#add("rolling-restart", options, callSite(this.rollingRestart));
+  }
+
+  /**
+   * Restarts nodes with another of the scenario's programs, on the state that the old one left.
+   * @example .upgrade({ at: "30s", to: "new", rollback: "validator-1" })
+   */
+  upgrade(options: Upgrade): this {
+    return this.#add("upgrade", options, callSite(this.upgrade));
   }
 
   /** Shuts nodes down, and starts them again after `for`. */

@@ -27,6 +27,7 @@ import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import { addWallet, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
+import { addProgram, type ProgramOptions } from "./programs.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
 import { TopologyBuilder } from "./topology.ts";
@@ -89,6 +90,16 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    */
   chainWith(options: ChainOptions): this {
     takeChain(this.draft, callSite(this.chainWith), options);
+    return this;
+  }
+
+  /**
+   * Names a build or a configuration that nodes can start with, or be upgraded to. By default, they start with the
+   * first. A second program adds the expectation `compatibility`.
+   * @example .program("old", { release: "0.3.5" }).program("new", { file: "target/release/logos-blockchain-node" })
+   */
+  program(name: string, options: ProgramOptions = {}): this {
+    addProgram(this.draft, name, options, callSite(this.program));
     return this;
   }
 

@@ -12,6 +12,7 @@ import { decidingWords } from "../again.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { nodeBinaryOf } from "../program-flags.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { runAll } from "../run-all.ts";
@@ -46,7 +47,7 @@ export const demoCommand: CommandDetail = {
     const withBundle: World["env"] = { ...world.env, ...(bundle !== undefined && { NOMOS_BINARIES_TAR: bundle }) };
     const image = imageToLoad(args, withBundle);
     const env: World["env"] = { ...withBundle, ...(image !== null && { NOMOS_TESTNET_IMAGE: image }) };
-    const parts = builtIn(args.value("node-bin"), env);
+    const parts = builtIn(nodeBinaryOf(args), env);
     const { registry } = parts;
     const given = planSettings(args, { env });
     const { values, from } = readEnvironment(env);

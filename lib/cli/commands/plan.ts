@@ -11,6 +11,7 @@ import type { CommandDetail } from "../command.ts";
 import { warnOfIdleVariables } from "../idle-variables.ts";
 import { loadPlanFor } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { nodeBinaryOf } from "../program-flags.ts";
 import { builtIn } from "../registry.ts";
 
 export const planCommand: CommandDetail = {
@@ -22,7 +23,7 @@ export const planCommand: CommandDetail = {
   ],
   async run(args, world) {
     const settings = planSettings(args, world);
-    const { registry } = builtIn(args.value("node-bin"));
+    const { registry } = builtIn(nodeBinaryOf(args));
     const { plan } = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
     const planned = withinMemory(resolve(plan, settings, registry), registry, () => memoryLimit(world.env));
     await warnOfIdleVariables(world.env, [planned.plan]);

@@ -13,6 +13,7 @@ import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../load-pla
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { nodeBinaryOf } from "../program-flags.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { type PreparedRun, runAll } from "../run-all.ts";
@@ -55,7 +56,7 @@ export const runCommand: CommandDetail = {
     if (first.args.positionals.length === 0) {
       throw argumentError("<...files> is missing", "Usage: nomos-run run <...files>");
     }
-    const parts = builtIn(first.args.value("node-bin"));
+    const parts = builtIn(nodeBinaryOf(first.args));
     const baseline = await baselineOf(args, world);
     // With one run on each side, another seed would add noise that nothing can measure.
     const drawnSeed = batch.times === 1 ? baseline?.seed : undefined;

@@ -14,6 +14,7 @@ import { listenForInterrupts } from "../interrupts.ts";
 import { loadPlan } from "../load-plans.ts";
 import { notes } from "../notes.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { nodeBinaryOf } from "../program-flags.ts";
 import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { interruptNotice, startInterruptible } from "../run-all.ts";
@@ -34,7 +35,7 @@ export const upCommand: CommandDetail = {
   async run(args, world) {
     const settings = planSettings(args, world);
     const out = outFolder(args, world);
-    const parts = builtIn(args.value("node-bin"));
+    const parts = builtIn(nodeBinaryOf(args));
     const { scenario, plan: written, digest } = await loadPlan(args.positionals[0] ?? "", world);
     // The whole plan must be valid, although only its network is deployed: users attach the same scenario to it next.
     const resolved = networkOnly(resolve(written, settings, parts.registry));

@@ -12,6 +12,7 @@ import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
+import { checkPrograms } from "./programs.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
 import { checkSetup } from "./setup.ts";
 import { tooShortToJudge } from "./window.ts";
@@ -44,6 +45,7 @@ export function checkAll(
   find(checkPlan(context));
   find(checkChain(context));
   find(checkNoChain(context));
+  if (wrong.sound("deployer", "nodeKind", "programs")) find(checkPrograms(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));

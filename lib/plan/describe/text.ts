@@ -14,6 +14,7 @@ import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, figure, wrapped } from "../shown.ts";
 import { stakeOf } from "../topology.ts";
 import { chainEntries } from "./chain.ts";
+import { programEntries } from "./programs.ts";
 
 /** Longest line of a described plan, in characters. */
 const COLUMNS = 110;
@@ -29,7 +30,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
   const lines = [
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
-    ...(found ? [`program ${found.program}, version ${found.version}`] : []),
+    ...(found && !plan.programs ? [`program ${found.program}, version ${found.version}`] : []),
     ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
     ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [
@@ -37,6 +38,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
       ...forecastEntries(resolved),
       ...memoryEntries(resolved, registry),
     ]),
+    ...section("programs", programEntries(plan)),
     ...section("setup, before the network is deployed", setupEntries(plan)),
     ...section("workloads", workloadEntries(resolved, registry)),
     ...section("expectations", expectationEntries(resolved, registry)),

@@ -111,11 +111,24 @@ export function stepLanes(run: RunData, axis: TimeAxis, mostRows: number): reado
   });
 }
 
+/** Draws a node's programs below its lane. A program has the same colour on every node. */
+function programRow(programs: NonNullable<Lane["programs"]>, { lanes }: RunData, axis: TimeAxis): HTMLElement {
+  const all = [...new Set(lanes.flatMap((lane) => lane.programs?.map(({ label }) => label) ?? []))];
+  const bars = programs
+    .filter((span) => axis.shows(span))
+    .map(({ label, sha256, ...span }) => {
+      const title = `${label} from ${brief(span.from)}${sha256 === undefined ? "" : `, SHA-256 ${sha256}`}`;
+      const style = `${axis.place(span)}; --hue: ${210 + 85 * all.indexOf(label)}`;
+      return h("span", { className: "bar program", title, style, onclick: () => axis.select(span.from) }, label);
+    });
+  return row("", ...bars);
+}
+
 /** Draws when each of the first nodes was up, down or behind, and a key to the colours. */
 export function nodeLanes(run: RunData, axis: TimeAxis, links: Links, most = run.lanes.length): HTMLElement {
   const lanes = run.lanes.slice(0, most);
   const whole = { from: 0, to: run.history.end };
-  const rows = lanes.map(({ node, spans }) => {
+  const rows = lanes.flatMap(({ node, spans, programs }) => {
     const bars = spans
       .filter((span) => axis.shows(span))
       .map(({ state, ...span }) => {
@@ -127,7 +140,8 @@ export function nodeLanes(run: RunData, axis: TimeAxis, links: Links, most = run
     // The table of nodes has the same links.
     name.tabIndex = -1;
     name.classList.toggle("failed", run.focus.nodes.includes(node));
-    return row(name, h("span", { className: "bar is-up", style: axis.place(whole) }), ...bars);
+    const states = row(name, h("span", { className: "bar is-up", style: axis.place(whole) }), ...bars);
+    return programs ? [states, programRow(programs, run, axis)] : [states];
   });
   const seen = new Set<string>(lanes.flatMap(({ spans }) => spans.map(({ state }) => state)));
   const key = [["up", "up"], ...Object.entries(STATES).filter(([state]) => seen.has(state))].map(([state, word]) =>

@@ -144,6 +144,8 @@ export interface Limit {
 export interface Lane {
   readonly node: string;
   readonly spans: readonly (Span & { readonly state: Cause | "starting" | "behind" })[];
+  /** The times in which it had each named program. Absent if the plan names none. */
+  readonly programs?: readonly (Span & { readonly label: string; readonly sha256?: string | undefined })[];
 }
 
 /** The named lines of a chart. Each has a value, or null, for every entry of `times`. */

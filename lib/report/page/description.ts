@@ -15,7 +15,7 @@ type Words = Omit<RunData["description"][number], "name">;
 export function descriptionOf(record: RunRecord, history: History): RunData["description"] {
   const parts = {
     Nodes: nodesOf(record.plan),
-    Software: softwareOf(record),
+    Software: softwareOf(record, history),
     Load: loadOf(record.plan, history),
     Faults: faultsOf(history),
     When: timeOf(record),
@@ -29,7 +29,11 @@ function nodesOf({ topology, deployer, customNodeKind }: Plan): Words {
   return { text, detail: `${topology.layout} layout, on ${deployer}` };
 }
 
-function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "program">): Words {
+function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "program">, { nodes }: History): Words {
+  const named = new Set(
+    nodes.flatMap(({ programs = [] }) => programs.map(({ name, version }) => `${name} ${version}`)),
+  );
+  if (named.size > 0) return { text: `${plan.nodeKind} nodes`, detail: [...named].join(", ") };
   const found = (report && "nodeProgram" in report ? report.nodeProgram : undefined) ?? program;
   const detail = found ? `${found.program.split("/").at(-1)} ${found.version}` : "version not recorded";
   return { text: `${plan.nodeKind} nodes`, detail };

@@ -1,6 +1,7 @@
 import type { History, NodeHistory } from "../../diagnosis/history.ts";
 import { type Absence, NOTICE_MS, type Span } from "../../evidence/folds/away.ts";
 import { commonTimes } from "../../evidence/folds/staleness.ts";
+import { buildText } from "../../model/programs.ts";
 import type { Lane } from "./data.ts";
 
 /** Returns, for each node, the times from when the network reached a height until the node did. */
@@ -32,7 +33,7 @@ export function lanesOf(
 ): readonly Lane[] {
   // Every node is behind for as long as a block needs to reach it and an observer needs to see that.
   const usualMs = Math.max(history.slotMs, NOTICE_MS);
-  const lanes = history.nodes.map(({ name, absences }): Lane => {
+  const lanes = history.nodes.map(({ name, absences, programs }): Lane => {
     const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));
     const spans = [
       ...behind.map((span) => ({ ...span, state: "behind" as const })),
@@ -45,11 +46,25 @@ export function lanesOf(
           state: cause === "ended" && from === 0 ? ("starting" as const) : cause,
         })),
     ];
-    return { node: name, spans: spans.filter(({ from, to }) => to > from) };
+    return {
+      node: name,
+      spans: spans.filter(({ from, to }) => to > from),
+      ...(programs && { programs: programSpans(programs, history.end) }),
+    };
   });
   const rank = ({ node }: Lane) => (culprits.includes(node) ? culprits.indexOf(node) : culprits.length);
   const trouble = new Map(lanes.map((lane) => [lane, troubleMs(lane)]));
   return lanes.sort((a, b) => rank(a) - rank(b) || (trouble.get(b) ?? 0) - (trouble.get(a) ?? 0));
+}
+
+function programSpans(starts: NonNullable<NodeHistory["programs"]>, end: number): NonNullable<Lane["programs"]> {
+  const changes = starts.filter(({ name }, i) => name !== starts[i - 1]?.name);
+  return changes.map((start, i) => ({
+    from: start.t,
+    to: changes[i + 1]?.t ?? end,
+    label: buildText(start),
+    sha256: start.sha256,
+  }));
 }
 
 /** Returns true for a silence that was noticed while the node was down or paused. Its start is only a guess. */

@@ -157,6 +157,8 @@ main .u-legend .u-marker { width: 8px; height: 8px; border-radius: 50% }
 .bar { position: absolute; top: 4px; bottom: 4px; min-width: 2px; border-radius: 2px }
 .bar.step { top: 1px; bottom: 1px; overflow: hidden; border-left: 2px solid; line-height: 17px; text-indent: 4px;
   text-overflow: ellipsis; white-space: nowrap; background: color-mix(in srgb, currentColor 14%, var(--card)) }
+.bar.program { top: -3px; overflow: hidden; border-left: 2px solid hsl(var(--hue) 60% 55%); line-height: 18px;
+  text-indent: 4px; text-overflow: ellipsis; white-space: nowrap; background: hsl(var(--hue) 60% 55% / 18%) }
 .bar.step.passed { color: var(--link) }
 .bar.step.failed { z-index: 1; font-weight: 600 }
 .fault { position: absolute; top: 1px; bottom: 0; padding: 0 5px; overflow: hidden; border: 0; border-left: 2px solid #f59e0b;

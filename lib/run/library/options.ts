@@ -2,6 +2,7 @@ import { randomBytes } from "node:crypto";
 import { resolve as resolvePath } from "node:path";
 import { type Duration, durationMs } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
+import { kindOfFile } from "../../host/programs/kind-of-file.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
@@ -71,6 +72,7 @@ export function readOptions(parts: Parts, written: WrittenPlan, options: Library
     profile,
     deployer,
     nodeKind,
+    kindOfFile,
     strict: options.strict,
     durationMs: duration === undefined ? undefined : durationMs(duration),
     sets: Object.entries(set).map(([path, value]) => ({ path, value: String(value), at: `set ${path}` })),

@@ -5,6 +5,7 @@ import { tallyText } from "../../diagnosis/culprit-text.ts";
 import { talliesOf } from "../../diagnosis/culprits.ts";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
+import { versionTexts } from "../../diagnosis/versions.ts";
 import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
@@ -139,5 +140,8 @@ export function verdictOf(
     return { verdict, why };
   }
   const decisive = reasons.filter(({ outcome }) => outcome === verdict).map(({ text }) => text);
-  return { verdict, why: [...(verdict === "inconclusive" ? trouble : []), ...decisive, ...givenUp].join("; ") };
+  return {
+    verdict,
+    why: [...(verdict === "inconclusive" ? trouble : []), ...decisive, ...versionTexts(events), ...givenUp].join("; "),
+  };
 }
