@@ -1,5 +1,6 @@
 import type * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
+import type { Random } from "../core/random.ts";
 import type { Look } from "../core/wait.ts";
 import type { Capability } from "../model/capability.ts";
 import type { LinkCondition } from "../model/cluster.ts";
@@ -18,6 +19,8 @@ export interface Field<Key extends string = string, Value = unknown> {
   readonly schema: v.GenericSchema<unknown, Value>;
   /** Reads what the author wrote. @param call the call and the option, for messages */
   read(call: string, value: unknown): Read<Json>;
+  /** The inverse of `read`. Durations, and values that the plan stores as they were written, don't need it. */
+  write?(value: Json): Json;
 }
 
 /** A field definition for each of a fault's options, except the shared timing options. */
@@ -69,6 +72,16 @@ export interface Apart {
   readonly option?: string;
 }
 
+/** The place that `explore` has for one more fault. */
+export interface FaultRoom {
+  readonly random: Random;
+  readonly plan: Plan;
+  /** The nodes that the search wants to hit. */
+  readonly targets: string[];
+  /** The time for which the fault may disturb the network, in ms. */
+  readonly forMs: number;
+}
+
 /** Defines a kind of fault: its options, its checks and how to inject it. */
 export interface FaultKind<Options = unknown> {
   /** The fault's options, by the names that authors use. Messages list them in this order. */
@@ -99,6 +112,8 @@ export interface FaultKind<Options = unknown> {
   size?(options: Options): string;
   /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */
   whom?(options: Options, targets: readonly string[], nodes: readonly PlannedNode[]): string;
+  /** Draws options for `explore`, except the start time. Returns null if this kind has no use in the plan. */
+  draw(room: FaultRoom): Partial<Options> | null;
   /** Returns the steps that inject, verify and undo the fault on these targets. */
   act(options: Options, targets: readonly string[], book: LinkBook): Act;
 }

@@ -25,7 +25,12 @@ const UNIT_KBIT = { kbit: 1, mbit: 1_000, gbit: 1_000_000 } as const;
 
 const fields = {
   ...LINK_FIELDS,
-  rate: { key: "rateKbit", schema: v.pipe(v.number(), v.minValue(LEAST_KBIT), v.maxValue(MOST_KBIT)), read: readRate },
+  rate: {
+    key: "rateKbit",
+    schema: v.pipe(v.number(), v.minValue(LEAST_KBIT), v.maxValue(MOST_KBIT)),
+    read: readRate,
+    write: (kbit) => `${Number(kbit)}kbit`,
+  },
 } as const satisfies Fields<Bandwidth>;
 type Options = OptionsOf<typeof fields>;
 
@@ -38,6 +43,7 @@ export const bandwidth: FaultKind<Options> = {
   takesDown: false,
   links,
   size: ({ rateKbit }) => `${figure(rateKbit)} kbit/s`,
+  draw: ({ random, targets, forMs }) => ({ targets, forMs, rateKbit: random.pick([64, 256, 1_000]) }),
   act: (options, targets, book) => linksAct(links, options, targets, book, { look: lookAtLines }),
 };
 

@@ -52,6 +52,11 @@ export const delay: FaultKind<Options> = {
 
   size: ({ delayMs, jitterMs }) =>
     jitterMs === 0 ? formatDuration(delayMs) : `${formatDuration(delayMs)} to ${formatDuration(delayMs + jitterMs)}`,
+  draw: ({ random, plan, targets, forMs }) => {
+    const longestMs = Math.ceil(safeDelayMs(plan) * random.pick([0.2, 0.5, 0.95]));
+    const jitterMs = random.pick([0, Math.floor(longestMs / 2)]);
+    return { targets, forMs, delayMs: longestMs - jitterMs, jitterMs };
+  },
   act: (options, targets, book) => linksAct(links, options, targets, book, createDelayObserver(book)),
 };
 

@@ -55,6 +55,10 @@ export const flap: FaultKind<Options> = {
   },
 
   size: ({ cutMs, periodMs }) => `${formatDuration(cutMs)} of every ${formatDuration(periodMs)}`,
+  draw: ({ random, targets, forMs }) => {
+    const cutMs = Math.floor(forMs / random.pick([3, 3, 5]));
+    return { targets, forMs, cutMs, periodMs: 2 * cutMs };
+  },
   act: flapAct,
 };
 

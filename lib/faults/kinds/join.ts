@@ -41,6 +41,7 @@ export const join: FaultKind<OptionsOf<typeof fields>> = {
     return [{ code: "NR-PLAN-IMPOSSIBLE", path: "", message, hint }];
   },
 
+  draw: ({ targets }) => ({ targets }),
   act: (_options, targets) => joinAct(targets),
 };
 

@@ -38,6 +38,7 @@ export const loss: FaultKind<Options> = {
       ? heavyLoss(options, plan, nodeKind)
       : [],
   size: (options) => `${figure(100 * options.loss)} %`,
+  draw: ({ random, targets, forMs }) => ({ targets, forMs, loss: random.pick([0.1, 0.3, 0.5, 0.8]) }),
   act: (options, targets, book) => linksAct(links, options, targets, book, createLossObserver(book, options.oneWay)),
 };
 

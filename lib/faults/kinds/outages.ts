@@ -14,6 +14,7 @@ function outage(how: "stop" | "kill"): FaultKind<OptionsOf<typeof LASTING_FIELDS
     needs: [`node.${how}`],
     takesDown: "stopped",
     links: null,
+    draw: ({ targets, forMs }) => ({ targets, forMs }),
     act: (_options, targets) => ({
       begin: (ctx) => onAll(ctx, how, targets),
       look: ({ cluster }) =>

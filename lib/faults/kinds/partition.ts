@@ -74,6 +74,7 @@ export const partition: FaultKind<Options> = {
     sidesOf(options, targets, nodes)
       .map((side) => side.join(" and "))
       .join(" | "),
+  draw: ({ random, targets, forMs }) => ({ targets, forMs, oneWay: random.int(1, 4) === 1 }),
   act: (options, targets, book) => linksAct(links, options, targets, book, createLossObserver(book, options.oneWay)),
 };
 

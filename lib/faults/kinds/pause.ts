@@ -8,6 +8,7 @@ export const pause: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   needs: ["node.pause"],
   takesDown: "frozen",
   links: null,
+  draw: ({ targets, forMs }) => ({ targets, forMs }),
   act: (_options, targets) => ({
     begin: (ctx) => onAll(ctx, "pause", targets),
     look: ({ cluster }) =>

@@ -10,6 +10,7 @@ export const restart: FaultKind<OptionsOf<typeof fields>> = {
   needs: ["node.restart"],
   takesDown: "stopped",
   links: null,
+  draw: ({ targets }) => ({ targets }),
   act: restartAct,
 };
 

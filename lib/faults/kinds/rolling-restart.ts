@@ -33,5 +33,9 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
     return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Use restart, or choose other nodes." }];
   },
 
+  draw: ({ random, plan }) => ({
+    targets: random.shuffle(plan.topology.nodes.map(({ name }) => name)).slice(0, random.int(2, 3)),
+    pauseMs: plan.consensus.slotMs,
+  }),
   act: restartAct,
 };

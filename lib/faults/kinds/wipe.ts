@@ -10,6 +10,7 @@ export const wipe: FaultKind<OptionsOf<typeof LASTING_FIELDS>> = {
   needs: ["node.stop", "disk.wipe"],
   takesDown: "stopped",
   links: null,
+  draw: ({ targets, forMs }) => ({ targets, forMs }),
   act: (_options, targets) => wipeAct(targets),
 };
 
