@@ -76,6 +76,12 @@ export const upgrade: FaultKind<Options> = {
 
   check: ({ to }, { programs }) => unknownProgram(to, programs, "to"),
 
+  draw({ random, plan: { programs = [], topology }, targets }) {
+    const first = candidates(targets, topology.nodes).map(({ program }) => program);
+    const others = programs.filter(({ name }) => !first.includes(name));
+    return others.length > 0 ? { targets, to: random.pick(others).name, rollback: random.float() < 0.5 } : null;
+  },
+
   act: ({ to }, targets, _book, program = to) => upgradeAct(targets, program),
 };
 
