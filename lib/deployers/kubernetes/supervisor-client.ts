@@ -60,7 +60,11 @@ export class SupervisorClient {
     const content = isLarge ? { path: `/${name}?staged` } : { path: `/${name}`, body: text };
     // All nodes are asked to watch at once, and duplex requests share their connections.
     const request = { method: "POST", ...content, duplex: name === "watch" };
-    const send = (inner: AbortSignal) => this.#api.call<CallResult<Name>>(`call ${name} in the pod ${this.pod}`, this.#addressed({ ...request, signal: inner }));
+    const send = (inner: AbortSignal) =>
+      this.#api.call<CallResult<Name>>(
+        `call ${name} in the pod ${this.pod}`,
+        this.#addressed({ ...request, signal: inner }),
+      );
     const onRoute = this.#onRoute(signal);
     const answered = new AbortController();
     void this.#findRoute(answered.signal);

@@ -141,7 +141,7 @@ export class Caller {
     options: CallOptions = {},
   ): Promise<{ readonly value: A } | { readonly refused: NodeResponse }> {
     const { method, target, body } = writeRequest(route, request);
-    const response = await this.transport.request({
+    const sent = {
       server: route.port,
       method,
       path: target,
@@ -149,7 +149,9 @@ export class Caller {
       timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
       signal: options.signal,
       watchMs: options.watchMs,
-    });
+    };
+    const response = await (this.transport.requestValue?.(sent, route) ?? this.transport.request(sent));
+    if ("value" in response) return response;
     if (response.status < 200 || response.status > 299) return { refused: response };
     try {
       return { value: readAnswer(route, response.text) };

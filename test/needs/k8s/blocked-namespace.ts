@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { errorText } from "../../../lib/core/errors.ts";
 import type { TestContext } from "node:test";
 import type { V1Pod } from "@kubernetes/client-node";
+import { errorText } from "../../../lib/core/errors.ts";
 import { KubeApi } from "../../../lib/host/kubernetes/api.ts";
 import { objectPath } from "../../../lib/host/kubernetes/resources.ts";
 import { watchObjects } from "../../../lib/host/kubernetes/watch.ts";
