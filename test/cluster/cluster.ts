@@ -1,5 +1,5 @@
 import { execFile, execFileSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -7,9 +7,13 @@ import { EXECUTABLE } from "../support/program.ts";
 
 const script = (name: string) => join(import.meta.dirname, name);
 
-const [programs = "", own = "", socket = ""] = execFileSync(
+const [programs = "", own = "", state = "", host = ""] = execFileSync(
   "bash",
-  ["-c", 'source "$0"; printf "%s\\n" "$KUBE_PROGRAMS/bin" "$kubeconfig" "$socket"', script("settings")],
+  [
+    "-c",
+    'source "$0"; printf "%s\\n" "$KUBE_PROGRAMS/bin" "$kubeconfig" "$KUBE_STATE" "$host_address"',
+    script("settings"),
+  ],
   { encoding: "utf8" },
 ).split("\n");
 
@@ -18,6 +22,9 @@ export const KUBECONFIG = process.env["KUBECONFIG"] || own;
 export const IS_TEST_CLUSTER = KUBECONFIG === own;
 /** The environment that a program needs to find the cluster, kubectl and helm. */
 export const CLUSTER_ENV = { KUBECONFIG, PATH: `${programs}:${process.env["PATH"]}`, HOME: process.env["HOME"] ?? "/" };
+
+/** The test cluster's folder, and the address at which its machines reach this one. */
+export const TEST_CLUSTER = { state, host };
 
 export function hasCluster(): boolean {
   return existsSync(join(programs, "addons")) && (!IS_TEST_CLUSTER || process.getuid?.() === 0);
@@ -28,11 +35,16 @@ export async function clusterScript(name: string, ...args: string[]): Promise<st
   return (await promisify(execFile)(script(name), args, { timeout: 300_000 })).stdout;
 }
 
-/** Loads an image as a user would. For an existing cluster, the task detects kind, k3d or minikube. */
+/** Loads an image on every machine, as a user would. For an existing cluster, the task detects kind, k3d or minikube. */
 export async function loadImage(...options: string[]): Promise<void> {
-  const target = IS_TEST_CLUSTER ? ["to=containerd", `address=${socket}`] : [];
+  if (!IS_TEST_CLUSTER) return await runLoadTask(options);
+  for (const socket of globSync(join(state, "{.,machine-*}/containerd.sock")))
+    await runLoadTask(["to=containerd", `address=${socket}`, ...options]);
+}
+
+async function runLoadTask(options: readonly string[]): Promise<void> {
   const cwd = mkdtempSync(join(tmpdir(), "nomos-run-load-"));
-  await promisify(execFile)(EXECUTABLE, ["task", "load-image", ...target, ...options], { cwd }).finally(() =>
+  await promisify(execFile)(EXECUTABLE, ["task", "load-image", ...options], { cwd }).finally(() =>
     rmSync(cwd, { recursive: true }),
   );
 }
