@@ -34,10 +34,21 @@ export type BlendSettings = v.InferOutput<typeof blend>;
 const epoch = v.object({ stakeStabilization: from(1), nonceBuffer: from(1), nonceStabilization: from(1) });
 export type EpochPhases = v.InferOutput<typeof epoch>;
 
+const mining = v.object({
+  /** The units of one reward in the first epoch. */
+  reward: from(1),
+  /** The number of such rewards that the pool holds at the genesis. */
+  rewards: from(1),
+  /** One of 2^difficulty attempts wins. */
+  difficulty: from(1),
+});
+export type MiningSettings = v.InferOutput<typeof mining>;
+
 /** Schema of the settings that `chainWith` makes. */
 export const ChainDefinitionSchema = v.object({
   blend: v.optional(blend),
   epoch: v.optional(epoch),
+  mining: v.optional(mining),
   /** Time from the reservation of the addresses to slot 0. No profile scales it. */
   genesisInMs: v.optional(v.pipe(v.number(), v.gtValue(0), v.maxValue(LATEST_GENESIS_MS))),
   /** Patch that is merged into the deployment file of all nodes. */
@@ -52,6 +63,7 @@ export const DEFAULT_BLEND: BlendSettings = {
   minProviders: LEAST_PROVIDERS,
   inactivityEpochs: LEAST_INACTIVITY,
 };
+export const DEFAULT_MINING: MiningSettings = { reward: 1_000_000, rewards: 1_000, difficulty: 1 };
 export const DEFAULT_EPOCH: EpochPhases = { stakeStabilization: 3, nonceBuffer: 3, nonceStabilization: 4 };
 
 type Network = Pick<Plan, "chain" | "consensus" | "topology">;

@@ -1,4 +1,4 @@
-import type { ChannelId, MessageId, NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
+import type { ChannelId, HeaderId, MessageId, NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
 
 /** A note to create. Values are in the chain's smallest units. */
 export interface Output {
@@ -39,10 +39,19 @@ export interface SealedTx {
   lastOutputId?(): NoteId;
 }
 
+/** The content of a channel's message. */
+export interface Inscribed {
+  readonly channel: ChannelId;
+  readonly tx: TxHash;
+  readonly bytes: Uint8Array;
+}
+
 /** The ledger as one node shows it. Its methods throw as those of the node's client do. */
 export interface LedgerClient {
   /** Returns the notes of a key at the node's tip. */
   notes(owner: NotePublicKey, signal: AbortSignal): Promise<readonly OwnedNote[]>;
+  /** Returns the inscriptions of a block in order; null if the node lacks the block. */
+  inscriptions(block: HeaderId, signal: AbortSignal): Promise<readonly Inscribed[] | null>;
   /** Returns a function that prices transactions as the node's tip does. */
   prices(signal: AbortSignal): Promise<(draft: TxDraft) => Fees>;
   /** @param author signs if the draft has no inputs */

@@ -19,7 +19,7 @@ import type { LedgerClient } from "./ledger.ts";
 export interface NodeRequest {
   /** The server to ask: the node's API, or its testing API on a port of its own. */
   readonly server: "api" | "testing";
-  readonly method: "GET" | "POST";
+  readonly method: "GET" | "POST" | "PUT";
   /** The URL's path and query string. */
   readonly path: string;
   /** JSON, as a string or encoded in UTF-8. */

@@ -26,7 +26,7 @@ interface NamedProgram {
 export interface ChainKind extends NamedProgram {
   readonly chain: NodeChain;
   /** The settings of `chainWith` that these nodes take. Every chain can have a later genesis. */
-  readonly chainSettings?: readonly ("blend" | "epoch" | "deploymentPatch")[];
+  readonly chainSettings?: readonly ("blend" | "epoch" | "mining" | "deploymentPatch")[];
   readonly service?: undefined;
 }
 

@@ -158,7 +158,9 @@ export const PlanSchema = v.object({
     count,
     totalFunds: count,
     /** Further wallets, for steps, with the value of each note in the chain's smallest units. */
-    named: v.optional(v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne) }))),
+    named: v.optional(
+      v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne), copyOf: v.optional(v.string()) })),
+    ),
   }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),

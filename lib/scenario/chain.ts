@@ -3,6 +3,7 @@ import {
   type ChainDefinition,
   DEFAULT_BLEND,
   DEFAULT_EPOCH,
+  DEFAULT_MINING,
   LATEST_GENESIS_MS,
   LEAST_INACTIVITY,
   LEAST_PROVIDERS,
@@ -37,11 +38,23 @@ export interface EpochOptions {
   readonly nonceStabilization?: number;
 }
 
+/** The rewards that nodes can mine by proofs of work. */
+export interface MiningOptions {
+  /** The units of one reward in the first epoch; 1,000,000 by default. */
+  readonly reward?: number;
+  /** The number of such rewards that the pool holds at the genesis; 1,000 by default. */
+  readonly rewards?: number;
+  /** One of 2^difficulty attempts wins; 1 by default. */
+  readonly difficulty?: number;
+}
+
 /** The settings that all nodes of a chain share, besides those of consensus. */
 export interface ChainOptions {
   /** Sends blocks through Blend. With `{}`, every node is a provider. */
   readonly blend?: BlendOptions;
   readonly epoch?: EpochOptions;
+  /** Turns the rewards for mining on. */
+  readonly mining?: MiningOptions;
   /** The time from the start of the nodes to slot 0; about a second by default. No profile scales it. */
   readonly genesisIn?: Duration;
   /** Is merged into the nodes' deployment file. Their program checks the result before anything starts. */
@@ -58,15 +71,17 @@ const LEAST: Readonly<Record<string, number>> = {
 /** Adds the options of a `chainWith` call to the draft. Each one replaces that of an earlier call. */
 export function takeChain(draft: Draft, at: Site, options: ChainOptions): void {
   const part = draft.part("chain", at);
-  const { blend, epoch, genesisIn, deploymentPatch } = part.options(CALL, options, [
+  const { blend, epoch, mining, genesisIn, deploymentPatch } = part.options(CALL, options, [
     "blend",
     "epoch",
+    "mining",
     "genesisIn",
     "deploymentPatch",
   ]);
   const chain: ChainDefinition = { ...draft.document.chain };
   if (blend !== undefined) chain.blend = numbers(part, "blend", blend, DEFAULT_BLEND);
   if (epoch !== undefined) chain.epoch = numbers(part, "epoch", epoch, DEFAULT_EPOCH);
+  if (mining !== undefined) chain.mining = numbers(part, "mining", mining, DEFAULT_MINING);
   if (genesisIn !== undefined) part.set(chain, "genesisInMs", readGenesis(genesisIn));
   if (deploymentPatch !== undefined) {
     part.set(chain, "deploymentPatch", readJsonObject(`${CALL} deploymentPatch`, deploymentPatch));

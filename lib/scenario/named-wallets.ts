@@ -10,17 +10,34 @@ export interface WalletOptions {
   readonly notes?: readonly number[] | { readonly count: number; readonly value: number };
 }
 
-/** Adds a wallet that steps can use. */
-export function addWallet(draft: Draft, name: string, options: WalletOptions, at: Site): void {
+const MAX_COPIES = 1_000;
+
+/** Adds a wallet that steps can use, or its copies. */
+export function addWallet(
+  draft: Draft,
+  name: string,
+  options: WalletOptions & { readonly copies?: number },
+  at: Site,
+): void {
   const { wallets } = draft.document;
   const named = wallets.named ?? [];
   const call = `wallet(${shown(name)})`;
   const part = draft.part("wallets.named", at).child(name);
   if (part.take(readName(call, name)) === undefined) return;
-  if (named.some((wallet) => wallet.name === name)) {
-    return part.refuse(`two wallets have the name ${name}`, "Give each wallet its own name.", "NR-PLAN-DUPLICATE");
+  const { notes = [], copies } = part.options(call, options, ["notes", "copies"]);
+  const length = part.child("copies").take(readWhole(`${call} copies`, copies ?? 1, 1, MAX_COPIES));
+  if (length === undefined) return;
+  const added =
+    copies === undefined ? [{ name }] : Array.from({ length }, (_, i) => ({ name: `${name}-${i}`, copyOf: name }));
+  const taken = new Set(named.flatMap((wallet) => [wallet.name, wallet.copyOf]));
+  const twice = [{ name }, ...added].find((wallet) => taken.has(wallet.name));
+  if (twice) {
+    return part.refuse(
+      `two wallets have the name ${twice.name}`,
+      "Give each wallet its own name.",
+      "NR-PLAN-DUPLICATE",
+    );
   }
-  const { notes = [] } = part.options(call, options, ["notes"]);
   const values: number[] = [];
   if (Array.isArray(notes)) {
     for (const value of notes) {
@@ -38,5 +55,5 @@ export function addWallet(draft: Draft, name: string, options: WalletOptions, at
     return part.refuse(`${call} needs a list of notes, not ${shown(notes)}`, hint);
   }
   draft.part("wallets.named", at).wrote();
-  draft.document.wallets = { ...wallets, named: [...named, { name, notes: values }] };
+  draft.document.wallets = { ...wallets, named: [...named, ...added.map((wallet) => ({ ...wallet, notes: values }))] };
 }

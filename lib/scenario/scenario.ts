@@ -111,12 +111,18 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    * Creates a wallet that steps find under this name.
    * @example .wallet("alice", { notes: [100_000, 100_000] })
    */
+  wallet<Name extends string>(name: Name, options?: WalletOptions): ScenarioBuilder<Wallets & Record<Name, StepWallet>>;
+  /**
+   * Creates several wallets with the same notes. Steps find them as a list under this name.
+   * @example .wallet("users", { copies: 10, notes: [100_000] })
+   */
   wallet<Name extends string>(
     name: Name,
-    options: WalletOptions = {},
-  ): ScenarioBuilder<Wallets & Record<Name, StepWallet>> {
+    options: WalletOptions & { readonly copies: number },
+  ): ScenarioBuilder<Wallets & Record<Name, readonly StepWallet[]>>;
+  wallet(name: string, options: WalletOptions = {}): unknown {
     addWallet(this.draft, name, options, callSite(this.wallet));
-    return this as ScenarioBuilder as ScenarioBuilder<Wallets & Record<Name, StepWallet>>;
+    return this;
   }
 
   /**

@@ -7,7 +7,7 @@ import {
   ingestWithoutEffect,
   limitsWithoutEffect,
 } from "./capabilities.ts";
-import { blendWithoutEffect, checkChain } from "./chain.ts";
+import { blendAroundRelays, blendWithoutEffect, checkChain } from "./chain.ts";
 import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
@@ -59,6 +59,7 @@ export function checkAll(
     ...planWarnings(context, forecast, writtenMs),
     ...tooManyHops(context, forecast),
     ...blendWithoutEffect(context),
+    ...blendAroundRelays(context, capabilities),
     ...ingestWithoutEffect(context),
     ...limitsWithoutEffect(context),
   ];

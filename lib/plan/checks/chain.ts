@@ -1,12 +1,14 @@
 import { counted } from "../../evidence/text.ts";
 import { type ChainDefinition, providersOf } from "../../model/chain-definition.ts";
 import type { Objection } from "../../model/workload.ts";
+import type { CapabilityRow } from "./capabilities.ts";
 import type { CheckContext } from "./context.ts";
 
 /** The feature that nodes lack if they can't take a setting, the setting's option, and the nodes that can. */
 const LACKS: Readonly<Record<keyof ChainDefinition, readonly [lack: string, option: string]>> = {
   blend: ["can't use Blend", "blend"],
   epoch: ["have no epochs", "epoch"],
+  mining: ["can't mine", "mining"],
   genesisInMs: ["have no genesis", "genesisIn"],
   deploymentPatch: ["have no deployment file", "deploymentPatch"],
 };
@@ -41,4 +43,14 @@ export function blendWithoutEffect({ plan }: CheckContext): Objection[] {
   if (length === 0 || length >= least) return [];
   const message = `Blend needs ${least} providers, but the genesis declares ${length}, so blocks spread by plain gossip`;
   return [{ code: "NR-PLAN-COUNT", path: "chain.blend", message, hint: `Use ${least} providers or more.` }];
+}
+
+/** Warns of faults that Blend evades. Nodes dial a provider at the address in the ledger, where no relay stands. */
+export function blendAroundRelays({ plan, deployer }: CheckContext, rows: readonly CapabilityRow[]): Objection[] {
+  const isRelayed = ({ capability, neededBy }: CapabilityRow) =>
+    neededBy.length > 0 && capability.startsWith("link.") && deployer.relayed?.includes(capability);
+  if (!plan.chain?.blend || !rows.some(isRelayed)) return [];
+  const message = `on ${plan.deployer}, relays make this plan's faults of links, but Blend's connections go around them, so blocks can cross a cut or slow link`;
+  const hint = "Remove blend from chainWith, or use --deployer compose without a delay.";
+  return [{ code: "NR-PLAN-CAPABILITY", path: "chain.blend", message, hint }];
 }

@@ -6,7 +6,7 @@ import type { Plan } from "../../model/plan.ts";
 
 /** Describes the settings of `chainWith`, each as a label and its lines. */
 export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
-  const { blend, epoch, genesisInMs, deploymentPatch } = plan.chain ?? {};
+  const { blend, epoch, mining, genesisInMs, deploymentPatch } = plan.chain ?? {};
   const entries: [string, string[]][] = [];
   if (genesisInMs !== undefined) entries.push(["genesis", [`${formatDuration(genesisInMs)} after the start`]]);
   if (epoch || blend) {
@@ -14,6 +14,10 @@ export function chainEntries(plan: Plan): [label: string, texts: string[]][] {
     entries.push(["epoch", [`${counted(slots, "slot")}, ${formatDuration(slots * plan.consensus.slotMs)}`]]);
   }
   if (blend) entries.push(["Blend", blendTexts(plan, blend)]);
+  if (mining) {
+    const pool = `${counted(mining.rewards, "reward")} of ${counted(mining.reward, "unit")}`;
+    entries.push(["mining", [`${pool}, at difficulty ${mining.difficulty}`]]);
+  }
   if (deploymentPatch !== undefined) {
     const paths = [...leavesOf(deploymentPatch)].map(([path]) => path);
     entries.push(["deployment", [`patched (${paths.join(", ")})`]]);

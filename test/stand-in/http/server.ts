@@ -1,8 +1,10 @@
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { isSince } from "../command/version.ts";
 import type { Node } from "../node/node.ts";
 import { type Answer, description, empty, Refusal } from "./answer.ts";
 import { chainRoutes } from "./chain-routes.ts";
 import type { Request } from "./input.ts";
+import { miningRoutes } from "./mining-routes.ts";
 import { networkRoutes } from "./network-routes.ts";
 import { transactionRoutes } from "./transaction-routes.ts";
 import { walletRoutes } from "./wallet-routes.ts";
@@ -14,6 +16,7 @@ const ROUTES: Routes = {
   ...chainRoutes,
   ...transactionRoutes,
   ...walletRoutes,
+  ...(isSince("0.3.0") && miningRoutes),
   ...networkRoutes,
   "GET /api-docs/openapi.json": () => {
     const paths: Record<string, Record<string, unknown>> = {};

@@ -1,0 +1,36 @@
+import { ZERO_PROOF } from "../chain/types.ts";
+import { fieldElement } from "../config/common.ts";
+import { struct } from "../config/decode.ts";
+import type { Node } from "../node/node.ts";
+import { json } from "./answer.ts";
+import { type Request, readBody } from "./input.ts";
+import type { Routes } from "./server.ts";
+
+const REWARD = 1_000;
+const miner = { isOn: false, tickets: 0 };
+
+function switchTo(isOn: boolean) {
+  miner.isOn = isOn;
+  return json(null);
+}
+
+function claim(node: Node, request: Request) {
+  const { claim_address: pk } = readBody(request, struct({ claim_address: fieldElement }));
+  if (miner.tickets === 0) return json({ tx_hash: null });
+  const pool = node.user.sdp.wallet.funding_pk;
+  const payment = { ops: [], outputs: [{ value: REWARD * miner.tickets, pk }], change: pool, from: [pool] };
+  const fees = { maxFee: 2 ** 64, priorityPercent: 0, priorityUnits: 0 };
+  const { ops, hash } = node.wallet.pay({ ...payment, ...fees }, node.chain.tip);
+  node.submit({ hash, ops, proofs: [{ ZkSig: ZERO_PROOF }] });
+  miner.tickets = 0;
+  return json({ tx_hash: hash });
+}
+
+/** Imitates only the forms of these routes: the miner finds a ticket whenever it is asked, and the node's wallet pays. */
+export const miningRoutes: Routes = {
+  "PUT /pow/mining/start": () => switchTo(true),
+  "PUT /pow/mining/stop": () => switchTo(false),
+  "GET /pow/status": () => json({ is_mining: miner.isOn, auto_claim: { is_armed: false, targets: [] } }),
+  "GET /pow/rewards/claimable": () => json({ claimable_tickets: miner.isOn ? ++miner.tickets : miner.tickets }),
+  "POST /pow/claim": claim,
+};
