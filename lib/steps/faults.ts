@@ -25,7 +25,9 @@ import { STEPS } from "../model/steps.ts";
 import type { Objection } from "../model/workload.ts";
 import { checkKeys } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
+import { Launch } from "./nodes/launch.ts";
 import { isStepNode, type StepNode } from "./nodes/node.ts";
+import { type StartOptions, settingsWith, startsOf } from "./nodes/start-options.ts";
 import { nodesText, runningNode } from "./nodes/views.ts";
 import type { StepTools } from "./tools.ts";
 
@@ -50,7 +52,7 @@ type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unkno
 export interface StepFaults extends Record<FaultMethod, unknown> {
   readonly restart: Inject<NodeFault>;
   readonly rollingRestart: Inject<RollingRestart>;
-  readonly join: Inject<Join>;
+  readonly join: Inject<Join & Pick<StartOptions, "peers">>;
   readonly stop: Hold<LastingFault>;
   readonly kill: Hold<LastingFault>;
   readonly pause: Hold<LastingFault>;
@@ -80,6 +82,7 @@ export function stepFaults(tools: StepTools): StepFaults {
       return tools.step({ title, nodes, isGroup: meanwhile !== undefined }, async () => {
         for (const [i, fault] of faults.entries()) {
           if (i > 0 && "pauseMs" in options) await tools.ctx.clock.sleep(options.pauseMs, tools.ctx.signal);
+          if (kindOf(fault).joins) admit(tools, fault.targets, written);
           await inject(tools, fault, meanwhile && { run: meanwhile, isOpen });
         }
       });
@@ -91,7 +94,7 @@ export function stepFaults(tools: StepTools): StepFaults {
 function readFault(tools: StepTools, kind: FaultName, written: object): FaultOptions {
   const { nodeKind, plan } = tools.ctx;
   const call = `faults.${faultMethod(kind)}`;
-  const { needs, fields, checkWritten, check } = kindOf({ kind });
+  const { needs, fields, joins, checkWritten, check } = kindOf({ kind });
   if (!needs.every((need) => nodeKind.program.capabilities.includes(need))) {
     throw wrongUse(`${nodeKind.name} nodes can't take the fault ${kind}`, "Remove it, or use another node kind.");
   }
@@ -102,7 +105,7 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
       `Add .allowFaults("${faultMethod(kind)}") to the scenario.`,
     );
   }
-  checkKeys(call, written, Object.keys(fields));
+  checkKeys(call, written, [...Object.keys(fields), ...(joins ? ["peers"] : [])]);
   const entries = Object.entries<Field>(fields).flatMap(([name, { key, read, schema }]) => {
     const given = (written as Readonly<Record<string, unknown>>)[name];
     if (given !== undefined) return [[key, argument(read(`${call} ${name}`, withNames(given)))]];
@@ -140,6 +143,15 @@ function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly Planne
   return [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
 }
 
+/** Gives the nodes that are about to join the same peers as `node.start` would. */
+function admit(tools: StepTools, targets: readonly string[], options: Pick<StartOptions, "peers">): void {
+  for (const name of targets.filter((target) => tools.ctx.cluster.node(target).state === "stopped")) {
+    const settings = settingsWith(tools, "faults.join", name, options);
+    startsOf(tools, "faults.join").choose(name, settings);
+    new Launch(tools, name, settings).join();
+  }
+}
+
 async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhile | undefined): Promise<void> {
   const { ctx, leftDown } = tools;
   const planned = drawn.targets.length > 0 ? drawn : { ...drawn, targets: [await leader(tools, drawn)] };
@@ -152,7 +164,6 @@ async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhil
   if (missing) throw wrongUse(`no link of this ${kind} has a running node at both ends`, "Start the nodes first.");
   ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
   const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster));
-  if (joins) for (const name of targets) leftDown.delete(name);
   // A node that the steps have stopped can't recover.
   const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
   await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);

@@ -11,6 +11,8 @@ const network = () =>
     .topologyWith((t) => t.securityParam(30))
     .allowFaults("partition", "delay", "loss", "flap", "clockOffset");
 
+const apart = () => network().topologyWith((t) => t.startedBySteps());
+
 const FAULTS: Readonly<Record<string, (steps: Steps) => Promise<void>>> = {
   restart: ({ faults }) => faults.restart({ targets: leaders() }),
   "rolling restart": ({ faults }) => faults.rollingRestart(),
@@ -90,4 +92,40 @@ test("the standing expectations still judge a run whose steps pass", async () =>
   const { report } = await simulateSteps(({ nodes: [a], expect }) => expect(a).toReachHeight(60), stalling);
   assert.equal(report.verdict, "failed");
   assert.match(report.why, /keep-up: validator-1/);
+});
+
+test("after startedBySteps(), a node that joins dials nobody by default", async () => {
+  const run = await simulateSteps(async ({ nodes: [a, b, c], expect, faults }) => {
+    await Promise.all([a.start(), b.start()]);
+    await faults.join({ targets: c });
+    await expect([a, b, c]).not.toHavePeers(1, { within: "1s", staysFor: "5s" });
+  }, apart());
+  assertPassed(run);
+});
+
+test("a node that joins dials its chosen peers, and the run knows these links", async () => {
+  const run = await simulateSteps(async ({ nodes: [a, b, c], expect, faults }) => {
+    await Promise.all([a.start(), b.start()]);
+    await expect(a).toReachHeight(3);
+    await faults.join({ targets: c, peers: [a] });
+    await expect([a, c]).toShareTip({ minHeight: 4 });
+    await expect(b).not.toHavePeers(1, { within: "1s" });
+  }, apart());
+  assertPassed(run);
+  const last = run.events.findLast((event) => event.type === "node.dialled");
+  assert.deepEqual([last?.node, last?.peers], ["validator-2", ["validator-0"]]);
+});
+
+test("a fault on a separate, shorter chain heals when that chain grows", async () => {
+  const run = await simulateSteps(async ({ nodes: [a, b, c], expect, faults }) => {
+    await a.start();
+    await expect(a).toReachHeight(60);
+    await b.start();
+    await c.start({ peers: [b] });
+    await expect([b, c]).toShareTip({ minHeight: 3 });
+    await faults.kill({ targets: c, for: "10s" });
+    expect(c.chain().height).toBeGreaterThan(3);
+    expect(c.chain().height).toBeLessThan(30);
+  }, apart());
+  assertPassed(run);
 });
