@@ -1,6 +1,6 @@
 import type { HeaderId, NoteId, NotePublicKey, TxHash } from "../chain/types.ts";
 import type { BoundNode } from "./binding.ts";
-import type { SealedTx, TxDraft } from "./ledger.ts";
+import type { Output, SealedTx, TxDraft } from "./ledger.ts";
 
 /** A node's answer to a request that it may refuse. */
 export type Reply<T> =
@@ -15,6 +15,8 @@ export type Reply<T> =
 export interface FundingOrder extends Pick<TxDraft, "outputs" | "message"> {
   /** The key whose notes pay, and that gets the change. */
   readonly from: NotePublicKey;
+  /** Further keys whose notes may pay. */
+  readonly alsoFrom: readonly NotePublicKey[];
   /** The amount to pay beyond the least fee. */
   readonly reservePercent: number;
 }
@@ -53,6 +55,25 @@ export interface LedgerEvent<Fields = Readonly<Record<string, unknown>>> {
   readonly fields: Fields;
 }
 
+/** A block that a node has accepted, on any branch. */
+export interface AcceptedBlock {
+  readonly id: HeaderId;
+  readonly parent: HeaderId;
+  readonly slot: number;
+  readonly txs: readonly TxHash[];
+  /** Identifies the win of the lottery: it is the same for all blocks that one note leads in one slot. */
+  readonly win: string;
+}
+
+/** The state of a node's miner. */
+export interface MiningState {
+  readonly isMining: boolean;
+  /** The number of mined rewards that it can claim now. */
+  readonly rewards: number;
+  /** True if it claims its rewards without being asked. */
+  readonly claimsByItself: boolean;
+}
+
 /** Requests to a node's own wallet and services. Its methods throw as those of the node's client do. */
 export interface ServiceClient {
   fund(order: FundingOrder): Promise<Reply<NodeFunded>>;
@@ -70,4 +91,11 @@ export interface ServiceClient {
   operations(block: HeaderId): Promise<readonly BlockOperation[] | null>;
   /** Returns null if the node lacks the block. */
   events(block: HeaderId): Promise<readonly LedgerEvent[] | null>;
+  /** Returns the notes that the transfers of a block's transaction make. */
+  outputs(block: HeaderId, tx: TxHash): Promise<readonly Output[]>;
+  /** The route that streams all accepted blocks, and the reader of its lines. */
+  readonly blockStream: { readonly path: string; readonly read: (line: unknown) => AcceptedBlock };
+  switchMining(to: "start" | "stop"): Promise<Reply<null>>;
+  mining(): Promise<MiningState>;
+  claimMined(to: NotePublicKey): Promise<Reply<TxHash>>;
 }

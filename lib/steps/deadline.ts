@@ -1,6 +1,7 @@
 import { binomialAtMost } from "../core/statistics/binomial.ts";
 import { groupsNow } from "../evidence/folds/peering.ts";
 import { foldStakeless } from "../evidence/folds/restores.ts";
+import { blendDelaySlots } from "../model/chain-definition.ts";
 import { hasOwnPace } from "../model/node-kind.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { FALSE_ALARM } from "../model/steps.ts";
@@ -11,6 +12,8 @@ import type { StepHost } from "./tools.ts";
 const BUSY_MS = 15_000;
 /** Real nodes lose slots while they prove, and blocks to forks, so only this share of their wins is counted on. */
 const REAL_PACE = 0.5;
+/** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
+const BLEND_WORK_MS = 120_000;
 
 /** Returns the smallest number of slots that all but surely have this many blocks. */
 export function slotsForBlocks(blocks: number, occupancy: number): number {
@@ -38,6 +41,11 @@ export function timeForBlocks(host: StepHost, nodes: readonly string[], blocks: 
   const slots = slotsForBlocks(blocks, occupancyAround(host, nodes) * (hasOwnPace(nodeKind) ? REAL_PACE : 1));
   const ms = BUSY_MS + (5 + slots) * slotMs + untilGenesis + (nodeKind.chain?.unheardMs ?? 0);
   return 1_000 * Math.ceil(ms / 1_000);
+}
+
+/** Returns the time in which a transaction passes through Blend, in ms. */
+export function timeForBlend({ ctx: { plan } }: StepHost): number {
+  return BLEND_WORK_MS + blendDelaySlots(plan) * plan.consensus.slotMs;
 }
 
 /** Returns the chance of a block per slot for the node that reaches the least stake. */

@@ -36,7 +36,7 @@ export function argument<T>(read: Read<T>): T {
 /** Turns an error of the language into a wrong use, because the nodes are not to blame for a typo. */
 export function asWrongUse(thrown: unknown, { topology, wallets }: Plan): unknown {
   if (!(thrown instanceof TypeError || thrown instanceof ReferenceError)) return thrown;
-  const named = wallets.named?.map(({ name }) => name) ?? [];
+  const named = [...new Set(wallets.named?.map(({ name, copyOf }) => copyOf ?? name))];
   const owners = named.length === 0 ? "has no named wallets" : `its wallets are ${names(named)}`;
   const hint = `Check the names in this line. The network has ${counted(topology.nodes.length, "node")}, and ${owners}.`;
   return wrongUse(`the steps have a mistake: ${thrown.message}`, hint);

@@ -4,12 +4,13 @@ import type { RunContext } from "../model/run-context.ts";
 import { readDuration } from "../plan/read.ts";
 import { type ByHand, byHand } from "./by-hand.ts";
 import { createExpect, type Expect } from "./expect.ts";
-import { argument } from "./failure.ts";
+import { argument, wrongUse } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { StepHost, StepTools } from "./tools.ts";
+import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
@@ -29,6 +30,8 @@ export interface Steps<Wallets extends object = object> {
   readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
   /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
   readonly sleep: (time: Duration) => Promise<void>;
+  /** Shows a value as a step in the terminal and the report, without judging it. */
+  readonly record: (label: string, value: unknown) => void;
   /** Keeps the network up while a person appends commands to a file, until a line `end`. */
   readonly byHand: ByHand;
   /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
@@ -72,6 +75,13 @@ export class StepRunner {
         return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>
           ctx.clock.sleep(ms, ctx.signal),
         );
+      },
+      record(label, value) {
+        if (value instanceof Promise) {
+          value.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+          throw wrongUse("record was given a promise", "Await it first.");
+        }
+        tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);
       },
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
       ctx,

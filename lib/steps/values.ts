@@ -122,7 +122,7 @@ function contentOf(value: unknown): Readonly<Record<string, unknown>> | undefine
   return isOpen ? (content as Record<string, unknown>) : undefined;
 }
 
-function valueText(value: unknown): string {
+export function valueText(value: unknown): string {
   const text = written(value, 0);
   return text.length > MOST_CHARACTERS ? `${text.slice(0, MOST_CHARACTERS)}...` : text;
 }

@@ -7,6 +7,7 @@ import type { LedgerClient, Output, OwnedNote, TxDraft } from "../../model/ledge
 import type { NodeResponse } from "../../model/node-client.ts";
 import type { Caller } from "../client/node-client.ts";
 import { noteId } from "./note-id.ts";
+import { BLOCK_OPERATIONS, inscriptionsOf } from "./operations.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { type InscribeOp, inscriptionId, type LogosOp, transactionHash } from "./transaction.ts";
 import { INPUTS_PER_TRANSFER } from "./wallets.ts";
@@ -36,6 +37,11 @@ export function ledgerOf(caller: Caller): LedgerClient {
       // The node answers 404 for a wallet without notes.
       const wallet = await caller.find(LOGOS_ROUTES.notes, { pk }, { signal });
       return Object.entries(wallet?.notes ?? {}).map(([id, value]) => ({ id, value, pk }));
+    },
+
+    async inscriptions(id, signal) {
+      const operations = await caller.find(BLOCK_OPERATIONS, { id }, { signal, timeoutMs: WALLET_TIMEOUT_MS });
+      return operations && inscriptionsOf(operations);
     },
 
     async prices(signal) {
@@ -137,13 +143,14 @@ export function inscribeOp({ channel, parent, inscription }: NonNullable<TxDraft
 
 interface Unfunded {
   readonly from: NotePublicKey;
+  readonly alsoFrom?: readonly NotePublicKey[];
   readonly ops: readonly LogosOp[];
   readonly outputs: readonly Output[];
   readonly reservePercent: number;
 }
 
 /** Returns the request that makes a node add a transfer, which pays for the outputs and the fee. */
-export function fundRequest({ from, ops, outputs, reservePercent }: Unfunded): object {
+export function fundRequest({ from, alsoFrom = [], ops, outputs, reservePercent }: Unfunded): object {
   return {
     tip: null,
     tx_builder: {
@@ -153,7 +160,7 @@ export function fundRequest({ from, ops, outputs, reservePercent }: Unfunded): o
       channel_multi_sig_proofs: {},
     },
     change_public_key: from,
-    funding_public_keys: [from],
+    funding_public_keys: [from, ...alsoFrom],
     max_tx_fee: MAX_FEE,
     priority_fee_percent: reservePercent,
   };

@@ -4,12 +4,14 @@ import { hex32Schema, u64Schema } from "../../chain/json.ts";
 import { ZERO_ID } from "../../chain/types.ts";
 import { channelSigner } from "../../chain/wallet.ts";
 import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
-import type { TxDraft } from "../../model/ledger.ts";
+import type { OwnedNote, TxDraft } from "../../model/ledger.ts";
+import type { NodeResponse } from "../../model/node-client.ts";
 import type { FundingOrder, LedgerEvent, NodeFunded, Reply, ServiceClient } from "../../model/node-services.ts";
 import type { Caller } from "../client/node-client.ts";
 import { get, post } from "../real/client.ts";
 import { quic } from "../real/network.ts";
 import { costOf, fundRequest, inscribeOp, reasonOf } from "./ledger.ts";
+import { BLOCK_OPERATIONS, outputsOf, transactionsSchema } from "./operations.ts";
 import { fundedSchema, LOGOS_ROUTES } from "./routes.ts";
 import { inscriptionId, transactionHash } from "./transaction.ts";
 
@@ -48,7 +50,13 @@ const eventSchema: v.GenericSchema<unknown, LedgerEvent[]> = v.union([
     v.transform(({ Header }) => Header.map((event) => ({ ...event, tx: null }))),
   ),
 ]);
-const mantleSchema = v.object({ hash: hex32Schema, ops: v.array(v.object({ opcode: v.number() })) });
+const headerSchema = v.object({
+  id: hex32Schema,
+  parent_block: hex32Schema,
+  slot: u64Schema,
+  proof_of_leadership: v.object({ entropy_contribution: v.string() }),
+});
+const acceptedSchema = v.object({ block: v.object({ header: headerSchema, transactions: transactionsSchema }) });
 const pricesSchema = v.object({ tip: hex32Schema, execution_base_gas_price: u64Schema, storage_gas_price: u64Schema });
 
 const ROUTES = {
@@ -58,26 +66,32 @@ const ROUTES = {
   withdraw: post("/sdp/withdrawal", v.null()),
   disperse: post("/blend/transactions/disperse", hex32Schema),
   prices: get("/mantle/gas-prices", pricesSchema),
-  block: get("/cryptarchia/blocks/{id}", v.object({ transactions: v.array(v.object({ mantle_tx: mantleSchema })) })),
+  accepted: get("/cryptarchia/events/blocks/stream", acceptedSchema),
+  miner: get("/pow/status", v.object({ is_mining: v.boolean(), auto_claim: v.object({ is_armed: v.boolean() }) })),
+  mined: get("/pow/rewards/claimable", v.object({ claimable_tickets: u64Schema })),
+  claimMined: post("/pow/claim", v.object({ tx_hash: v.nullable(hex32Schema) })),
   events: get("/cryptarchia/blocks/{id}/events", v.array(eventSchema)),
 } as const;
 
 export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
   const ask = async <Q, A>(route: Route<Q, A>, request: Q): Promise<Reply<A>> => {
     const answer = await caller.tryCall(route, request, { signal, timeoutMs: PROVING_MS });
-    if ("value" in answer) return answer;
-    const reason = reasonOf(answer.refused);
-    return { refusal: reason || `status ${answer.refused.status} for ${route.path}`, isEarly: EARLY.test(reason) };
+    return "value" in answer ? answer : refusal(route.path, answer.refused);
   };
 
-  async function fund({ from, outputs, message, reservePercent }: FundingOrder): Promise<Reply<NodeFunded>> {
+  async function notesAt(tip: string, pk: string): Promise<OwnedNote[]> {
+    const wallet = await caller.find(LOGOS_ROUTES.notes, { pk, tip }, { signal, timeoutMs: PROVING_MS });
+    return Object.entries(wallet?.notes ?? {}).map(([id, value]) => ({ id, value, pk }));
+  }
+
+  async function fund({ from, alsoFrom, outputs, message, reservePercent }: FundingOrder): Promise<Reply<NodeFunded>> {
     const leastFee = async (draft: TxDraft, at: { tip?: string }) => {
       const prices = await caller.call(ROUTES.prices, at, { signal });
       const { gas, bytes } = costOf(draft);
       return gas * prices.execution_base_gas_price + bytes * prices.storage_gas_price;
     };
     const op = message && inscribeOp(message);
-    const request = fundRequest({ from, ops: op ? [op] : [], outputs, reservePercent });
+    const request = fundRequest({ from, alsoFrom, ops: op ? [op] : [], outputs, reservePercent });
     // Releases 0.2 take the reserve in units, so it is estimated for one input and its change.
     const note = { id: ZERO_ID, value: 1, pk: from };
     const likely = await leastFee({ inputs: [note], outputs: [...outputs, note], ...(message && { message }) }, {});
@@ -88,10 +102,10 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     const transfer = funded_tx.ops.find((one) => one.opcode === 0)?.payload;
     if (!transfer || !transfer_proof) throw caller.malformed(ROUTES.fund, "no transfer with a proof");
     // The answer has neither the fee nor the values of the inputs.
-    const { notes } = await caller.call(LOGOS_ROUTES.notes, { pk: from, tip }, { signal, timeoutMs: PROVING_MS });
+    const notes = (await Promise.all([from, ...alsoFrom].map((pk) => notesAt(tip, pk)))).flat();
     const inputs = transfer.inputs.map((id) => {
-      const value = notes[id];
-      if (value !== undefined) return { id, value, pk: from };
+      const spent = notes.find((one) => one.id === id);
+      if (spent) return spent;
       throw caller.malformed(ROUTES.fund, `it spends the note ${id}, which the wallet doesn't have`);
     });
     const made = transfer.outputs.map(({ value, pk }) => ({ value: Number(value), pk }));
@@ -129,13 +143,57 @@ export function servicesOf(caller: Caller, signal: AbortSignal): ServiceClient {
     },
 
     async operations(id) {
-      const block = await caller.find(ROUTES.block, { id }, { signal });
-      if (!block) return null;
-      return block.transactions.flatMap(({ mantle_tx: { hash, ops } }) =>
-        ops.map(({ opcode }) => ({ tx: hash, type: OPERATIONS[opcode] ?? "unknown", opcode })),
-      );
+      const operations = await caller.find(BLOCK_OPERATIONS, { id }, { signal });
+      return operations?.map(({ tx, opcode }) => ({ tx, type: OPERATIONS[opcode] ?? "unknown", opcode })) ?? null;
+    },
+
+    async outputs(id, hash) {
+      return outputsOf((await caller.call(BLOCK_OPERATIONS, { id }, { signal })).filter(({ tx }) => tx === hash));
+    },
+
+    blockStream: {
+      path: ROUTES.accepted.path,
+      read(line) {
+        if (!v.is(acceptedSchema, line)) throw caller.malformed(ROUTES.accepted, "a line without a block");
+        const { id, parent_block: parent, slot, proof_of_leadership: proof } = line.block.header;
+        const txs = line.block.transactions.map(({ mantle_tx }) => mantle_tx.hash);
+        // The entropy follows from the slot and the winning note alone, whereas a leader is free to change its key.
+        return { id, parent, slot, txs, win: `${slot}:${proof.entropy_contribution}` };
+      },
+    },
+
+    async switchMining(to) {
+      const path = `/pow/mining/${to}`;
+      const answer = await caller.transport.request({
+        method: "PUT",
+        server: "api",
+        path,
+        signal,
+        timeoutMs: PROVING_MS,
+      });
+      return answer.status === 200 ? { value: null } : refusal(path, answer);
+    },
+
+    async mining() {
+      // A busy miner is slow to answer.
+      const options = { signal, timeoutMs: PROVING_MS };
+      const { is_mining, auto_claim } = await caller.call(ROUTES.miner, {}, options);
+      const { claimable_tickets } = await caller.call(ROUTES.mined, {}, options);
+      return { isMining: is_mining, rewards: claimable_tickets, claimsByItself: auto_claim.is_armed };
+    },
+
+    async claimMined(to) {
+      const reply = await ask(ROUTES.claimMined, { claim_address: to });
+      if ("refusal" in reply) return reply;
+      const { tx_hash } = reply.value;
+      return tx_hash === null ? { refusal: "it has no mined reward", isEarly: true } : { value: tx_hash };
     },
 
     events: async (id) => (await caller.find(ROUTES.events, { id }, { signal }))?.flat() ?? null,
   };
+}
+
+function refusal(path: string, response: NodeResponse): Reply<never> {
+  const reason = reasonOf(response);
+  return { refusal: reason || `status ${response.status} for ${path}`, isEarly: EARLY.test(reason) };
 }

@@ -8,6 +8,8 @@ export interface Identity {
   readonly peerId: string;
   /** The multiaddress at which other nodes dial it, with its peer id. */
   readonly address: string;
+  /** The multiaddress at which it listens for Blend, and that its declaration names. */
+  readonly blendAddress: string;
   /** The base URL of its API, without a final slash. */
   readonly apiUrl: string;
   /** The key with which it takes part in the lottery, in hex. */
@@ -39,6 +41,7 @@ export function withIdentity<Node extends { readonly name: string }>(tools: Step
       if (!ctx.cluster.node(name).bound.relay) return lookUp("address", ({ address }) => address);
       throw wrongUse(`${name} is behind relays, so each peer has another address for it`, "Use peers or connect.");
     },
+    blendAddress: () => lookUp("blendAddress", ({ blendAddress }) => blendAddress),
     apiUrl() {
       const own = ctx.cluster.node(name).bound;
       const { host, apiPort } = own.reach ?? own;

@@ -3,14 +3,17 @@ import type { Check } from "../check.ts";
 import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { type MempoolWaits, mempoolWaits } from "../wallets/transaction-waits.ts";
-import { feeWallet, type StepWallet } from "../wallets/wallet.ts";
+import { nodeWallet, type StepWallet } from "../wallets/wallet.ts";
+import { type BlockWatcher, blockWatcher } from "./block-watch.ts";
 import { type BlockReads, blockReads } from "./blocks.ts";
 import { type ChainWaits, chainWaits } from "./chain-waits.ts";
+import { type ChannelReads, type ChannelWaits, channelReads, channelWaits } from "./channels.ts";
 import { type NodeFolder, withFolder } from "./folder.ts";
 import { type Identity, withIdentity } from "./identity.ts";
 import { STEP_NODES } from "./known.ts";
 import { type Lifecycle, lifecycle } from "./lifecycle.ts";
 import { type MempoolReads, mempoolReads } from "./mempool.ts";
+import { type Miner, type MinerWaits, miner, minerWaits } from "./mining.ts";
 import { type OwnTransactions, ownTransactions } from "./own-transactions.ts";
 import { type Provider, type ProviderWaits, provider, providerWaits } from "./providers.ts";
 import { type StartWaits, startWaits } from "./refusal.ts";
@@ -41,6 +44,9 @@ export interface StepNode
     NodeRoutes,
     NodeTime,
     BlockReads,
+    BlockWatcher,
+    ChannelReads,
+    Miner,
     OwnTransactions,
     Provider,
     Restorable,
@@ -50,12 +56,24 @@ export interface StepNode
   readonly isRunning: boolean;
   /** The wallet from which the node pays its own fees. Only `logos` nodes have one. */
   readonly wallet: StepWallet;
+  /** The wallet with a `logos` node's stake. The node makes no blocks once that is spent. */
+  readonly stakeWallet: StepWallet;
+  /** The wallet of a `logos` node's Blend key, which gets its rewards as a provider. It is empty at first. */
+  readonly blendWallet: StepWallet;
   /** Returns the node's chain as it last showed it, even if it has stopped since. */
   chain(): NodeChainState;
 }
 
 /** The waits for a node, or for each of several. */
-export interface NodeWaits extends ChainWaits, StateWaits, StartWaits, MempoolWaits, TimeWaits, ProviderWaits {}
+export interface NodeWaits
+  extends ChainWaits,
+    StateWaits,
+    StartWaits,
+    MempoolWaits,
+    TimeWaits,
+    ProviderWaits,
+    ChannelWaits,
+    MinerWaits {}
 
 export function stepNode(tools: StepTools, name: string): StepNode {
   const known = withIdentity(tools, {
@@ -66,13 +84,18 @@ export function stepNode(tools: StepTools, name: string): StepNode {
     ...nodeTime(tools, name),
     ...serviceReads(tools, name),
     ...blockReads(tools, name),
+    ...blockWatcher(tools, name),
+    ...channelReads(tools, name),
+    ...miner(tools, name),
     ...ownTransactions(tools, name),
     ...provider(tools, name),
     name,
     get isRunning() {
       return tools.ctx.cluster.node(name).state === "running";
     },
-    wallet: feeWallet(tools, name),
+    wallet: nodeWallet(tools, name, "fees"),
+    stakeWallet: nodeWallet(tools, name, "stake"),
+    blendWallet: nodeWallet(tools, name, "blend"),
     chain: () => chainOf(tools, name),
   });
   const node: StepNode = withFolder(tools, known);
@@ -88,6 +111,8 @@ export function nodeWaits(tools: StepTools, nodes: readonly StepNode[], check: C
     ...startWaits(tools, names, check),
     ...mempoolWaits(tools, names, check),
     ...timeWaits(tools, names, check),
+    ...channelWaits(tools, names, check),
+    ...minerWaits(tools, names, check),
     ...providerWaits(tools, names, check, isWanted),
   };
 }

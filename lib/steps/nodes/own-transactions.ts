@@ -13,12 +13,12 @@ import type { Account, Purpose } from "../wallets/issue.ts";
 import { blocksToInclude, NotYet } from "../wallets/reading.ts";
 import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
 import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
-import { accountOf, checkKnownOn, feeWallet, type Recipient, recipientOf, StepWallet } from "../wallets/wallet.ts";
+import { accountOf, checkKnownOn, nodeWallet, type Recipient, recipientOf, StepWallet } from "../wallets/wallet.ts";
 import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
 
 export interface FundingOptions {
-  /** The wallet from which the node takes the notes; by default `node.wallet`. */
-  readonly from?: StepWallet;
+  /** The wallets from which the node takes the notes; by default `node.wallet`. The first gets the change. */
+  readonly from?: StepWallet | readonly StepWallet[];
   /** The percentage to pay beyond the least fee. The default of 100 covers the next epoch's prices. */
   readonly reservePercent?: number;
   /** With false, the transaction is only prepared. */
@@ -92,15 +92,8 @@ function fund(
   purposeOf: (sender: Account) => Purpose,
 ): Promise<StepTransaction> {
   const at = servicesFor(tools, call);
-  const wallet = "from" in options ? options.from : feeWallet(tools, node);
-  if (!(wallet instanceof StepWallet)) {
-    throw wrongUse(
-      `from: ${shown(wallet)} is not a wallet`,
-      "Pass a wallet that the scenario names with .wallet(...).",
-    );
-  }
-  const sender = accountOf(wallet);
-  checkKnownOn(sender, [node]);
+  const payers = payersOf(node, "from" in options ? options.from : nodeWallet(tools, node, "fees"));
+  const [sender] = payers;
   const { noun, outputs, message } = purposeOf(sender);
   const reservePercent = argument(readWhole("reservePercent", options.reservePercent ?? RESERVE_PERCENT, 0));
   const isSent = argument(readFlag("submit", options.submit ?? true));
@@ -109,21 +102,39 @@ function fund(
   const claims = claimsOf(tools);
 
   const ask = async () => {
-    const order = { from: sender.key, outputs, reservePercent };
+    const order = { from: sender.key, alsoFrom: payers.slice(1).map(({ key }) => key), outputs, reservePercent };
     if (!message) return await at(node).fund(order);
     const parent = claims.parentIn(message.channel, node);
     return parent instanceof NotYet ? parent : await at(node).fund({ ...order, message: { ...message, parent } });
   };
-  const work = async () => {
+  const finish = async (answer: typeof ask) => {
     // The node may keep the notes of an earlier transaction reserved until that is final.
     const withinMs = within ?? timeForBlocks(tools, [node], blocksToInclude(tools) + tools.ctx.plan.consensus.k);
-    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, ask);
+    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, answer);
     const tx: Issued = { ...funded, fee: total(funded.draft.inputs) - total(funded.draft.outputs), label, via: node };
     claims.add(tx);
     if (isSent) await submit(tools, tx, node);
     return new StepTransaction(tools, tx);
   };
   const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
-  const turns = [sender.key, ...(message ? [message.channel] : [])];
-  return tools.step({ title, nodes: [node] }, () => claims.inTurn(turns, work));
+  const turns = [...payers.map(({ key }) => key), ...(message ? [message.channel] : [])];
+  return tools.step({ title, nodes: [node] }, async () => {
+    // Payments reach the node together, so that a test can race its wallet. Those that find no note then take turns.
+    const first = message ? undefined : await ask();
+    const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
+    return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
+  });
+}
+
+function payersOf(node: string, from: unknown): readonly [Account, ...Account[]] {
+  const read = (wallet: unknown) => {
+    if (!(wallet instanceof StepWallet)) {
+      const hint = "Pass a wallet that the scenario names with .wallet(...), or a list of them.";
+      throw wrongUse(`from: ${shown(wallet)} is not a wallet`, hint);
+    }
+    checkKnownOn(accountOf(wallet), [node]);
+    return accountOf(wallet);
+  };
+  const [first, ...others] = Array.isArray(from) && from.length > 0 ? new Set<unknown>(from) : [from];
+  return [read(first), ...others.map(read)];
 }

@@ -1,8 +1,8 @@
 import { CodedError, errorText } from "../../core/errors.ts";
-import { blendDelaySlots } from "../../model/chain-definition.ts";
 import type { NodeView, SeenBlock } from "../../model/feed.ts";
 import { shown } from "../../plan/shown.ts";
 import { type Check, checkKeys, type Sight, type WaitOptions } from "../check.ts";
+import { timeForBlend } from "../deadline.ts";
 import { countsAsFailure, wrongUse } from "../failure.ts";
 import { askEach } from "../nodes/state-waits.ts";
 import { finalHeight, nodesText, runningNode, viewOf } from "../nodes/views.ts";
@@ -63,8 +63,6 @@ interface Place {
 
 /** The blocks of both kinds of node hold this many transactions. */
 const TXS_PER_BLOCK = 1_024;
-/** The time for the proofs of work and of quota that a node makes before it sends a transaction through Blend. */
-const BLEND_WORK_MS = 120_000;
 
 export function watchedNodes(tools: StepTools, options: OnOptions | undefined): readonly string[] {
   const isGiven = typeof options === "object" && options !== null && "on" in options;
@@ -95,9 +93,9 @@ export function transactionWaits(
       return sights;
     };
     const verb = `be ${state} on ${nodesText(nodes)}`;
-    const { plan } = tools.ctx;
-    const isBlended = txs.some(({ issued }) => issued?.wasBlended);
-    const extraMs = isBlended ? BLEND_WORK_MS + blendDelaySlots(plan) * plan.consensus.slotMs : 0;
+    // Miners send their claims through Blend.
+    const isBlended = txs.some(({ issued }) => (issued ? issued.wasBlended : tools.ctx.plan.chain?.mining));
+    const extraMs = isBlended ? timeForBlend(tools) : 0;
     return check({ subject, verb, nodes, blocks, extraMs, options, ownOptions: ["on"], look });
   };
   return {

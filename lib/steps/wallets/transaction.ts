@@ -2,16 +2,18 @@ import type { SeenBlock } from "../../model/feed.ts";
 import type { SealedTx } from "../../model/ledger.ts";
 import type { LedgerEvent } from "../../model/node-services.ts";
 import { readFlag } from "../../plan/read.ts";
+import { shown } from "../../plan/shown.ts";
 import { checkKeys } from "../check.ts";
-import { argument, StepFailure } from "../failure.ts";
+import { argument, StepFailure, wrongUse } from "../failure.ts";
 import { blockReads } from "../nodes/blocks.ts";
 import type { Loose } from "../nodes/bodies.ts";
 import { checkBlend, servicesFor } from "../nodes/service-calls.ts";
 import { nodesText, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
-import type { Funded } from "./funding.ts";
+import { type Funded, total } from "./funding.ts";
 import { blocksWith, ledgerOn } from "./reading.ts";
+import { HEX_32 } from "./verbs.ts";
 
 /** A signed transaction, and what the steps have done with it. */
 export interface Issued extends Funded {
@@ -51,11 +53,25 @@ export class KnownTransaction {
 
   /** Returns its events in a `logos` node's chain, by default the first running node's. It must be included there. */
   async events(options: { readonly on?: NodeRef } = {}): Promise<readonly LedgerEvent<Loose>[]> {
-    servicesFor(this.#tools, "events");
-    const node = this.#nodeOf("events", options);
+    const { node, block } = this.#placeFor("events", options);
+    return (await blockReads(this.#tools, node).events(block)).filter(({ tx }) => tx === this.id);
+  }
+
+  /** Returns the units that its transfers give to a wallet or key. It must be included in a `logos` node's chain. */
+  async paidTo(to: { readonly key: string } | string, options: { readonly on?: NodeRef } = {}): Promise<number> {
+    const key = typeof to === "object" ? to?.key : to;
+    if (!HEX_32.test(key)) throw wrongUse(`${shown(to)} is neither a wallet nor a key`, "Write tx.paidTo(bob).");
+    const { node, block } = this.#placeFor("paidTo", options);
+    const outputs = await servicesFor(this.#tools, "paidTo")(node).outputs(block.id, this.id);
+    return total(outputs.filter(({ pk }) => pk === key));
+  }
+
+  #placeFor(call: "events" | "paidTo", options: { readonly on?: NodeRef }) {
+    servicesFor(this.#tools, call);
+    const node = this.#nodeOf(call, options);
     const block = this.#blockOn(node);
-    if (block) return (await blockReads(this.#tools, node).events(block)).filter(({ tx }) => tx === this.id);
-    const expected = `${node} to tell the events of ${labels.get(this)}`;
+    if (block) return { node, block };
+    const expected = `${node} to tell the ${call === "events" ? "events" : "outputs"} of ${labels.get(this)}`;
     throw new StepFailure({ nodes: [node], expected, seen: "it is not in that node's chain" });
   }
 

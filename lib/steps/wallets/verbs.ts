@@ -89,7 +89,7 @@ export function deposit(tools: StepTools, value: number, channel: string): Purpo
   return { verb: `deposit ${what}`, noun: `deposit of ${what}`, outputs: [], deposit: into };
 }
 
-function channelId({ ctx }: StepTools, channel: unknown): ChannelId {
+export function channelId({ ctx }: StepTools, channel: unknown): ChannelId {
   if (typeof channel !== "string" || channel === "") {
     throw wrongUse(`channel: ${shown(channel)} is not a channel`, "Pass any name, or an id of 64 hex digits.");
   }

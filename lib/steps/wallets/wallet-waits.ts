@@ -2,11 +2,13 @@ import { names } from "../../evidence/text.ts";
 import type { OwnedNote } from "../../model/ledger.ts";
 import { readWhole } from "../../plan/read.ts";
 import type { Check } from "../check.ts";
+import { timeForBlend } from "../deadline.ts";
 import { argument } from "../failure.ts";
 import { askEach } from "../nodes/state-waits.ts";
 import { nodesText } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf, type Quantity, readQuantity } from "./arguments.ts";
+import { claimsOf } from "./claims.ts";
 import { total } from "./funding.ts";
 import { blocksToInclude, notesOn } from "./reading.ts";
 import { type OnOptions, watchedNodes } from "./transaction-waits.ts";
@@ -18,6 +20,8 @@ export interface WalletWaits {
   toHaveBalance(units: Quantity, options?: OnOptions): Promise<void>;
   /** Waits until it has this many notes, or notes of exactly these values in any order. */
   toHaveNotes(notes: Quantity | readonly number[], options?: OnOptions): Promise<void>;
+  /** Waits until none of its notes is promised to a transaction of the steps that the chain lacks. */
+  toBeSettled(options?: OnOptions): Promise<void>;
 }
 
 /** Texts list the values of at most this many notes. */
@@ -25,7 +29,12 @@ const MOST_LISTED = 8;
 
 export function walletWaits(tools: StepTools, wallets: readonly StepWallet[], check: Check): WalletWaits {
   const accounts = wallets.map(accountOf);
-  const wait = (what: string, options: OnOptions | undefined, holds: (notes: readonly OwnedNote[]) => boolean) => {
+  const wait = (
+    what: string,
+    options: OnOptions | undefined,
+    holds: (notes: readonly OwnedNote[]) => boolean,
+    describe = holdingsText,
+  ) => {
     const watched = watchedNodes(tools, options);
     const asked = accounts.map((account) => {
       const on = account.keeper === undefined || options?.on ? watched : [account.keeper];
@@ -37,15 +46,16 @@ export function walletWaits(tools: StepTools, wallets: readonly StepWallet[], ch
       const sights = asked.map(({ name, key, on }) =>
         askEach(tools, on, async ({ planned }) => {
           const notes = await notesOn(tools, planned.name, key);
-          const has = `${amountOf(total(notes))} in ${notesText(notes.map(({ value }) => value))}`;
-          return { holds: holds(notes), seen: `on ${planned.name}, ${name} has ${has}` };
+          return { holds: holds(notes), seen: `on ${planned.name}, ${name} has ${describe(notes)}` };
         }),
       );
       return (await Promise.all(sights)).flat();
     };
     const subject = accounts.length > 3 ? `${accounts.length} wallets` : names(accounts.map(({ name }) => name));
     const verb = `have ${what} on ${nodesText(nodes)}`;
-    return check({ subject, verb, nodes, blocks: blocksToInclude(tools), options, ownOptions: ["on"], look });
+    // Miners send their claims through Blend.
+    const extraMs = tools.ctx.plan.chain?.mining ? timeForBlend(tools) : 0;
+    return check({ subject, verb, nodes, blocks: blocksToInclude(tools), extraMs, options, ownOptions: ["on"], look });
   };
   return {
     toHaveBalance(units, options) {
@@ -61,7 +71,22 @@ export function walletWaits(tools: StepTools, wallets: readonly StepWallet[], ch
       const values = wanted.map((value) => argument(readWhole("toHaveNotes", value, 1))).sort((a, b) => a - b);
       return wait(notesText(values), options, (notes) => notes.map(({ value }) => value).join() === values.join());
     },
+
+    toBeSettled(options) {
+      const holders = (notes: readonly OwnedNote[]) => notes.flatMap(({ id }) => claimsOf(tools).holderOf(id) ?? []);
+      const describe = (notes: readonly OwnedNote[]) => {
+        const { length, 0: first } = holders(notes);
+        if (!first) return "promised no note";
+        const state = first.sentDuring ? "is not in that chain" : "was never submitted";
+        return `promised ${amountOf(length, "note")}: ${first.label} ${state}`;
+      };
+      return wait("no open transaction", options, (notes) => holders(notes).length === 0, describe);
+    },
   };
+}
+
+function holdingsText(notes: readonly OwnedNote[]): string {
+  return `${amountOf(total(notes))} in ${notesText(notes.map(({ value }) => value))}`;
 }
 
 /** Describes sorted values, as in `3 notes (2 × 10, 500)`. */

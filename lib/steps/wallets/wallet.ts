@@ -220,22 +220,33 @@ export function checkKnownOn({ name, keeper }: Account, nodes: readonly string[]
     throw wrongUse(`${other} doesn't know the notes of ${name}`, `Ask ${keeper}, or leave out on.`);
 }
 
-/** Returns the wallets that the plan names. */
-export function namedWallets(tools: StepTools): Readonly<Record<string, StepWallet>> {
+/** Returns the wallets that the plan names. Copies of a wallet come as a list. */
+export function namedWallets(tools: StepTools): Readonly<Record<string, StepWallet | readonly StepWallet[]>> {
   const { named = [] } = tools.ctx.plan.wallets;
+  const open = (name: string) => new StepWallet(tools, name, () => walletChain(tools).keyOf(name));
   return Object.fromEntries(
-    named.map(({ name }) => [name, new StepWallet(tools, name, () => walletChain(tools).keyOf(name))]),
+    [...Map.groupBy(named, ({ name, copyOf }) => copyOf ?? name)].map(([name, copies]) => [
+      name,
+      copies[0]?.copyOf === undefined ? open(name) : copies.map((copy) => open(copy.name)),
+    ]),
   );
 }
 
-/** Returns the wallet from which a node pays its own fees. */
-export function feeWallet(tools: StepTools, node: string): StepWallet {
+const NODE_WALLETS = { fees: "wallet", stake: "stakeWallet", blend: "blendWallet" } as const;
+
+/** Returns the wallet of one of a node's own keys. */
+export function nodeWallet(tools: StepTools, node: string, role: keyof typeof NODE_WALLETS): StepWallet {
+  const name = `${node}.${NODE_WALLETS[role]}`;
   const keyOf = () => {
-    const key = walletChain(tools).feeKeyOf?.(node);
+    const fees = walletChain(tools).feeKeyOf?.(node);
+    if (fees === undefined) {
+      throw wrongUse(`${node} has no wallet of its own, because embedded nodes pay no fees`, NEEDS_LOGOS);
+    }
+    const key = role === "fees" ? fees : tools.bound.identityOf?.(node).keys[role];
     if (key !== undefined) return key;
-    throw wrongUse(`${node} has no wallet of its own, because embedded nodes pay no fees`, NEEDS_LOGOS);
+    throw wrongUse(`this run doesn't know the key of ${name}`, "Run the scenario on a network of its own.");
   };
-  return new StepWallet(tools, `${node}.wallet`, keyOf, node);
+  return new StepWallet(tools, name, keyOf, node);
 }
 
 export function recipientOf(to: unknown): Account {

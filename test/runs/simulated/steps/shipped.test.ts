@@ -13,6 +13,8 @@ const REAL_ONLY: readonly string[] = [
   "blend-providers-stay-active",
   "block-ranges",
   "exact-fee",
+  "fee-market",
+  "leader-rewards",
   "pending-over-restart",
   "restart-with-arguments",
 ];

@@ -6,6 +6,7 @@ import { lotteryOf } from "../../../../lib/model/node-kind.ts";
 import { dialectsOf } from "../../../../lib/nodes/logos/dialect.ts";
 import { filesOf } from "../../../../lib/nodes/logos/files.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
+import { miningObjections } from "../../../../lib/nodes/logos/mining.ts";
 import { chainEntries } from "../../../../lib/plan/describe/chain.ts";
 import { RefusedPlan } from "../../../../lib/plan/problem.ts";
 import type { ChainOptions } from "../../../../lib/scenario/chain.ts";
@@ -140,4 +141,32 @@ test("embedded nodes refuse each setting that they lack by its name", async () =
     "chainWith sets epoch, but reference nodes have no epochs",
     "chainWith sets deploymentPatch, but reference nodes have no deployment file",
   ]);
+});
+
+test("plan warns that Blend goes around the relays of a partition", () => {
+  const warns = (options: ChainOptions, fault: "partition" | "clockOffset") => {
+    const network = scenario("cut").topologyWith((t) => t.networkFull().validators(3));
+    const plan = network
+      .chainWith(options)
+      .allowFaults(fault)
+      .steps(async () => {})
+      .build();
+    return warningsForRealNodes(plan).some((warning) => warning.includes("Blend's connections go around"));
+  };
+  assert.equal(warns({ blend: {} }, "partition"), true);
+  assert.equal(warns({ blend: {} }, "clockOffset"), false);
+  assert.equal(warns({}, "partition"), false);
+});
+
+test("the settings of mining reach the deployment file, and an older release is refused", () => {
+  const options = { mining: { reward: 5_000, rewards: 3, difficulty: 4 } };
+  const { reward } = filesFor(options, "validator-0", "0.3.1").deployment.eras[0].cryptarchia.pow_config;
+  assert.partialDeepStrictEqual(reward, {
+    epoch_reward_genesis: 5_000,
+    reward_pool_genesis: 15_000,
+    minimum_difficulty: 4,
+    rate_num: 1,
+  });
+  const [objection] = miningObjections(planned(options), must(dialectsOf("0.2.2")?.[0], "a dialect"), "0.2.2");
+  assert.equal(objection?.message, "chainWith sets mining, but 0.2.2 can't mine rewards");
 });

@@ -98,3 +98,15 @@ test("a block whose ledger is gone has no prices", async (t) => {
   assert.equal(await services.gasPrices(A), null);
   assert.deepEqual(requests, [`GET /mantle/gas-prices?tip=${A}`]);
 });
+
+test("streamed blocks have the same win only if their slot and their leader's entropy are equal", async (t) => {
+  const { read } = (await facing(t, null)).services.blockStream;
+  const winOf = (id: string, slot: number, entropy_contribution: string) => {
+    const header = { id, parent_block: A, slot, proof_of_leadership: { entropy_contribution } };
+    return read({ block: { header, transactions: [] } }).win;
+  };
+  assert.equal(winOf(A, 5, A), winOf(B, 5, A));
+  assert.notEqual(winOf(A, 5, A), winOf(B, 5, B));
+  assert.notEqual(winOf(A, 5, A), winOf(B, 6, A));
+  assert.throws(() => read("text"), /a line without a block/);
+});
