@@ -17,6 +17,8 @@ export interface NodeIdentity {
   readonly peerId: string;
   /** The multiaddress at which peers dial it, with its peer id. */
   readonly address: string;
+  /** The multiaddress at which it listens for Blend, if it can be a provider. */
+  readonly blendAddress?: string;
   /** Public keys in hex, as far as its kind has them. */
   readonly keys: { readonly [Name in "stake" | "fees" | "blend" | "blendSigning"]?: string };
 }

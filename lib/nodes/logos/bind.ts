@@ -43,7 +43,8 @@ export async function bindLogos(prepared: Prepared, binding: Binding, context: B
     identityOf(name) {
       const { stake, fees, blend, blendSigning } = nodeKeys(plan.seed, name);
       const keys = { stake: stake.public, fees: fees.public, blend: blend.public, blendSigning: blendSigning.public };
-      return { peerId: idOf(name), address: fullAddress(name), keys };
+      const { host, testingPort } = boundNode(binding, name);
+      return { peerId: idOf(name), address: fullAddress(name), blendAddress: quic(host, testingPort), keys };
     },
 
     // A node that was started without peers has nobody to dial when it comes back.

@@ -6,6 +6,7 @@ import { epochConfig, type NetworkPlan } from "../real/network.ts";
 import { BLEND_FROM } from "../real/restrictions.ts";
 import type { Dialect } from "./dialect.ts";
 import type { GenesisBlock } from "./genesis.ts";
+import { hasRewards, rewardSettings } from "./mining.ts";
 
 /**
  * The least that nodes accept; the public network has 12. A restarted node loads no blocks below its last final one, and
@@ -75,8 +76,6 @@ function unpatched(dialect: Dialect, plan: NetworkPlan, chain: string, genesis: 
   };
 }
 
-const hasRewards = ({ deployment }: Dialect) => deployment === "rewards" || deployment === "eras";
-
 function blendOf(dialect: Dialect, settings: BlendSettings): { readonly common: object; readonly core: object } {
   const common = { num_blend_layers: settings.layers, minimum_network_size: settings.minProviders };
   const scheduler = {
@@ -120,7 +119,7 @@ function consensusOf(dialect: Dialect, { consensus: { k, f }, chain }: NetworkPl
       uncle_reference_window_in_block: UNCLE_WINDOW,
       pow_config: {
         blend: chain?.blend ? EASY_BLEND_WORK : BLEND_WORK,
-        ...(hasRewards(dialect) && { reward: NO_REWARD }),
+        ...(hasRewards(dialect) && { reward: { ...NO_REWARD, ...(chain?.mining && rewardSettings(chain.mining)) } }),
       },
     }),
   };

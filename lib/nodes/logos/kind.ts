@@ -16,7 +16,7 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
   return {
     name: "logos",
     chain: logosChain,
-    chainSettings: ["blend", "epoch", "deploymentPatch"],
+    chainSettings: ["blend", "epoch", "mining", "deploymentPatch"],
     objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
     program: {

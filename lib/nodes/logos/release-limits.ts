@@ -4,6 +4,7 @@ import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
+import { miningObjections } from "./mining.ts";
 import { type LogosProgram, PROGRAM } from "./program.ts";
 
 /** The features that a plan needs and this release lacks. */
@@ -18,11 +19,12 @@ const NEWER = "use a release from 0.2.1 to 0.3.6";
 export function releaseLimits(plan: Plan, program: LogosProgram, { metricsUrl }: Tracing): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
   const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
-  if (program.metricsForm !== null) return { objections: unpaid, warnings: [] };
+  const lacking = [...unpaid, ...miningObjections(plan, program.dialect, release)];
+  if (program.metricsForm !== null) return { objections: lacking, warnings: [] };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
   const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];
   const warning = unsupported("nodeKind", `${lack}, so the run records none`, `To get the nodes' metrics, ${NEWER}.`);
-  return { objections: [...unpaid, ...needs], warnings: needs.length === 0 ? [warning] : [] };
+  return { objections: [...lacking, ...needs], warnings: needs.length === 0 ? [warning] : [] };
 }
 
 function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {

@@ -36,6 +36,7 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
     keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
     at: (client) => ({
       notes: async (owner, signal) => (await history.atTip(client, signal)).filter(({ pk }) => pk === owner),
+      inscriptions: async (id, signal) => (await client.block(id, { signal }))?.txs.flatMap(inscriptionsOf) ?? null,
       prices: async () => () => ({ least: 0, safe: 0 }),
       sign: async (draft, author) => seal(draft, must(byKey.get(author), `the wallet of ${author}`)),
       async submit({ body }, signal) {
@@ -44,6 +45,12 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
       },
     }),
   };
+}
+
+function inscriptionsOf({ tx }: SignedTx) {
+  return tx.ops.flatMap((op) =>
+    op.type === "inscribe" ? [{ tx: txHash(tx), channel: op.channel, bytes: op.inscription }] : [],
+  );
 }
 
 function seal({ inputs, outputs, message }: TxDraft, { signer }: Wallet): SealedTx {

@@ -7,6 +7,7 @@ import type { RunEvent } from "../../model/events.ts";
 import type { Health, Recovery } from "../../model/health.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { ClusterFeed } from "../feed/block-feed.ts";
+import { commonChains } from "./common-chain.ts";
 
 const CALL_TIMEOUT_MS = 2_000;
 const FEED_POLL_MS = 25;
@@ -102,6 +103,7 @@ export class ChainHealth implements Health {
   async healed(dead: ReadonlySet<string>, timeoutMs: number, signal: AbortSignal): Promise<void> {
     const { cluster, feed, clock } = this.#options;
     const from = feed.head().height;
+    const chainOf = commonChains(this.#options);
     const own = this.#heights();
     await waitFor({
       clock,
@@ -114,7 +116,7 @@ export class ChainHealth implements Health {
         const behind = cluster
           .nodes()
           .map(({ planned }) => planned.name)
-          .filter((name) => !dead.has(name) && (heights.get(name) ?? -1) <= this.#least(name, from, own));
+          .filter((name) => !dead.has(name) && (heights.get(name) ?? -1) <= this.#least(name, chainOf(name).from, own));
         if (behind.length === 0) return { done: true, value: undefined };
         return { done: false, seen: behind.map((name) => `${name} at ${heights.get(name) ?? "no height"}`).join(", ") };
       },
@@ -125,10 +127,11 @@ export class ChainHealth implements Health {
   recovery(): Recovery {
     const { feed, plan } = this.#options;
     const { slotMs } = plan.consensus;
-    const from = feed.head().height;
+    const chainOf = commonChains(this.#options);
+    const from = (nodes: readonly string[]) => Math.max(0, ...nodes.map((name) => chainOf(name).from));
     const own = this.#heights();
     return (nodes, backlogMs) => ({
-      what: `${nodes.join(", ")} to move past height ${from}${this.#diverges ? "" : " on the same chain"}`,
+      what: `${nodes.join(", ")} to move past height ${from(nodes)}${this.#diverges ? "" : " on the same chain"}`,
       timeoutMs: 30_000 + 20 * slotMs + backlogMs,
       intervalMs: slotMs / 10,
       look: () => {
@@ -136,8 +139,8 @@ export class ChainHealth implements Health {
         const behind = nodes.flatMap((name) => {
           const view = views.get(name);
           if (!view) return [`${name} hasn't reported its chain`];
-          if (view.height <= this.#least(name, from, own)) return [`${name} is at height ${view.height}`];
-          if (this.#diverges || feed.isCanonical(view.tip)) return [];
+          if (view.height <= this.#least(name, chainOf(name).from, own)) return [`${name} is at height ${view.height}`];
+          if (this.#diverges || chainOf(name).has(view.tip)) return [];
           return [`${name} is on another branch at height ${view.height}`];
         });
         if (behind.length > 0) return { done: false, seen: behind.join("; ") };
