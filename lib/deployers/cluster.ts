@@ -38,6 +38,11 @@ export abstract class BackendCluster<Member extends { view(): Node }> implements
   readonly nodes = (): readonly Node[] => this.members().map((member) => member.view());
   readonly node = (name: string): Node => this.member(name).view();
   readonly running = (): readonly RunningNode[] => this.nodes().filter((node) => node.state === "running");
+  /** A run with services replaces this. */
+  readonly service = (name: string): never => {
+    const hint = "Declare it with .service(...) in the scenario.";
+    throw new CodedError("NR-SERVICE-USE", `the plan has no service ${JSON.stringify(name)}`, { hint });
+  };
   readonly onEnd = (listener: (end: NodeEnd) => void): (() => void) => {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -6,6 +6,7 @@ import type { NodeKind } from "../model/node-kind.ts";
 import type { NodeAccess, RenderedFile, RenderedNode } from "../model/node-program.ts";
 import type { Plan, PlannedNode } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { chainlessClient, withStartArgs } from "./own-program.ts";
 import type { Customs } from "./written.ts";
 
 /**
@@ -134,10 +135,7 @@ function asNodeKind(custom: CustomNodeKind): NodeKind {
             ...access,
             binding,
             startSettings: ["args"],
-            render(node, _conditions, { args = [] } = {}) {
-              const rendered = render(node, binding);
-              return { ...rendered, args: [...rendered.args, ...args] };
-            },
+            render: (node, _conditions, settings) => withStartArgs(render(node, binding), settings),
           }),
         };
       },
@@ -159,28 +157,13 @@ async function checkMachine(custom: CustomNodeKind): Promise<void> {
 }
 
 function clientOf(custom: CustomNodeKind, node: BoundNode, transport: Transport): NodeClient {
-  const refuse = async (): Promise<never> => {
-    throw new CodedError("NR-NODE-KIND", `${node.name} has no blockchain: it is a ${custom.name} node`, {
-      hint: "Use the custom kind's client: kind.client(node).",
-    });
-  };
+  const message = `${node.name} has no blockchain: it is a ${custom.name} node`;
+  const hint = "Use the custom kind's client: kind.client(node).";
   const client = custom.connect(node, transport);
+  const metrics = custom.metrics?.bind(custom);
   return {
+    ...chainlessClient(transport, () => new CodedError("NR-NODE-KIND", message, { hint })),
     own: { kind: custom.name, client },
-    transport,
-    info: refuse,
-    headers: refuse,
-    block: refuse,
-    outline: refuse,
-    networkInfo: refuse,
-    submit: refuse,
-    mempool: refuse,
-    txStatus: refuse,
-    disperse: refuse,
-    share: refuse,
-    daMembership: refuse,
-    balance: refuse,
-    metrics: async (options = {}) => (custom.metrics ? custom.metrics(client, options) : refuse()),
-    close: () => transport.close(),
+    ...(metrics && { metrics: async (options = {}) => metrics(client, options) }),
   };
 }

@@ -13,6 +13,7 @@ import type { Capability } from "../../model/capability.ts";
 import type { DeployContext, Deployment, Leftover } from "../../model/deployer.ts";
 import type { PreparedNodes } from "../../model/node-program.ts";
 import type { NodeLimits } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";
 import { ManagedCluster } from "../managed/cluster.ts";
 import { GRACE_MS } from "../managed/driver.ts";
@@ -61,6 +62,10 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
   let reserving: Promise<unknown> = Promise.resolve();
 
   const reserve = async (prepared: PreparedNodes, signal: AbortSignal): Promise<Binding> => {
+    if (isRelayed && plan.services) {
+      const message = `delays of ${nodeKind.name} nodes keep all containers apart, so no service could reach a node`;
+      throw new CodedError("NR-PLAN-SERVICE", message, { hint: "Remove the delay, or use --deployer local or k8s." });
+    }
     engine = await connectEngine(engineAddress(env), clock);
     signal.throwIfAborted();
     // Registered before the run creates anything, so that the guardian can clean up even if this process dies.
@@ -103,7 +108,9 @@ export function openCompose(context: DeployContext, { env, host, openTransport }
       const delivered = await deliver(context, { imageOf, nodes: access, networks }, signal);
       // Nodes that only know their relays couldn't find each other after the run.
       if (!isRelayed) {
-        const content = await composeFile({ runId, subnets, nodes: delivered.map(({ spec }) => spec) });
+        // Only a run can start services in their order.
+        const specs = delivered.flatMap(({ planned, spec }) => (isService(planned) ? [] : [spec]));
+        const content = await composeFile({ runId, subnets, nodes: specs });
         await writeNodeFiles(folder, [{ path: COMPOSE_FILE, content }]);
       }
       const links = new RunLinks({ engine, runId, clock, inventory, peers: networks.peers, nodes: binding.nodes });

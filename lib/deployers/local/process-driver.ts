@@ -8,6 +8,7 @@ import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
+import { isService } from "../../model/service.ts";
 import type { Exit, SpawnedProcess, SpawnSpec } from "../../model/spawner.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
@@ -120,7 +121,7 @@ export class ProcessDriver implements NodeDriver {
 
   async #explained({ code, signal }: Exit): Promise<NodeExit> {
     if (code === null || code === 0) return { code, signal };
-    const ours = code === EXIT_PORT_TAKEN;
+    const ours = code === EXIT_PORT_TAKEN && !isService(this.#node.planned);
     const taken = await firstTaken(listenAddresses(this.#node.bound));
     if (!taken && !ours) return { code, signal };
     const what = taken ? describeTaken(taken) : "a port was in use but is free again";

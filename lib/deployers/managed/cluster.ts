@@ -80,6 +80,8 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly observe = async (name: string): Promise<ProcessObservation> => this.member(name).driver.observe();
   readonly hasState = async (name: string): Promise<boolean> => this.member(name).driver.hasState();
   readonly usage = async (name: string): Promise<ProcessUsage | null> => this.member(name).driver.usage();
+  readonly write = async (name: string, text: string) => (await this.member(name).started?.write?.(text)) ?? false;
+  readonly listens = async (name: string, port: number) => (await this.member(name).started?.listens?.(port)) ?? false;
   readonly links = (): readonly LinkCondition[] => (this.isRelayed ? this.#relayed.links : this.#links);
   readonly log = (name: string): Iterable<string> => {
     this.member(name);

@@ -6,10 +6,11 @@ import { CLEAR_CONDITIONS, conditionsOf, type NodeConditions } from "../../model
 import type { EventSink, ProgramBuild } from "../../model/events.ts";
 import type { NodeClient } from "../../model/node-client.ts";
 import type { PlannedNode } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { wrongState } from "../cluster.ts";
 import { BackendNode } from "../node.ts";
-import type { NodeDriver, NodeExit } from "./driver.ts";
+import type { NodeDriver, NodeExit, StartedNode } from "./driver.ts";
 import { NodeLife } from "./node-life.ts";
 
 export interface ManagedNodeOptions {
@@ -46,6 +47,11 @@ export class ManagedNode extends BackendNode<NodeLife> {
 
   get driver(): NodeDriver {
     return this.#options.driver;
+  }
+
+  /** The running process, if there is one. */
+  get started(): StartedNode | undefined {
+    return this.life?.started;
   }
 
   /** Applies the current conditions. A paused or stopped node gets them when it resumes or restarts. */
@@ -112,11 +118,13 @@ export class ManagedNode extends BackendNode<NodeLife> {
   }
 
   /** Starts the node with the same addresses as before. @throws CodedError if an address was taken */
-  protected async begin(by: "run" | "fault"): Promise<void> {
+  protected async begin(cause: "run" | "fault"): Promise<void> {
     const { planned, events, clock, restMs } = this.#options;
+    // A service always starts after the nodes, and no fault is behind that.
+    const by = isService(planned) && this.#starts === 0 ? "run" : cause;
     const rest = this.#endedAt + restMs - clock.now();
     if (rest > 0) await clock.sleep(rest, this.#removing.signal);
-    if (by === "fault") await this.driver.checkAddresses();
+    if (cause === "fault") await this.driver.checkAddresses();
     await this.#prepare();
     this.#removing.signal.throwIfAborted();
     const start = this.#starts + 1;

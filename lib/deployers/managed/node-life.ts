@@ -52,6 +52,10 @@ export class NodeLife {
     });
   }
 
+  get started(): StartedNode {
+    return this.#options.started;
+  }
+
   get handle(): string {
     return this.#options.started.handle;
   }

@@ -3,6 +3,7 @@ import type { BoundNode } from "../../model/binding.ts";
 import type { Capability } from "../../model/capability.ts";
 import type { FilteredPeer } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";
+import { isService } from "../../model/service.ts";
 
 /** The tasks of a run's relays. */
 export interface RelayTasks {
@@ -30,7 +31,8 @@ export function relayTasks(
 ): RelayTasks | null {
   if (!nodeKind.program.worksWithRelays) return null;
   const wanted = needs.filter((need) => relayed.includes(need));
-  const isMesh = topology.nodes.every(({ neighbours }) => neighbours.length === topology.nodes.length - 1);
+  const nodes = topology.nodes.filter((node) => !isService(node));
+  const isMesh = nodes.every(({ neighbours }) => neighbours.length === nodes.length - 1);
   const links = wanted.some((need) => need !== "clock.offset") || (holdsLayout && !isMesh);
   const clocks = wanted.includes("clock.offset");
   return links || clocks ? { links, clocks } : null;

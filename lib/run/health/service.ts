@@ -4,7 +4,7 @@ import { type Look, waitFor } from "../../core/wait.ts";
 import type { Cluster, RunningNode } from "../../model/cluster.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { Health, Recovery } from "../../model/health.ts";
-import type { Service } from "../../model/node-kind.ts";
+import type { ServiceCheck } from "../../model/node-kind.ts";
 import { NodePoller } from "../feed/poller.ts";
 
 /** Interval between health checks of one node, in ms. */
@@ -12,15 +12,18 @@ const FOLLOW_MS = 400;
 /** Time limit for nodes to recover from a fault, in ms. */
 const RECOVERY_MS = 60_000;
 
-/** Health checks for nodes without a blockchain, as their node kind defines them. */
+/** Health checks for services and for nodes without a blockchain, as their scenario defines them. */
 export class ServiceHealth implements Health {
   readonly lookMs = 100;
-  readonly #service: Service;
+  readonly #service: ServiceCheck;
   readonly #cluster: Cluster;
   readonly #clock: Clock;
   readonly #poller: NodePoller;
 
-  constructor(service: Service, { cluster, clock, events }: { cluster: Cluster; clock: Clock; events: EventSink }) {
+  constructor(
+    service: ServiceCheck,
+    { cluster, clock, events }: { cluster: Cluster; clock: Clock; events: EventSink },
+  ) {
     this.#service = service;
     this.#cluster = cluster;
     this.#clock = clock;
