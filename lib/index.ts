@@ -27,6 +27,7 @@ export type { CallOptions, NodeClient, NodeResponse, Transport } from "./model/n
 export type { Json, Plan } from "./model/plan.ts";
 export type { Prometheus, PrometheusSample } from "./model/prometheus.ts";
 export type { RunContext } from "./model/run-context.ts";
+export type { Service, ServiceContext, ServiceOptions } from "./model/service.ts";
 export type { Wallet } from "./model/sign-ahead.ts";
 export type { Task, TaskContext, TaskGiven, TaskOption } from "./model/task.ts";
 export type { Judgement, Outcome } from "./model/verdict.ts";
@@ -58,6 +59,7 @@ export type { StepNode } from "./steps/nodes/node.ts";
 export type { SavedState } from "./steps/nodes/restore.ts";
 export type { Query } from "./steps/nodes/routes.ts";
 export type { NodeStream } from "./steps/nodes/stream.ts";
+export type { StepService } from "./steps/service.ts";
 export type { Snapshot } from "./steps/snapshots.ts";
 export type { Steps } from "./steps/steps.ts";
 export type { StepTransactions } from "./steps/wallets/batch.ts";

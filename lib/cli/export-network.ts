@@ -49,6 +49,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
     );
   }
   const { plan, registry } = await plannedNetwork(deployer, args, world);
+  if (plan.services) throw optionError("a network with services can't be exported", "Use nomos-run up.");
   if (plan.snapshot) {
     throw optionError("a network that starts from a snapshot can't be exported", "Use nomos-run up.");
   }

@@ -179,6 +179,7 @@ export const ERROR_CODES = {
   "NR-PLAN-REFUSED": { class: "refused", title: "The plan can't be run as written" },
   "NR-PLAN-RUN-LONG": { class: "refused", title: "The run is too long" },
   "NR-PLAN-RUN-SHORT": { class: "refused", title: "The run is too short" },
+  "NR-PLAN-SERVICE": { class: "refused", title: "A service doesn't fit the rest of the plan" },
   "NR-PLAN-SET-PATH": { class: "refused", title: "--set names a field that can't be set" },
   "NR-PLAN-SET-VALUE": { class: "refused", title: "--set gives a field an invalid value" },
   "NR-PLAN-SLOT": { class: "refused", title: "The node kind doesn't support that slot length" },
@@ -232,6 +233,10 @@ export const ERROR_CODES = {
   "NR-RUN-RECORD": { class: "error", title: "The event stream can't be written" },
   "NR-RUN-STAGE": { class: "error", title: "A stage of the run failed or timed out" },
   "NR-RUN-TEARDOWN": { class: "error", title: "A teardown step failed or timed out" },
+
+  "NR-SERVICE-PROGRAM": { class: "error", title: "A service's program is missing, or can't run on the backend" },
+  "NR-SERVICE-START": { class: "error", title: "A service didn't become ready" },
+  "NR-SERVICE-USE": { class: "error", title: "A service is declared or used wrongly" },
 } as const satisfies Record<string, CodeEntry>;
 
 /** A code of {@link ERROR_CODES}. */

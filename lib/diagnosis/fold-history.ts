@@ -9,9 +9,11 @@ import { failedStep } from "../evidence/folds/steps.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
 import { findWindow, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
+import { serviceNames } from "../model/service.ts";
 import { foldFaultHistories } from "./fold-faults.ts";
 import { foldGaps, type Recorded } from "./fold-gaps.ts";
 import { foldNodes } from "./fold-nodes.ts";
+import { foldServices } from "./fold-services.ts";
 import type { BlockHistory, FailedStep, History } from "./history.ts";
 
 /** Builds a run's history from its events. The run may still be in progress, or may have ended at any stage. */
@@ -45,6 +47,7 @@ export function foldHistory(recorded: Recorded): History {
     end: closedAt,
     failedStep: failedStepIn(events),
     ...known,
+    ...(plan.services && { services: foldServices(events, serviceNames(plan), closedAt) }),
     gaps: foldGaps({ ...recorded, events }, known, window),
     transactions: foldTransactions(recorded.events, closedSeq).map((life) => ({
       ...scheduled(life, life.tx),

@@ -16,6 +16,7 @@ export interface History {
   /** The end of the judged window, or of the events if there is none. */
   readonly end: number;
   readonly nodes: readonly NodeHistory[];
+  readonly services?: readonly ServiceHistory[];
   /** The blocks of all branches. Transactions and blobs refer to them by their index in this list. */
   readonly blocks: readonly BlockHistory[];
   readonly transactions: readonly TxHistory[];
@@ -57,6 +58,9 @@ export interface NodeHistory {
   /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
 }
+
+/** What happened to a service. It is absent from its end until it is ready again. */
+export type ServiceHistory = Pick<NodeHistory, "name" | "starts" | "steps" | "absences" | "offences">;
 
 export interface BlockHistory {
   readonly id: string;

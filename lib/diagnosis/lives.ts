@@ -10,6 +10,7 @@ import {
   type History,
   type NodeHistory,
   type Scheduled,
+  type ServiceHistory,
   type Step,
   type TxHistory,
 } from "./history.ts";
@@ -17,7 +18,7 @@ import { blockName, faultName, few, shortId } from "./words.ts";
 
 /** The outcome and timeline of one item that `why` can look up. */
 export interface Life {
-  readonly kind: "transaction" | "blob" | "block" | "node" | "fault" | "gap";
+  readonly kind: "transaction" | "blob" | "block" | "node" | "service" | "fault" | "gap";
   /** The item's full id, or its name if it has no id. */
   readonly id: string;
   readonly fate: string;
@@ -44,6 +45,7 @@ export function lookUp(written: string, history: History): readonly Life[] {
     items.slice(0, MAX_RESULTS).map((item) => describe(item, history));
   return [
     ...lives(history.nodes.filter(is), nodeLife),
+    ...lives(history.services?.filter(is) ?? [], serviceLife),
     ...lives(history.faults.filter(is), faultLife),
     ...lives(history.blocks.filter(isBlock), blockLife),
     ...lives(
@@ -137,6 +139,11 @@ function nodeLife(node: NodeHistory, history: History): Life {
     ...deep.flatMap(([t, depth]) => step(t, `rolled back ${depth} blocks to switch to another branch`)),
   ];
   return { kind: "node", id: node.name, fate: nodeFate(node, history) + madeText(node, history), steps };
+}
+
+function serviceLife({ name, starts, offences, steps }: ServiceHistory): Life {
+  const fate = `${name} had ${counted(starts, "start")} and ${counted(offences.length, "unexpected exit")}`;
+  return { kind: "service", id: name, fate, steps };
 }
 
 function madeText({ name }: NodeHistory, { blocks }: History): string {

@@ -169,8 +169,8 @@ function equivocations({ blocks }: History): readonly Victim[] {
   );
 }
 
-function offenders({ nodes }: History, wanted: Cause): readonly Victim[] {
-  return nodes.flatMap(({ name, offences }) =>
+function offenders({ nodes, services = [] }: History, wanted: Cause): readonly Victim[] {
+  return [...nodes, ...services].flatMap(({ name, offences }) =>
     offences
       .filter(({ cause }) => cause === wanted)
       .map(({ t }) => ({ ...blame(wanted, t, name), subject: name, size: 0 })),

@@ -2,6 +2,7 @@ import type { Span } from "../evidence/folds/away.ts";
 import { isFaultEvent } from "../evidence/folds/faults.ts";
 import type { Start } from "../evidence/folds/start.ts";
 import { FAULT_KINDS } from "../faults/kinds.ts";
+import { hitsServices } from "../faults/services.ts";
 import type { RunEvent } from "../model/events.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { PlannedNode } from "../model/plan.ts";
@@ -23,6 +24,7 @@ export function faultTimes(
   }
   return events
     .filter((event) => event.type === "fault.started")
+    .filter(({ targets = [] }) => !hitsServices({ targets }, nodes))
     .map(({ fault, kind, targets, t }) => ({
       from: t,
       to: overAt.get(fault) ?? Number.POSITIVE_INFINITY,

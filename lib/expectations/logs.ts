@@ -5,6 +5,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { isCutNote } from "../model/log-limit.ts";
 import { plainLine } from "../model/log-text.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { serviceNames } from "../model/service.ts";
 import type { Judgement } from "../model/verdict.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { listed, resultWith, undecided } from "./findings.ts";
@@ -40,8 +41,8 @@ export const logs: BuiltInExpectation<typeof schema> = {
   describe: ({ rules }) =>
     rules.map((rule) => `the log of ${rule.nodes === null ? "every node" : names(rule.nodes)} ${wanted(rule)}`),
 
-  object({ rules }, { topology }) {
-    const known = topology.nodes.map(({ name }) => name);
+  object({ rules }, { topology, services = [] }) {
+    const known = [...topology.nodes, ...services].map(({ name }) => name);
     return rules.flatMap(({ nodes }, i) => {
       const unknown = (nodes ?? []).filter((name) => !known.includes(name));
       if (unknown.length === 0) return [];
@@ -69,9 +70,10 @@ export const logs: BuiltInExpectation<typeof schema> = {
 
 async function search({ cluster, events, plan }: RunContext, { rules }: Options): Promise<void> {
   if (!cluster.log) return;
-  for (const { name } of plan.topology.nodes) {
+  const services = serviceNames(plan);
+  for (const name of [...plan.topology.nodes.map((node) => node.name), ...services]) {
     const own = [...rules.entries()]
-      .filter(([, { nodes }]) => nodes === null || nodes.includes(name))
+      .filter(([, { nodes }]) => nodes?.includes(name) ?? !services.includes(name))
       .map(([index, { pattern, flags }]) => {
         const first: { line: number; text: string }[] = [];
         return { index, pattern: new RegExp(pattern, flags), matches: 0, first };

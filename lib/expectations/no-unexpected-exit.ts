@@ -43,9 +43,11 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   judge(evidence, { maxSilenceMs }) {
     const { events } = evidence;
     const hungMs = maxSilenceMs ?? Number.POSITIVE_INFINITY;
-    const starts = events.filter((event) => event.type === "node.started").length;
+    const starts = events.filter(({ type }) => type === "node.started" || type === "service.started").length;
     if (starts === 0) return undecided("nothing to judge: no node was started");
-    const ends = events.filter((event) => event.type === "node.ended");
+    const ends = events
+      .filter((event) => event.type === "node.ended" || event.type === "service.ended")
+      .map((end) => ("service" in end ? { ...end, node: end.service } : end));
     const unexpected = ends.filter(({ expected }) => !expected);
     const hangs = hangsIn(evidence, hungMs);
     const isCertain = unexpected.length > 0 || hangs.some((hang) => unexplainedMs(events, hang) > hungMs);

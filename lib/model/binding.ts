@@ -41,6 +41,8 @@ export const BindingSchema = v.object({
   /** The time of slot 0 in the genesis that the nodes' states have, if a run from a snapshot has moved slot 0. */
   firstStartMs: v.optional(v.number()),
   nodes: v.array(boundNodeSchema),
+  /** The addresses of the plan's services. Their ports take the places of a node's three, in order. */
+  services: v.optional(v.array(boundNodeSchema)),
 });
 export type Binding = v.InferOutput<typeof BindingSchema>;
 

@@ -2,6 +2,7 @@ import type { BoundNode } from "./binding.ts";
 import type { EventData, NodeProcess } from "./events.ts";
 import type { NodeClient } from "./node-client.ts";
 import type { PlannedNode } from "./plan.ts";
+import type { Service } from "./service.ts";
 import type { StartSettings } from "./start-settings.ts";
 
 /** A node that was started and, as far as the runner knows, is still running. Only running nodes have a client. */
@@ -111,7 +112,13 @@ export interface Cluster {
   /** @throws CodedError NR-NODE-UNKNOWN for a name that the plan doesn't have. */
   node(name: string): Node;
   running(): readonly RunningNode[];
+  /** Returns one of the plan's services. `nodes` and `running` don't list them. @throws CodedError NR-SERVICE-USE */
+  service(name: string): Service;
   readonly control: NodeControl;
+  /** Appends text to a service's standard input. Returns false if it isn't running. */
+  write?(name: string, text: string): Promise<boolean>;
+  /** Returns true if a service accepts TCP connections on a port. */
+  listens?(name: string, port: number): Promise<boolean>;
   /** Absent if the run doesn't start the nodes. */
   readonly starts?: NodeStarts;
   /** Absent if the backend can't reach the nodes' disks. */

@@ -105,6 +105,29 @@ export const EVENT_SCHEMAS = {
   "node.paused": v.object({ node: id, paused: v.boolean() }),
   /** A control call set the node's clock ahead, or behind when negative; 0 corrects it. */
   "node.clock": v.object({ node: id, offsetMs: v.number() }),
+  /** A service's process started. The fields are those of `node.started`. */
+  "service.started": v.object({
+    service: id,
+    start: int,
+    handle: v.string(),
+    process: v.optional(nodeProcess),
+    machine: v.optional(v.string()),
+    by: v.picklist(["run", "fault"]),
+  }),
+  /** The service passed its check for readiness for the first time since that start. */
+  "service.ready": v.object({ service: id, start: int }),
+  /** A service's process ended. The fields are those of `node.ended`. */
+  "service.ended": v.object({
+    service: id,
+    start: int,
+    expected: v.boolean(),
+    why: v.string(),
+    signal: v.nullable(v.string()),
+    code: v.nullable(int),
+    cause: v.optional(v.picklist(["memory", "backend"])),
+  }),
+  /** A control call paused or resumed the service. */
+  "service.paused": v.object({ service: id, paused: v.boolean() }),
   /** A control call replaced the conditions of all links; those not listed are clear. */
   "links.set": v.object({
     conditions: v.array(

@@ -38,6 +38,8 @@ export interface NamedWallets {
   /** The most notes that one transaction can spend. */
   readonly maxInputs: number;
   keyOf(wallet: string): NotePublicKey;
+  /** Returns a wallet's secret key in hex, for services. Anyone can derive it from the seed. */
+  secretOf?(wallet: string): string;
   /** Returns the key from which a node pays its own fees. No other node knows its notes. Absent if nodes have none. */
   feeKeyOf?(node: string): NotePublicKey;
   at(client: NodeClient): LedgerClient;

@@ -7,8 +7,8 @@ import type { NodeProgram } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Objection } from "./workload.ts";
 
-/** Health checks for nodes without a blockchain. */
-export interface Service {
+/** The health check of services, and of nodes without a blockchain. */
+export interface ServiceCheck {
   /** Returns why a node isn't ready yet, or null if it is. Rejects if the node doesn't respond. */
   lacks(node: RunningNode, signal: AbortSignal): Promise<string | null>;
 }
@@ -33,7 +33,7 @@ export interface ChainKind extends NamedProgram {
 /** A kind of node without a blockchain. Its health checks replace following the chain. */
 export interface ServiceKind extends NamedProgram {
   readonly chain?: undefined;
-  readonly service: Service;
+  readonly service: ServiceCheck;
 }
 
 /** A kind of node: a program, and either the chain that it makes or its health checks. */

@@ -51,6 +51,24 @@ const plannedProgram = v.object({
 /** A build or a configuration that nodes can run. */
 export type PlannedProgram = v.InferOutput<typeof plannedProgram>;
 
+const plannedService = v.object({
+  name: v.string(),
+  /** A name on the PATH, a path, or the node whose program it runs. */
+  program: v.union([v.string(), v.object({ of: v.string() })]),
+  image: v.optional(v.string()),
+  /** The names of its ports. */
+  ports: v.array(v.string()),
+  /** The paths of its state, relative to its folder. */
+  state: v.array(v.string()),
+  /** The services and nodes that must be ready before it starts. */
+  after: v.array(v.string()),
+  readyWithinMs: ms,
+  mayExit: v.optional(v.literal(true)),
+  startedBySteps: v.optional(v.literal(true)),
+});
+/** A program that runs beside the nodes. Its arguments, files and check for readiness stay in the scenario file. */
+export type PlannedService = v.InferOutput<typeof plannedService>;
+
 /** Minimum memory of a container, in MiB. Docker refuses less. */
 export const LEAST_MEMORY_MIB = 6;
 /** The highest memory limit, in MiB. At one pebibyte, it is more than any machine has. */
@@ -176,6 +194,8 @@ export const PlanSchema = v.object({
   }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),
+  /** The programs that run beside the nodes. */
+  services: v.optional(v.array(plannedService)),
   workloads: v.array(piece),
   expectations: v.array(piece),
   /** The capabilities that the faults of `allowFaults` need. */

@@ -75,6 +75,7 @@ export type RosterEntry = Omit<PlannedNode, "neighbours" | "joinsLate">;
 /** The parts of the network that are known when `build()` runs. */
 export interface WrittenNetwork {
   readonly nodes: readonly RosterEntry[];
+  readonly services?: Plan["services"];
   /** Number of wallets. */
   readonly wallets: number;
 }

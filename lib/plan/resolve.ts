@@ -194,6 +194,7 @@ function draftPlan(
     },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,
+    ...(document.services && { services: document.services }),
     workloads,
     expectations,
     ...(document.allowed && { allowed: [...document.allowed] }),

@@ -4,6 +4,7 @@ import type { Expectation } from "../model/expectation.ts";
 import type { KubernetesSettings } from "../model/kubernetes.ts";
 import type { Consensus } from "../model/node-chain.ts";
 import type { Json, NodeLimits, Observability, Plan } from "../model/plan.ts";
+import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
@@ -41,6 +42,7 @@ export interface Customs {
   readonly tasks: ReadonlyMap<string, Task>;
   /** The custom node kind; absent if the nodes are of a built-in kind. */
   readonly nodeKind?: CustomNodeKind | undefined;
+  readonly services?: ReadonlyMap<string, ServiceCode>;
   /** The function of `.steps`. A later layer knows its argument. */
   readonly steps?: ((steps: never) => Promise<unknown>) | undefined;
 }
@@ -75,6 +77,7 @@ export interface WrittenDocument {
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;
   readonly wallets: Plan["wallets"];
+  readonly services?: Plan["services"];
   /** The path of the snapshot to start from. */
   readonly snapshot?: string;
   readonly nodeControl: boolean;

@@ -93,7 +93,10 @@ export class Narrator {
   /** Leaves out what happens as planned, so that a restart is one line. */
   #calmLine(event: RunEvent): EventLine | null {
     switch (event.type) {
+      case "service.ready":
+        return event.start === 1 && this.steps.size === 0 ? eventLine(event) : null;
       case "node.ended":
+      case "service.ended":
         return event.expected ? null : eventLine(event);
       case "node.started":
         if (event.by !== "fault") return eventLine(event);
@@ -155,6 +158,11 @@ function eventLine(event: RunEvent): EventLine | null {
     case "node.ended":
       if (event.expected) return plain(`${event.node} ended: ${event.why}`);
       return bad(`${event.node} ended unexpectedly: ${event.why}`);
+    case "service.ready":
+      return plain(`the service ${event.service} is ready`);
+    case "service.ended":
+      if (event.expected) return plain(`${event.service} ended: ${event.why}`);
+      return bad(`${event.service} ended unexpectedly: ${event.why}`);
     case "node.reachable":
       if (event.reachable) return plain(`${event.node} answers again`);
       return warning(`${event.node} doesn't answer: ${event.why}`);

@@ -7,6 +7,7 @@ import { hasLoad, hasSteps } from "../model/steps.ts";
 import { hasCode } from "./coded.ts";
 import { endGuardian } from "./part-from-guardian.ts";
 import type { Network, Run } from "./run.ts";
+import { restartServices, startServices } from "./services/start.ts";
 import { withUnspentNotes } from "./snapshots/origin.ts";
 import { deploy, reserve } from "./stages/deploy.ts";
 import { drive } from "./stages/drive.ts";
@@ -21,6 +22,7 @@ export async function boot(run: Run): Promise<Network> {
   if (run.plan.topology.startedBySteps) return network;
   await ready(run, network);
   await baseline(run, network);
+  await startServices(run, network);
   return run.plan.snapshot ? await withUnspentNotes(run, network) : network;
 }
 
@@ -62,12 +64,14 @@ async function baseline({ stages }: Run, { cluster, health }: Network): Promise<
  * until the nodes are healthy again. Nodes that crashed or froze by themselves stay as they are, and so do those that
  * steps left down.
  */
-async function heal({ stages }: Run, { cluster, dead, health, leftDown }: Network): Promise<void> {
-  await stages.runForEvidence("heal", async (signal, timeoutMs) => {
+async function heal(run: Run, network: Network): Promise<void> {
+  const { cluster, dead, health, leftDown } = network;
+  await run.stages.runForEvidence("heal", async (signal, timeoutMs) => {
     await cluster.control.release(signal);
     const down = new Set([...leftDown, ...dead]);
     const stopped = cluster.nodes().filter((node) => node.state === "stopped" && !down.has(node.planned.name));
     await Promise.all(stopped.map((node) => cluster.control.start(node.planned.name, signal)));
+    await restartServices(run, network, signal);
     await health.healed(down, timeoutMs, signal);
   });
 }

@@ -1,6 +1,7 @@
 import { digestOf } from "../core/canonical-json.ts";
 import type { Node } from "../model/cluster.ts";
 import type { PlannedNode } from "../model/plan.ts";
+import { serviceNames } from "../model/service.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { withNeighbours } from "../plan/topology.ts";
 import { boot } from "./conduct.ts";
@@ -35,7 +36,7 @@ function fromTheStart(planned: PlannedNode): PlannedNode {
 export async function bootToStay(run: Run, onUp: (nodes: readonly Node[]) => void): Promise<Conducted> {
   const { cluster } = await boot(run);
   const nodes = cluster.nodes();
-  onUp(nodes);
+  onUp([...nodes, ...serviceNames(run.plan).map((name) => cluster.node(name))]);
   const count = nodes.length === 1 ? "1 node is" : `${nodes.length} nodes are`;
   return { verdict: "passed", why: `${count} up; nothing was judged`, expectations: [] };
 }

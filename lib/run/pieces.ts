@@ -11,6 +11,7 @@ import type { Customs } from "../plan/written.ts";
 export interface CustomPieces {
   readonly workloads: ReadonlyMap<string, Workload>;
   readonly expectations: ReadonlyMap<string, Expectation>;
+  readonly services?: Customs["services"];
   readonly steps?: Customs["steps"];
 }
 

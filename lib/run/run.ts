@@ -18,6 +18,7 @@ import type { Wallet } from "../model/sign-ahead.ts";
 import { checkPrepared } from "../plan/check-program.ts";
 import { problemLine } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
+import type { TaskPlace } from "../tasks/prepare.ts";
 import { InventoryBook } from "./inventory.ts";
 import type { CustomPieces } from "./pieces.ts";
 import { Recorder } from "./recorder.ts";
@@ -66,6 +67,8 @@ export interface RunOptions extends Pick<ResolvedPlan, "plan" | "digest" | "fore
   readonly hide?: <T>(value: T) => T;
   /** Runs the tasks that the plan needs; absent when it needs none. `events` is null in a simulation. */
   readonly setup?: (events: EventSink | null, signal: AbortSignal) => Promise<void>;
+  /** Returns the folder and the variables with which the programs of services are found. */
+  readonly place?: () => Pick<TaskPlace, "folder" | "env">;
   /** Returns zx's `$` for custom code. Its commands are killed when the signal aborts. */
   shell(signal: AbortSignal): RunContext["$"];
   /** Fetches from servers other than nodes; absent in a simulation. */

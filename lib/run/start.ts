@@ -157,6 +157,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     act,
     secrets,
     hide,
+    place: () => parts.place(),
     shell: (signal) => {
       const { folder: cwd, env } = parts.place();
       const marked = { ...env, ...markVariables({ runId, role: "runner" }) };

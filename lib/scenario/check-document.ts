@@ -27,7 +27,10 @@ export function checkDocument(draft: Draft): Objection[] {
     ...knownWorkloads(document, BUILT_IN)
       .filter(({ kind }) => accepted(...kind.reads))
       .flatMap(({ path, kind, options }) =>
-        within(path, kind.checkWritten(options, { nodes: roster(topology), wallets: wallets.count })),
+        within(
+          path,
+          kind.checkWritten(options, { nodes: roster(topology), services: document.services, wallets: wallets.count }),
+        ),
       ),
   ];
 }

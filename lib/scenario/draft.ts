@@ -1,4 +1,5 @@
 import type { Json } from "../model/plan.ts";
+import type { ServiceCode } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { Objection } from "../model/workload.ts";
 import type { CustomNodeKind } from "../plan/custom-node-kind.ts";
@@ -38,6 +39,7 @@ export class Draft {
   readonly customWorkloads = new Map<string, CustomWorkload>();
   readonly customExpectations = new Map<string, CustomExpectation>();
   readonly customTasks = new Map<string, Task>();
+  readonly customServices = new Map<string, ServiceCode>();
   customNodeKind: CustomNodeKind | undefined;
   steps: Customs["steps"];
   readonly log = new CallLog();
@@ -81,6 +83,7 @@ export class Draft {
         expectations: new Map(this.customExpectations),
         tasks: new Map(this.customTasks),
         nodeKind: this.customNodeKind,
+        ...(this.customServices.size > 0 && { services: new Map(this.customServices) }),
         steps: this.steps,
       },
     });

@@ -2,6 +2,7 @@ import type { Duration } from "../core/duration.ts";
 import { chaos } from "../faults/chaos.ts";
 import type { FaultMethod } from "../faults/kinds.ts";
 import { OBSERVABILITY_URLS, type Observability } from "../model/plan.ts";
+import type { ServiceOptions } from "../model/service.ts";
 import type { Task } from "../model/task.ts";
 import type { WorkloadKind } from "../model/workload.ts";
 import { DEFAULT_FUNDS_PER_WALLET, MAX_WALLETS } from "../plan/bounds.ts";
@@ -27,6 +28,7 @@ import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import { addWallet, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
+import { addService } from "./services.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
 import { TopologyBuilder } from "./topology.ts";
@@ -198,6 +200,15 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
    */
   withNodeKind(kind: CustomNodeKind): this {
     setNodeKind(this.draft, kind, callSite(this.withNodeKind));
+    return this;
+  }
+
+  /**
+   * Runs a program beside the nodes, such as an indexer or its database. It starts once the network is ready.
+   * @example .service("redis", { program: "redis-server", ports: ["db"], args: ({ ports }) => ["--port", ports.db] })
+   */
+  service<const Port extends string = never>(name: string, options: ServiceOptions<Port>): this {
+    addService(this.draft, name, options as ServiceOptions, callSite(this.service));
     return this;
   }
 

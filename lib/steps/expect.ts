@@ -2,6 +2,7 @@ import { available } from "../plan/nearest.ts";
 import { checker } from "./check.ts";
 import { wrongUse } from "./failure.ts";
 import { isStepNode, type NodeWaits, nodeWaits, type StepNode } from "./nodes/node.ts";
+import { isStepService, type ServiceWaits, type StepService, serviceWaits } from "./service.ts";
 import type { StepTools } from "./tools.ts";
 import { type ValueAssertions, type ValueWaits, valueAssertions, valueWaits } from "./values.ts";
 import { KnownTransaction, type StepTransaction } from "./wallets/transaction.ts";
@@ -18,6 +19,8 @@ export interface Expect {
   <T>(value: T & (0 extends 1 & T ? unknown : never), label?: string): Negatable<ValueAssertions<unknown>>;
   /** Waits for a node, or for each of several. */
   (nodes: StepNode | readonly StepNode[]): Negatable<NodeWaits>;
+  /** Waits for a service, or for each of several. */
+  (services: StepService | readonly StepService[]): Negatable<ServiceWaits>;
   /** Waits for a transaction, or for each of several. */
   (transactions: StepTransaction | readonly StepTransaction[]): Negatable<TransactionWaits>;
   /** Waits for a transaction that a node made, or for each of several. */
@@ -36,6 +39,7 @@ export function createExpect(tools: StepTools): Expect {
     if (typeof subject === "function") return valueWaits(subject as () => unknown, label, check);
     const all: readonly unknown[] = Array.isArray(subject) && subject.length > 0 ? subject : [subject];
     if (all.every(isStepNode)) return nodeWaits(tools, all, check, isWanted);
+    if (all.every(isStepService)) return serviceWaits(tools, all, check);
     if (all.every((one) => one instanceof KnownTransaction)) return transactionWaits(tools, all, check, isWanted);
     if (all.every((one) => one instanceof StepWallet)) return walletWaits(tools, all, check);
     if (all.some(isStepNode)) {

@@ -8,6 +8,7 @@ import { argument } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
+import { type StepService, stepService } from "./service.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { StepHost, StepTools } from "./tools.ts";
 import { namedWallets } from "./wallets/wallet.ts";
@@ -20,6 +21,8 @@ export interface Steps<Wallets extends object = object> {
   readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
   /** The wallets that `.wallet` named. */
   readonly wallets: Wallets;
+  /** Returns a service that `.service` declared. */
+  readonly service: (name: string) => StepService;
   readonly expect: Expect;
   /** Injects the faults of `chaosWith`, one call at a time. */
   readonly faults: StepFaults;
@@ -63,6 +66,7 @@ export class StepRunner {
     this.#steps = {
       nodes: nodes as unknown as Steps["nodes"],
       wallets: namedWallets(tools),
+      service: (name) => stepService(tools, name),
       expect: createExpect(tools),
       faults: stepFaults(tools),
       snapshots: stepSnapshots(tools),

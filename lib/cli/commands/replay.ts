@@ -71,7 +71,8 @@ export const replayCommand: CommandDetail = {
 function customPieces(plan: Plan): string | null {
   const pieces = [...plan.workloads, ...plan.expectations].filter(({ custom }) => custom).map(({ name }) => name);
   const tasks = (plan.setup ?? []).filter(({ custom }) => custom).map(({ task }) => `the task ${task}`);
-  const own = [...pieces, ...tasks, ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : [])];
+  const services = (plan.services ?? []).map(({ name }) => `the service ${name}`);
+  const own = [...pieces, ...tasks, ...services, ...(plan.customNodeKind ? [`the node kind ${plan.nodeKind}`] : [])];
   if (own.length === 0) return null;
   return `${own.join(", ")} ${own.length === 1 ? "is" : "are"}`;
 }

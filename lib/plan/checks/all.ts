@@ -13,6 +13,7 @@ import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts
 import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
+import { checkServices } from "./services.ts";
 import { checkSetup } from "./setup.ts";
 import { tooShortToJudge } from "./window.ts";
 
@@ -45,6 +46,7 @@ export function checkAll(
   find(checkChain(context));
   find(checkNoChain(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  if (wrong.sound("deployer", "topology", "services")) find(checkServices(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));
   find(checkUnicode(context));

@@ -30,9 +30,9 @@ export function checkNodeCount(topology: Pick<Topology, "layout" | "validators" 
 
 /** Checks that the backend has addresses for all nodes. */
 export function checkBackendSize({ plan, deployer: { name, mostNodes } }: CheckContext): Objection[] {
-  const count = plan.topology.nodes.length;
+  const count = plan.topology.nodes.length + (plan.services?.length ?? 0);
   if (mostNodes === undefined || count <= mostNodes) return [];
-  const message = `the network has ${count} nodes, but the backend ${name} has only ${mostNodes} addresses on this machine`;
+  const message = `the network has ${count} nodes${plan.services ? " and services" : ""}, but the backend ${name} has only ${mostNodes} addresses on this machine`;
   const hint = `Remove ${count - mostNodes} of them, or use --deployer sim.`;
   return [{ code: "NR-PLAN-TOO-MANY-NODES", path: "topology.validators", message, hint }];
 }

@@ -3,6 +3,7 @@ import { counted } from "../../evidence/text.ts";
 import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import { startsWithRun } from "../../model/service.ts";
 import { FALSE_ALARM, hasLoad, hasSteps, STEPS } from "../../model/steps.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
@@ -37,6 +38,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
       ...forecastEntries(resolved),
       ...memoryEntries(resolved, registry),
     ]),
+    ...section("services", serviceEntries(plan)),
     ...section("setup, before the network is deployed", setupEntries(plan)),
     ...section("workloads", workloadEntries(resolved, registry)),
     ...section("expectations", expectationEntries(resolved, registry)),
@@ -65,6 +67,20 @@ function overrides({ sources }: ResolvedPlan): (path: string) => string {
     const override = sources.overrideOf(path);
     return override === undefined ? "" : ` (${override})`;
   };
+}
+
+function serviceEntries(plan: Plan): Entry[] {
+  return (plan.services ?? []).map((service) => {
+    const { name, program, image, ports, state, after, mayExit } = service;
+    const lists = Object.entries({ image: image === undefined ? [] : [image], ports, state, after });
+    const facts = [
+      typeof program === "string" ? program : `the program of ${program.of}`,
+      ...lists.flatMap(([label, items]) => (items.length > 0 ? [`${label} ${items.join(", ")}`] : [])),
+      ...(startsWithRun(plan, service) ? [] : ["started by the steps"]),
+      ...(mayExit ? ["may exit"] : []),
+    ];
+    return [name, [facts.join("; ")]];
+  });
 }
 
 function fittedEntries({ fitted }: Plan): Entry[] {

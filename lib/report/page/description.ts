@@ -23,9 +23,11 @@ export function descriptionOf(record: RunRecord, history: History): RunData["des
   return Object.entries(parts).map(([name, words]) => ({ name, ...words }));
 }
 
-function nodesOf({ topology, deployer, customNodeKind }: Plan): Words {
+function nodesOf({ topology, deployer, customNodeKind, services }: Plan): Words {
   const byRole = Map.groupBy(topology.nodes, ({ role }) => (customNodeKind ? "node" : role));
-  const text = [...byRole].map(([role, { length }]) => counted(length, role)).join(", ");
+  const text = [...byRole, ...(services ? [["service", services] as const] : [])]
+    .map(([role, { length }]) => counted(length, role))
+    .join(", ");
   return { text, detail: `${topology.layout} layout, on ${deployer}` };
 }
 

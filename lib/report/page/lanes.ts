@@ -24,7 +24,7 @@ function reachedBy({ heights }: NodeHistory): readonly number[] {
   return times;
 }
 
-/** Returns the lanes of all nodes: first the culprits, then the others by how long they were down or behind. */
+/** Returns the lanes of all nodes and services: first the culprits, then the others by how long they were down or behind. */
 export function lanesOf(
   history: History,
   lags: ReturnType<typeof lagsOf>,
@@ -32,7 +32,7 @@ export function lanesOf(
 ): readonly Lane[] {
   // Every node is behind for as long as a block needs to reach it and an observer needs to see that.
   const usualMs = Math.max(history.slotMs, NOTICE_MS);
-  const lanes = history.nodes.map(({ name, absences }): Lane => {
+  const lanes = [...history.nodes, ...(history.services ?? [])].map(({ name, absences }): Lane => {
     const behind = merged((lags.get(name) ?? []).filter(({ from, to }) => to - from > usualMs));
     const spans = [
       ...behind.map((span) => ({ ...span, state: "behind" as const })),

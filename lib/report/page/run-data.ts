@@ -39,7 +39,10 @@ export function runData(record: RunRecord, registry: Registry): RunData {
   const focus = focusOf(judged, history, events);
   const lags = lagsOf(history);
   const lanes = lanesOf(history, lags, focus.nodes);
-  const lines = lanes.slice(0, MOST_LINES).map(({ node }) => [node, lags.get(node) ?? []] as const);
+  const lines = lanes
+    .filter(({ node }) => lags.has(node))
+    .slice(0, MOST_LINES)
+    .map(({ node }) => [node, lags.get(node) ?? []] as const);
   const series = seriesOf(history, events, Object.fromEntries(lines));
   const isDisturbed = report?.verdict === "inconclusive" && trouble.length > 0;
   const limits = [...(isDisturbed ? [STARVATION] : []), ...judged.flatMap((one) => linesOf(one, series, events))];

@@ -8,6 +8,7 @@ import type { Node, NodeControl, RunningNode } from "../../model/cluster.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { BlockFeed } from "../../model/feed.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { Service } from "../../model/service.ts";
 import type { Wallet } from "../../model/sign-ahead.ts";
 import { shown } from "../../plan/shown.ts";
 import type { StepsFunction } from "../../steps/steps.ts";
@@ -43,6 +44,8 @@ export interface DeployedCluster<Wallets extends object = object> extends AsyncD
   readonly running: readonly RunningNode[];
   /** @throws CodedError NR-NODE-UNKNOWN */
   node(name: string): Node;
+  /** Returns one of the plan's services. @throws CodedError NR-SERVICE-USE */
+  service(name: string): Service;
   /** Starts, stops and pauses nodes, cuts and slows links, and shifts clocks. Every call is recorded. */
   readonly control: NodeControl;
   /** All blocks that any node has shown, and the canonical chain through them. */
@@ -164,6 +167,7 @@ export function deployedCluster(run: Run, network: Network, { close, closed, war
       return cluster.running().map((node) => time.node(node));
     },
     node: (name) => time.node(cluster.node(name)),
+    service: (name) => cluster.service(name),
     control: whileOpen(cluster.control, checkOpen, named),
     feed,
     wallets,

@@ -12,8 +12,10 @@ import { needsOf } from "../../plan/checks/capabilities.ts";
 import { ClusterFeed, feedIntervalMs } from "../feed/block-feed.ts";
 import { ChainHealth } from "../health/chain.ts";
 import { ServiceHealth } from "../health/service.ts";
+import { withServices } from "../health/with-services.ts";
 import { keepConnected } from "../keep-connected.ts";
 import type { Network, Run } from "../run.ts";
+import { openWithServices } from "../services/deployment.ts";
 import { type Origin, openOrigin } from "../snapshots/origin.ts";
 import { makeWallets, walletsOf } from "../wallets.ts";
 
@@ -28,12 +30,13 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
   });
   const found = deployment.found?.();
   const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found);
-  teardown.background("the block feed", (over) => followed.health.follow(over));
+  const health = withServices(followed.health, run, cluster);
+  teardown.background("the block feed", (over) => health.follow(over));
   teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
   const wallets = found?.wallets ?? ownWallets();
   const leftDown = new Set(plan.topology.startedBySteps ? plan.topology.nodes.map(({ name }) => name) : []);
-  return { access: nodes, needs, cluster, dead, leftDown, chainStart, ...followed, wallets };
+  return { access: nodes, needs, cluster, dead, leftDown, chainStart, ...followed, health, wallets };
 }
 
 /**
@@ -143,7 +146,7 @@ function openDeployment(
   states: Origin["states"] | undefined,
 ): Deployment {
   const { broken, recorder, teardown } = run;
-  const deployment = run.deployer.open({
+  const deployment = openWithServices(run, {
     runId: run.runId,
     plan: run.plan,
     nodeKind: run.nodeKind,
