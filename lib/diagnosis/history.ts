@@ -2,6 +2,7 @@
 
 import { type Absence, overlap, type Span } from "../evidence/folds/away.ts";
 import type { FaultState } from "../evidence/folds/faults.ts";
+import type { ProgramBuild } from "../model/events.ts";
 
 /** Everything that happened to the nodes, blocks, transactions, blobs and faults of a run. */
 export interface History {
@@ -47,6 +48,8 @@ export interface NodeHistory {
   readonly name: string;
   readonly stake: number;
   readonly starts: number;
+  /** The program of each start. Absent if the plan names no programs. */
+  readonly programs?: readonly (ProgramBuild & { readonly t: number })[];
   readonly steps: readonly Step[];
   readonly absences: readonly Absence[];
   /** Its unplanned exits and silences, and its false statements. */
@@ -60,7 +63,7 @@ export interface NodeHistory {
 }
 
 /** What happened to a service. It is absent from its end until it is ready again. */
-export type ServiceHistory = Pick<NodeHistory, "name" | "starts" | "steps" | "absences" | "offences">;
+export type ServiceHistory = Pick<NodeHistory, "name" | "starts" | "steps" | "absences" | "offences" | "programs">;
 
 export interface BlockHistory {
   readonly id: string;

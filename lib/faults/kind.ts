@@ -1,10 +1,12 @@
 import type * as v from "valibot";
 import type { Duration } from "../core/duration.ts";
+import type { Random } from "../core/random.ts";
 import type { Look } from "../core/wait.ts";
 import type { Capability } from "../model/capability.ts";
 import type { LinkCondition } from "../model/cluster.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Json, Plan, PlannedNode } from "../model/plan.ts";
+import type { NodePrograms } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Read } from "../plan/read.ts";
@@ -18,6 +20,8 @@ export interface Field<Key extends string = string, Value = unknown> {
   readonly schema: v.GenericSchema<unknown, Value>;
   /** Reads what the author wrote. @param call the call and the option, for messages */
   read(call: string, value: unknown): Read<Json>;
+  /** The inverse of `read`. Durations, and values that the plan stores as they were written, don't need it. */
+  write?(value: Json): Json;
 }
 
 /** A field definition for each of a fault's options, except the shared timing options. */
@@ -69,6 +73,25 @@ export interface Apart {
   readonly option?: string;
 }
 
+/** One part of a sequence. It is scheduled and verified as a fault of its own. */
+export interface Turn {
+  /** Set if it is recorded as another kind than the sequence. */
+  readonly kind?: "restart";
+  readonly targets: readonly string[];
+  /** The program that its targets change to. */
+  readonly program?: string;
+}
+
+/** The place that `explore` has for one more fault. */
+export interface FaultRoom {
+  readonly random: Random;
+  readonly plan: Plan;
+  /** The nodes that the search wants to hit. */
+  readonly targets: string[];
+  /** The time for which the fault may disturb the network, in ms. */
+  readonly forMs: number;
+}
+
 /** Defines a kind of fault: its options, its checks and how to inject it. */
 export interface FaultKind<Options = unknown> {
   /** The fault's options, by the names that authors use. Messages list them in this order. */
@@ -83,8 +106,12 @@ export interface FaultKind<Options = unknown> {
   readonly isolates?: true;
   /** Set if the targets aren't started until this fault runs. */
   readonly joins?: true;
-  /** If set, this fault is applied to one target at a time, each after the previous one has recovered. */
-  readonly inTurn?: "restart";
+  /** Returns true if the fault takes down one target at a time. */
+  inTurn?(options: Options): boolean;
+  /** Splits the fault into a sequence. Each turn begins when the targets of the previous one have recovered. */
+  turns?(options: Options, targets: readonly string[], programs: NodePrograms): readonly Turn[];
+  /** Returns the program that the targets change to. Nodes that already run it aren't chosen. */
+  installs?(options: Options): string;
   /** Returns the longest uninterrupted split that the fault causes. Defaults to the fault's duration. */
   apart?(options: Options, plan: Plan): Apart;
   /** Returns how much extra time the targets need to recover, in ms. */
@@ -99,8 +126,10 @@ export interface FaultKind<Options = unknown> {
   size?(options: Options): string;
   /** Describes the targets for `nomos-run plan`, if a list of names isn't enough. */
   whom?(options: Options, targets: readonly string[], nodes: readonly PlannedNode[]): string;
+  /** Draws options for `explore`, except the start time. Returns null if this kind has no use in the plan. */
+  draw(room: FaultRoom): Partial<Options> | null;
   /** Returns the steps that inject, verify and undo the fault on these targets. */
-  act(options: Options, targets: readonly string[], book: LinkBook): Act;
+  act(options: Options, targets: readonly string[], book: LinkBook, program?: Turn["program"]): Act;
 }
 
 /** Start times of a fault, counted from the start of the drive. Needs `at`, `every`, or `minDelay` with `maxDelay`. */

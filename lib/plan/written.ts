@@ -9,6 +9,7 @@ import type { Task } from "../model/task.ts";
 import type { Workload } from "../model/workload.ts";
 import type { CustomNodeKind } from "./custom-node-kind.ts";
 import type { Problem, RefusedPlan } from "./problem.ts";
+import type { WrittenProgram } from "./programs.ts";
 import type { Layout } from "./topology.ts";
 
 export type JsonObject = { readonly [key: string]: Json };
@@ -76,6 +77,7 @@ export interface WrittenDocument {
   };
   readonly consensus: Readonly<Partial<Consensus>>;
   readonly chain?: ChainDefinition;
+  readonly programs?: readonly WrittenProgram[];
   readonly wallets: Plan["wallets"];
   readonly services?: Plan["services"];
   /** The path of the snapshot to start from. */
