@@ -35,10 +35,10 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   usesChain: (options) => leaderTargets(options).map((path) => ({ path, message: "leaders() needs" })),
 
-  checkWritten: (options, { nodes }) => checkChaos(options, nodes),
+  checkWritten: (options, { nodes, services }) => checkChaos(options, nodes, services),
 
   check(options, plan, nodeKind) {
-    const found = checkChaos(options, plan.topology.nodes);
+    const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
     if (found.length + ofKind.length > 0) return [...found, ...ofKind];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);

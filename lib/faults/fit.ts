@@ -5,6 +5,7 @@ import { sidesLeft } from "./checks/cuts.ts";
 import { stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";
 import type { PlannedFault } from "./schedule.ts";
+import { hitsServices } from "./services.ts";
 import { keepsQuorum } from "./targets.ts";
 
 /** The state of the network when a fault is due. */
@@ -47,11 +48,16 @@ export function whyUnfit(
   nodes: readonly PlannedNode[],
   maxUnavailable: number,
 ): string | null {
+  if (hitsServices(planned, nodes)) {
+    const busy = planned.targets.find((name) => open.some(({ targets }) => targets.includes(name)));
+    return busy === undefined ? null : `${busy} is down or still recovering`;
+  }
   const cutting = open.find((fault) => sidesLeft(fault, nodes));
   if (cutting && sidesLeft(planned, nodes)) return `${cutting.fault} has already split the network`;
   if (!kindOf(planned).takesDown) return null;
   const down = new Set(open.filter((fault) => kindOf(fault).takesDown).flatMap(({ targets }) => targets));
   for (const name of stopped) down.add(name);
+  for (const fault of open) if (hitsServices(fault, nodes)) for (const name of fault.targets) down.delete(name);
   const sides = cutting && sidesLeft(cutting, nodes);
   if (sides) {
     // Nodes cut off from the largest side count as down.

@@ -5,6 +5,7 @@ import { stakeOf } from "../plan/topology.ts";
 import { chaosTargets } from "./checks/restarts.ts";
 import { type FaultName, kindOf } from "./kinds.ts";
 import type { ChaosOptions, FaultOptions, RandomRestarts } from "./options.ts";
+import { hitsServices } from "./services.ts";
 import { candidates, chooseTargets, keepsQuorum } from "./targets.ts";
 
 /** A fault in the schedule. */
@@ -66,7 +67,8 @@ export function faultSchedule(plan: Plan, options: ChaosOptions): readonly Plann
     for (const turn of turns) install(turn, programs);
     drawn.push(...turns);
   }
-  return numbered(drawn.map((fault) => (restMs !== undefined && stopsNodes(fault) ? { ...fault, restMs } : fault)));
+  const rests = (fault: Drawn) => stopsNodes(fault) && !hitsServices(fault, nodes);
+  return numbered(drawn.map((fault) => (restMs !== undefined && rests(fault) ? { ...fault, restMs } : fault)));
 }
 
 /** Returns the program that each node starts with. */

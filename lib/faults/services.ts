@@ -15,14 +15,20 @@ export function hitsServices(
   return first !== undefined && !nodes.some(({ name }) => name === first);
 }
 
-/** Checks the targets of a fault that names a service. Returns null if it names none. */
-export function checkServiceTargets(fault: FaultOptions, services: readonly PlannedService[] = []): Objection[] | null {
-  const { kind, targets } = fault;
-  const written = [
+/** Returns the names of nodes and services in a fault's options. */
+export function writtenNames(fault: FaultOptions): readonly string[] {
+  const { targets } = fault;
+  return [
     ...(Array.isArray(targets) ? targets : []),
     ...("groups" in fault ? (fault.groups ?? []).flat() : []),
     ...("links" in fault ? (fault.links ?? []).flat() : []),
   ];
+}
+
+/** Checks the targets of a fault that names a service. Returns null if it names none. */
+export function checkServiceTargets(fault: FaultOptions, services: readonly PlannedService[] = []): Objection[] | null {
+  const { kind } = fault;
+  const written = writtenNames(fault);
   const hit = services.filter(({ name }) => written.includes(name));
   const [first] = hit;
   if (!first) return null;

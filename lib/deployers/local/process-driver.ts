@@ -2,6 +2,7 @@ import { access, rm } from "node:fs/promises";
 import { CodedError } from "../../core/errors.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
+import { runningProgram } from "../../host/programs/running-program.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import { copyState } from "../../host/snapshots/state-files.ts";
 import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
@@ -96,7 +97,9 @@ export class ProcessDriver implements NodeDriver {
     const all = processesOf(this.#context.runId);
     const guardian = all.find(({ role }) => role === "guardian");
     const found = all.find(({ role, node, parent }) => role === "node" && node === name && parent === guardian?.pid);
-    return observationOf(found ? { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` } : null);
+    if (!found) return observationOf(null);
+    const seen = observationOf({ paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` });
+    return { ...seen, ...(await runningProgram(found.pid, this.#node.rendered)) };
   }
 
   async usage(): Promise<ProcessUsage | null> {

@@ -10,6 +10,7 @@ import type { Apart } from "../kind.ts";
 import { kindOf } from "../kinds.ts";
 import { connectedGroups, linkConditions } from "../links.ts";
 import type { PlannedFault } from "../schedule.ts";
+import { hitsServices } from "../services.ts";
 import { candidates } from "../targets.ts";
 import { heldMs } from "./faults.ts";
 
@@ -69,7 +70,7 @@ export function checkSilence(
   plan: Plan,
   { program: { longestSilenceMs } }: NodeKind,
 ): Objection[] {
-  if (!fault || longestSilenceMs === undefined) return [];
+  if (!fault || longestSilenceMs === undefined || hitsServices(fault, plan.topology.nodes)) return [];
   const { takesDown, links } = kindOf(fault);
   if (takesDown !== "frozen" && links?.effect(fault.options).loss !== 1) return [];
   const { ms, why = "", option = "forMs" } = apartBy(fault, plan);

@@ -1,15 +1,24 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
 import { available } from "../../plan/nearest.ts";
 import { shown } from "../../plan/shown.ts";
 import { stakeOf } from "../../plan/topology.ts";
 import { kindOf } from "../kinds.ts";
 import type { FaultOptions } from "../options.ts";
+import { checkServiceTargets, writtenNames } from "../services.ts";
 import { candidates, keepsQuorum, mostTargets, stakePercent } from "../targets.ts";
 
 /** Checks one fault in isolation: its timing, the node names it uses, and the stake that stays up. */
-export function checkFault(fault: FaultOptions, nodes: readonly RosterEntry[], maxUnavailable: number): Objection[] {
-  const names = checkNames(fault, nodes);
+export function checkFault(
+  fault: FaultOptions,
+  nodes: readonly RosterEntry[],
+  maxUnavailable: number,
+  services?: Plan["services"],
+): Objection[] {
+  const ofServices = checkServiceTargets(fault, services);
+  if (ofServices) return [...checkTimes(fault), ...ofServices];
+  const names = checkNames(fault, nodes, services);
   const known = names.length === 0 && nodes.length > 0;
   const kind = kindOf(fault);
   const specific = known ? (kind.checkWritten?.(fault, nodes) ?? []) : [];
@@ -56,15 +65,14 @@ export function checkDelayOrder(minDelayMs: number, maxDelayMs: number): Objecti
 }
 
 /** Checks that the nodes and the role that a fault names exist. */
-export function checkNames(fault: FaultOptions, nodes: readonly RosterEntry[]): Objection[] {
-  const known = nodes.map(({ name }) => name);
+export function checkNames(
+  fault: FaultOptions,
+  nodes: readonly RosterEntry[],
+  services: Plan["services"] = [],
+): Objection[] {
+  const known = [...nodes, ...services].map(({ name }) => name);
   const { targets } = fault;
-  const written = [
-    ...(Array.isArray(targets) ? targets : []),
-    ...("groups" in fault ? (fault.groups ?? []).flat() : []),
-    ...("links" in fault ? (fault.links ?? []).flat() : []),
-  ];
-  const missing = [...new Set(written)].filter((name) => !known.includes(name));
+  const missing = [...new Set(writtenNames(fault))].filter((name) => !known.includes(name));
   if (nodes.length === 0) return [];
   if (missing.length > 0) {
     return missing.map((name) => {

@@ -1,4 +1,5 @@
 import { formatDuration } from "../../core/duration.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Objection, RosterEntry } from "../../model/workload.ts";
 import { within } from "../../plan/problem.ts";
 import { figure } from "../../plan/shown.ts";
@@ -24,7 +25,11 @@ export function chaosTargets(restart: RandomRestarts, nodes: readonly RosterEntr
 }
 
 /** Checks the targets and times of faults. */
-export function checkChaos(options: ChaosOptions, nodes: readonly RosterEntry[]): Objection[] {
+export function checkChaos(
+  options: ChaosOptions,
+  nodes: readonly RosterEntry[],
+  services?: Plan["services"],
+): Objection[] {
   const { restart, faults, maxUnavailable } = options;
   if (!restart && faults.length === 0) {
     const hint = "Call restart(), partition() or another fault in chaosWith.";
@@ -32,7 +37,7 @@ export function checkChaos(options: ChaosOptions, nodes: readonly RosterEntry[])
   }
   return [
     ...(restart ? within("options.restart", [...checkDelays(restart), ...checkTargets(restart, nodes)]) : []),
-    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, checkFault(fault, nodes, maxUnavailable))),
+    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, checkFault(fault, nodes, maxUnavailable, services))),
   ];
 }
 

@@ -7,6 +7,7 @@ import { within } from "../../plan/problem.ts";
 import { kindOf } from "../kinds.ts";
 import { ChaosOptionsSchema, type FaultOptions, type RandomRestarts } from "../options.ts";
 import { faultSchedule, type PlannedFault, stopsNodes } from "../schedule.ts";
+import { hitsServices, writtenNames } from "../services.ts";
 import { heldMs } from "./faults.ts";
 import { healAllowanceMs } from "./figures.ts";
 
@@ -25,11 +26,17 @@ export function spaceRestarts(plan: Plan, restartMs: number): Objection[] {
   const room = new Room(plan, restartMs);
   const close = [
     ...(restart ? within("options.restart", room.forRandom(restart)) : []),
-    ...faults.flatMap((fault, i) => within(`options.faults.${i}`, stopsNodes(fault) ? room.forRepeated(fault) : [])),
+    ...faults.flatMap((fault, i) =>
+      within(`options.faults.${i}`, restartsNodes(fault, plan) ? room.forRepeated(fault) : []),
+    ),
     ...room.forSingle(faults),
   ];
   const found = close.length > 0 ? close : room.inDrive(restart, faultSchedule(plan, read.output));
   return within(`workloads.${workload.name}`, found);
+}
+
+function restartsNodes(fault: FaultOptions, { topology }: Plan): boolean {
+  return stopsNodes(fault) && !hitsServices({ targets: writtenNames(fault) }, topology.nodes);
 }
 
 /** The time that restarts need in a plan. */
@@ -66,7 +73,9 @@ class Room {
     const single = faults
       .flatMap((fault, index) => {
         const isSingle = fault.everyMs === null && fault.minDelayMs === null && !kindOf(fault).inTurn?.(fault);
-        return isSingle && stopsNodes(fault) && fault.atMs !== null ? [{ fault, index, at: fault.atMs }] : [];
+        return isSingle && restartsNodes(fault, this.#plan) && fault.atMs !== null
+          ? [{ fault, index, at: fault.atMs }]
+          : [];
       })
       .toSorted((a, b) => a.at - b.at);
     for (const [place, { at, index }] of single.entries()) {

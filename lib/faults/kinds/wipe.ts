@@ -1,5 +1,6 @@
 import type { Look } from "../../core/wait.ts";
 import type { RunContext } from "../../model/run-context.ts";
+import { isService } from "../../model/service.ts";
 import { LASTING_FIELDS } from "../fields.ts";
 import type { Act, FaultKind, OptionsOf } from "../kind.ts";
 import { CALL_TIMEOUT_MS, doneIf, everyLook, gauge, orNotYet, startAll } from "../run/processes.ts";
@@ -54,7 +55,7 @@ async function lookForFreshChain(
   const { identity } = await cluster.observe(target);
   if (identity === before) return { done: false, seen: `the old process is still running: ${identity}` };
   // Without chain metrics, the empty disk is the only evidence.
-  if (!nodeKind.program.metrics?.length && cluster.hasState)
+  if ((isService(node.planned) || !nodeKind.program.metrics?.length) && cluster.hasState)
     return { done: true, value: `${target} started with an empty disk` };
   return orNotYet(signal, async () => {
     const metrics = await node.client.metrics({ timeoutMs: CALL_TIMEOUT_MS, signal });

@@ -8,6 +8,7 @@ import { missingFor, whyNoChange, whyUnfit } from "../fit.ts";
 import { chaosIn, type ForeseenFault, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import type { ChaosOptions } from "../options.ts";
+import { hitsServices } from "../services.ts";
 import { FaultRun } from "./fault-run.ts";
 import { linkBookOf } from "./links.ts";
 
@@ -81,7 +82,8 @@ export class ChaosWorkload implements Workload {
   #whyNot({ clock, cluster, driveEnds, plan }: RunContext, planned: ForeseenFault): string | null {
     if (planned.targets.length === 0) return `the leader of the newest block is unknown (${NO_LEADER})`;
     const { nodes } = plan.topology;
-    const down = cluster.nodes().filter((node) => node.state === "stopped");
+    const members = hitsServices(planned, nodes) ? planned.targets.map((name) => cluster.node(name)) : cluster.nodes();
+    const down = members.filter((node) => node.state === "stopped");
     const names = (some: typeof down) => new Set(some.map((node) => node.planned.name));
     // Nodes that haven't joined yet reduce the live stake, but don't count as stopped by a fault.
     const stopped = names(down.filter(({ why }) => why !== undefined));

@@ -4,6 +4,7 @@ import { outputNotes } from "../../chain/ledger.ts";
 import { messageId, txHash } from "../../chain/suite.ts";
 import type { Block, Genesis, HeaderId, Note, NoteId, NotePublicKey, Op, SignedTx } from "../../chain/types.ts";
 import { channelSigner, signTx, type Wallet, walletOf } from "../../chain/wallet.ts";
+import { bytesToHex } from "../../core/bytes.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { deriveBytes } from "../../core/random.ts";
 import type { OwnedNote, SealedTx, TxDraft } from "../../model/ledger.ts";
@@ -34,6 +35,7 @@ export function embeddedWallets({ seed, wallets }: Plan, genesis: Genesis): Name
     keepsMempool: false,
     maxInputs: MAX_COUNT,
     keyOf: (name) => must(byName.get(name), `the wallet ${name}`).pk,
+    secretOf: (name) => bytesToHex(deriveBytes(seed, "named-wallet", name)),
     at: (client) => ({
       notes: async (owner, signal) => (await history.atTip(client, signal)).filter(({ pk }) => pk === owner),
       prices: async () => () => ({ least: 0, safe: 0 }),
