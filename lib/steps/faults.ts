@@ -22,6 +22,7 @@ import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
 import { linkBookOf } from "../faults/run/links.ts";
 import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
+import { checkServiceTargets } from "../faults/services.ts";
 import { programsIn } from "../model/programs.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Objection } from "../model/workload.ts";
@@ -31,11 +32,12 @@ import { Launch } from "./nodes/launch.ts";
 import { isStepNode, type StepNode } from "./nodes/node.ts";
 import { type StartOptions, settingsWith, startsOf } from "./nodes/start-options.ts";
 import { nodesText, runningNode } from "./nodes/views.ts";
+import { isStepService, type StepService } from "./service.ts";
 import type { StepTools } from "./tools.ts";
 
 /** Allows nodes wherever a fault's options have their names. */
 type WithNodes<T> = T extends string
-  ? T | StepNode
+  ? T | StepNode | StepService
   : T extends readonly unknown[]
     ? { [I in keyof T]: WithNodes<T[I]> }
     : T;
@@ -116,14 +118,14 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
     throw wrongUse(`${call}: ${name} is missing`, `Add the option ${name}.`);
   });
   const options = v.parse(FaultSchema, { kind, ...Object.fromEntries(entries) });
-  refuse(checkNames(options, plan.topology.nodes));
+  refuse(checkServiceTargets(options, plan.services) ?? checkNames(options, plan.topology.nodes, plan.services));
   refuse([...(checkWritten?.(options, plan.topology.nodes) ?? []), ...(check?.(options, plan) ?? [])]);
   return options;
 }
 
 function withNames(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withNames);
-  return isStepNode(value) ? value.name : value;
+  return isStepNode(value) || isStepService(value) ? value.name : value;
 }
 
 function refuse([first]: readonly Objection[]): void {

@@ -33,6 +33,7 @@ export const logosChain: NodeChain = {
     // A transaction has at most 255 operations, and one may be a message or a deposit.
     maxInputs: 254 * INPUTS_PER_TRANSFER,
     keyOf: (name) => namedKey(seed, name).public,
+    secretOf: (name) => namedKey(seed, name).secret,
     feeKeyOf: (name) => nodeKeys(seed, name).fees.public,
     at: (client) => must(client.ledger, "the ledger of a logos node"),
   }),
