@@ -13,12 +13,12 @@ import type { Account, Purpose } from "../wallets/issue.ts";
 import { blocksToInclude, NotYet } from "../wallets/reading.ts";
 import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
 import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
-import { accountOf, checkKnownOn, nodeWallet, type Recipient, recipientOf, StepWallet } from "../wallets/wallet.ts";
+import { checkKnownOn, nodeWallet, type Recipient, recipientOf } from "../wallets/wallet.ts";
 import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
 
 export interface FundingOptions {
-  /** The wallets from which the node takes the notes; by default `node.wallet`. The first gets the change. */
-  readonly from?: StepWallet | readonly StepWallet[];
+  /** The wallets or public keys whose notes the node takes; by default `node.wallet`. The first gets the change. */
+  readonly from?: Recipient | readonly Recipient[];
   /** The percentage to pay beyond the least fee. The default of 100 covers the next epoch's prices. */
   readonly reservePercent?: number;
   /** With false, the transaction is only prepared. */
@@ -128,12 +128,9 @@ function fund(
 
 function payersOf(node: string, from: unknown): readonly [Account, ...Account[]] {
   const read = (wallet: unknown) => {
-    if (!(wallet instanceof StepWallet)) {
-      const hint = "Pass a wallet that the scenario names with .wallet(...), or a list of them.";
-      throw wrongUse(`from: ${shown(wallet)} is not a wallet`, hint);
-    }
-    checkKnownOn(accountOf(wallet), [node]);
-    return accountOf(wallet);
+    const account = recipientOf(wallet);
+    checkKnownOn(account, [node]);
+    return account;
   };
   const [first, ...others] = Array.isArray(from) && from.length > 0 ? new Set<unknown>(from) : [from];
   return [read(first), ...others.map(read)];

@@ -24,7 +24,7 @@ export default scenario("services")
     await expect(written).not.toBePending();
     await written.submit();
     // Alice's only note is reserved, so the node can fund this only after a block.
-    const again = await node.fundPayment(bob, 20, { from: alice, reservePercent: 0 });
+    const again = await node.fundPayment(bob, 20, { from: alice.key, reservePercent: 0 });
     await expect([written, paid, again, ...shared]).toBeIncluded();
     await expect(alice).toHaveBalance(10_000 - 30 - paid.fee - again.fee);
     await expect(node.wallet).toHaveBalance(2e9 - written.fee);
