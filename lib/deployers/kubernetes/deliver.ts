@@ -11,7 +11,7 @@ import { bootOf, isLarge, launchOf } from "./boot.ts";
 import { withoutSecrets } from "./helm-release.ts";
 import { type Machines } from "./machines.ts";
 import { podPrograms } from "./node-images.ts";
-import { type PodShape, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
+import { type PodShape, podRole, secretOf, serviceOf, statefulSetOf } from "./objects.ts";
 import { PodDriver } from "./pod-driver.ts";
 import type { PodLog } from "./pod-log.ts";
 import type { PodRelays } from "./pod-relays.ts";
@@ -77,7 +77,7 @@ export async function deliverPods(
   };
   await makeFolder(logFolder(folder));
   return await mapConcurrently(plan.topology.nodes, async (node) => {
-    const { name, role, joinsLate } = node;
+    const { name, joinsLate } = node;
     const rendered = nodes.render(node);
     const program = await programOf(rendered);
     await writeNodeFiles(nodeFolder(folder, name), rendered.files);
@@ -85,7 +85,7 @@ export async function deliverPods(
     // The runner starts a node whose state or large files it must bring first. It sends all files with each start.
     const autostart = joinsLate || context.states || isLarge(boot.launch) ? "never" : "once";
     const mayChange = rendered.build !== undefined && images.length > 1;
-    const shape: PodShape = { name, role, image: program.image, autostart, ...(mayChange && { images }) };
+    const shape: PodShape = { name, role: podRole(node), image: program.image, autostart, ...(mayChange && { images }) };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
     const objects = [

@@ -1,3 +1,4 @@
+import { isService } from "../../model/service.ts";
 import { isIP } from "node:net";
 import { gzipSync } from "node:zlib";
 import type {
@@ -44,11 +45,15 @@ export interface Release {
 export interface PodShape {
   /** The pod's name without the release prefix. */
   readonly name: string;
-  readonly role: Role | "helper";
+  readonly role: Role | "service" | "helper";
   readonly image: PodImage;
   /** All images that the node may come to run. Absent if it keeps its first one. */
   readonly images?: readonly PodImage[];
   readonly autostart: Autostart;
+}
+
+export function podRole(node: PlannedNode): PodShape["role"] {
+  return isService(node) ? "service" : node.role;
 }
 
 export function memberName(release: Pick<Release, "name">, name: string): string {
@@ -77,11 +82,11 @@ export function boundToService(name: string, host: string): BoundNode {
 
 /** Returns the Service that gives a node its address. Nodes other than the embedded one may use UDP. */
 export function serviceOf(release: Release, node: PlannedNode, nodeKind: string): KubeObject {
-  const metadata = metadataOf(release, node);
+  const metadata = metadataOf(release, { name: node.name, role: podRole(node) });
   const named = Object.entries({ http: POD_PORTS.apiPort, testing: POD_PORTS.testingPort, peers: POD_PORTS.peerPort });
   const tcp = [...named, ["supervisor", SUPERVISOR_PORT]].map(([name, port]) => ({ name, port, protocol: "TCP" }));
   const udp = named.map(([name, port]) => ({ name: `${name}-udp`, port, protocol: "UDP" }));
-  const ports = nodeKind === DEFAULT_NODE_KIND ? tcp : [...tcp, ...udp];
+  const ports = nodeKind === DEFAULT_NODE_KIND && !isService(node) ? tcp : [...tcp, ...udp];
   return kubeObject("Service", metadata, {
     spec: { selector: { [POD_LABEL]: metadata.name }, publishNotReadyAddresses: true, ports },
   });
