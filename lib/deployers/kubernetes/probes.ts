@@ -1,5 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
+import { listMetadata } from "../../host/kubernetes/resources.ts";
 import { launchFiles } from "../../host/supervisor/protocol.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PreparedNodes, RunInImage } from "../../model/node-program.ts";
@@ -32,7 +33,7 @@ export async function probePolicies(tenancy: Tenancy): Promise<Enforcement> {
     }
     return false;
   };
-  if (!(await within(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) throw isolationError(tenancy);
+  if (!(await within(POLICY_MS + release.settings.graceMs, () => reaches("kept")))) throw await isolationError(tenancy);
   await tenancy.apply(policyOf(release, sender, [receiver]));
   // Probe twice, because a single failure may just be a slow response.
   const cutsNew = await within(POLICY_MS, async () => !(await reaches("new")) && !(await reaches("new")));
@@ -44,7 +45,7 @@ export async function probePolicies(tenancy: Tenancy): Promise<Enforcement> {
 /**
  * Fails if nodes still wait for each other long after all their pods are up.
  * @param started resolves when all nodes have started
- * @throws CodedError NR-K8S-POLICY
+ * @throws CodedError NR-K8S-POLICY, NR-K8S-POD
  */
 export async function checkPodsMeet(
   tenancy: Tenancy,
@@ -57,16 +58,22 @@ export async function checkPodsMeet(
   const watch = async () => {
     while (!areConnected()) await clock.sleep(500, over.signal);
     await clock.sleep(POLICY_MS + tenancy.release.settings.graceMs + pods.length * CONTACT_MS, over.signal);
-    if (areConnected()) throw isolationError(tenancy);
+    if (areConnected()) throw await isolationError(tenancy);
     // A pod has failed in the meantime, and its own error is more specific.
     await started;
   };
   await Promise.race([started, watch()]).finally(() => over.abort("the wait is over"));
 }
 
-function isolationError({ place }: Tenancy): CodedError {
-  return new CodedError("NR-K8S-POLICY", `pods in the namespace ${place.namespace} can't reach each other`, {
-    hint: "Use a namespace whose NetworkPolicies allow traffic between pods. If the cluster is just slow, use --set kubernetes.graceMs=5m.",
+async function isolationError({ api, place }: Tenancy): Promise<CodedError> {
+  const message = `pods in the namespace ${place.namespace} can't reach each other`;
+  const slow = "If the cluster is just slow, use --set kubernetes.graceMs=5m.";
+  if ((await listMetadata(api, "NetworkPolicy", place.namespace)).length > 0) {
+    const hint = `Use a namespace whose NetworkPolicies allow traffic between pods. ${slow}`;
+    return new CodedError("NR-K8S-POLICY", message, { hint });
+  }
+  return new CodedError("NR-K8S-POD", `${message}, although it has no NetworkPolicy`, {
+    hint: `Check the cluster's Service proxy and network plugin. ${slow}`,
   });
 }
 
