@@ -1,0 +1,112 @@
+import { availableParallelism } from "node:os";
+import { counted } from "../../evidence/text.ts";
+import { chance } from "../../plan/shown.ts";
+import { printable } from "../../report/printable.ts";
+import { identityOf } from "../../search/failure.ts";
+import { inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
+import { type Arguments, readFlag } from "../arguments.ts";
+import { readCount } from "../batch.ts";
+import type { CommandDetail } from "../command.ts";
+import { BISECT_SKIP, EXIT, verdictExit } from "../exit-codes.ts";
+import { PLAN_OPTIONS } from "../plan-flags.ts";
+import { invalidFlag } from "../refusals.ts";
+import { OUT_OPTION } from "../run-places.ts";
+import { rowsText } from "../search/results.ts";
+import { Session } from "../search/session.ts";
+
+/** Judges one commit for `git bisect run`. Only workers load the scenario, so its code can't choose the exit code. */
+export const bisectCommand: CommandDetail = {
+  options: [
+    { flags: "--rate <percent>", summary: "How often a bad commit fails the scenario; 50% by default" },
+    { flags: "--confidence <percent>", summary: "Probability that a bad commit is recognised; 95% by default" },
+    { flags: "--expectation <name>", summary: "Count only failures of this expectation; others leave a run undecided" },
+    { flags: "--jobs <n>", summary: "Make n runs at a time, at most one for each processor; 1 by default" },
+    ...PLAN_OPTIONS,
+    OUT_OPTION,
+  ],
+  examples: [
+    ["bisect bug.scenario.ts --node-bin target/release/node", "exit with 0 if good, 1 if bad, and 125 if undecided"],
+    ["bisect bug.scenario.ts --rate 20%", "call a commit good only after 14 passes"],
+  ],
+  async run(args, world) {
+    const rate = readShare(args, "rate", 100) ?? 0.5;
+    const needed = runsToRuleOut(rate, readShare(args, "confidence", 99.999));
+    const jobs = Math.min(availableParallelism(), readCount(args, "jobs") ?? 1);
+    const flags = PLAN_OPTIONS.map(readFlag).flatMap(({ long, takes }) =>
+      args.values(long).map((value) => (takes ? `--${long}=${value}` : `--${long}`)),
+    );
+    const wanted = args.value("expectation");
+    const failureIn = ({ failures }: Trial) =>
+      failures.find(({ expectation }) => (wanted ?? expectation) === expectation);
+
+    await using session = new Session({ flags, original: null }, args, world);
+    const trials = await repeat(
+      args.positionals[0] ?? "",
+      { needed, jobs, isBad: (trial) => failureIn(trial) !== undefined },
+      session,
+    );
+    const bad = trials.find(failureIn);
+    const failure = bad && failureIn(bad);
+    if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
+    if (failure) {
+      const folder = bad.run?.folder && session.shown(bad.run.folder);
+      const details = rowsText(
+        [
+          ["finding", failure.summary],
+          ["evidence", folder, "whole"],
+        ],
+        world.output,
+      );
+      session.finish(`BAD  run ${trials.indexOf(bad) + 1} failed ${printable(identityOf(failure))}\n${details}`);
+      return EXIT.failed;
+    }
+    const others = trials.filter(({ verdict }) => verdict !== "passed");
+    const passed = trials.length - others.length;
+    if (passed >= needed) {
+      session.finish(
+        `GOOD  ${counted(passed, "run")} passed; a bad commit does that with probability ${chance((1 - rate) ** passed)}\n`,
+      );
+      return EXIT.passed;
+    }
+    const last = rowsText(
+      others.slice(-1).map(({ verdict, why }) => [verdict, why]),
+      world.output,
+    );
+    session.finish(
+      `SKIP  ${passed} of ${counted(trials.length, "run")} passed, but a good commit needs ${needed}\n${last}`,
+    );
+    return BISECT_SKIP;
+  },
+};
+
+/** Runs a file until a run is bad or ends with an error, or `needed` runs have passed. As many may be undecided. */
+async function repeat(
+  file: string,
+  { needed, jobs, isBad }: { readonly needed: number; readonly jobs: number; isBad(trial: Trial): boolean },
+  session: Session,
+): Promise<readonly Trial[]> {
+  const over = new AbortController();
+  const signal = AbortSignal.any([over.signal, session.interrupts.first]);
+  const trials: Trial[] = [];
+  let [round, undecided] = [0, 0];
+  session.status = () => `${trials.length - undecided} of ${counted(needed, "run")} passed`;
+  await inParallel(jobs, async () => {
+    while (!signal.aborted && round < needed + undecided) {
+      const trial = await session.workers.run({ type: "file", file, round: ++round }, signal, isBad);
+      if (trial.verdict === "interrupted") return;
+      trials.push(trial);
+      undecided += Number(trial.verdict !== "passed");
+      if (isBad(trial) || trial.verdict === "error" || undecided > needed) over.abort();
+    }
+  });
+  return trials;
+}
+
+/** The sign is required, because 0.5 could mean a half. @throws CodedError NR-CLI-VALUE */
+function readShare(args: Arguments, flag: string, most: number): number | undefined {
+  const written = args.value(flag);
+  if (written === undefined) return undefined;
+  const percent = Number(/^([\d.]+) ?%$/.exec(written)?.[1]);
+  if (percent >= 0.1 && percent <= most) return percent / 100;
+  throw invalidFlag(`--${flag}`, written, `Write a percentage from 0.1% to ${most}%, with its sign.`);
+}

@@ -1,0 +1,140 @@
+import { existsSync } from "node:fs";
+import { isAbsolute, resolve } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { counted, duration } from "../../evidence/text.ts";
+import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { withLaterOptions } from "../../plan/later-options.ts";
+import { printable, printableJson } from "../../report/printable.ts";
+import type { RunReport } from "../../run/run-report.ts";
+import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
+import { type Failure, failuresOf, identityOf } from "../../search/failure.ts";
+import type { Arguments } from "../arguments.ts";
+import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { EXIT, verdictExit } from "../exit-codes.ts";
+import { PLAN_OPTIONS } from "../plan-flags.ts";
+import { type RecordedRun, readRecordedRun, revealedPlan } from "../recorded-run.ts";
+import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { invalidFlag } from "../refusals.ts";
+import { builtIn } from "../registry.ts";
+import { findRunFolder, OUT_OPTION } from "../run-places.ts";
+import { FailureFile, freePath } from "../search/failure-file.ts";
+import { type Row, rowsText, shrunkRows } from "../search/results.ts";
+import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
+import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
+import { type Shrunk, shrinkInto } from "../search/shrinking.ts";
+import type { World } from "../world.ts";
+
+/** Writes the smallest scenario that fails as a recorded run did. */
+export const shrinkCommand: CommandDetail = {
+  options: [
+    { flags: "--budget <time>", summary: "How long to shrink; by default 5m in the simulation, else 1h" },
+    { flags: "--save <file>", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
+    { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
+    JOBS_OPTION,
+    ...PLAN_OPTIONS.filter(({ flags }) => /^--(node-bin|program) /.test(flags)),
+    SCENARIO_OPTION,
+    JSON_OPTION,
+    OUT_OPTION,
+  ],
+  examples: [
+    ["shrink latest", "write the smallest scenario that fails as the newest run did"],
+    ["shrink ./copied/run --budget 4h --save bug.scenario.ts", "shrink a run from CI, for up to four hours"],
+  ],
+  async run(args, world) {
+    const budgetMs = readBudget(args, "budget");
+    const folder = findRunFolder(args.positionals[0] ?? "", args, world);
+    const recorded = readRecordedRun(folder);
+    const { lock, report, events } = recorded;
+    const { registry } = builtIn();
+    const failure = chosenFailure(recorded, args.value("expectation"));
+    if (!registry.deployers.has(lock.plan.deployer)) {
+      const hint = "Run the scenario on a new network, and shrink that run.";
+      throw new CodedError(
+        "NR-SEARCH-RUN",
+        `the run used the backend ${lock.plan.deployer}, which can't start networks`,
+        { hint },
+      );
+    }
+    const plan = withLaterOptions(revealedPlan(lock, world), registry);
+    const path = savedPath(args, plan.name, world);
+    const wanted = { folder, lock, subject: "parts of the plan are", place: args.value("scenario") };
+    // A run of `demo` has settings for its pods, but no file.
+    const hasFile =
+      lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
+    const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, world)).scenario : null;
+    const common = { flags: flagsFor(plan, args, world, args.value("node-bin") ?? recordedProgram(report)), original };
+    const setting = await openSetting(common, world);
+    const document = withFaults(
+      documentOf(plan, setting.original?.plan.document, registry),
+      fixedSchedule(plan, events),
+    );
+    const means = {
+      setting,
+      jobs: readJobs(args, plan),
+      budgetMs: budgetMs ?? usualBudgetMs(setting.isSimulated(plan)),
+    };
+
+    await using session = new Session(common, args, world);
+    const file = new FailureFile(path, failure, setting, session);
+    session.note(`shrinking ${identityOf(failure)} into ${file.shown}, for up to ${duration(means.budgetMs)}`);
+    const shrunk = await shrinkInto(file, document, { ...means, session });
+    const result = {
+      v: 1,
+      ...failure,
+      file: file.shown,
+      command: file.command,
+      runs: session.workers.runs,
+      seconds: session.seconds,
+      ...shrunk,
+    };
+    session.finish(args.has("json") ? `${printableJson(result, 2)}\n` : resultText(file, shrunk, session));
+    if (session.interrupts.first.aborted) return verdictExit("interrupted", session.interrupts.signal);
+    return shrunk.rate.failed > 0 ? EXIT.passed : EXIT.inconclusive;
+  },
+};
+
+/** @throws CodedError NR-SEARCH-RUN, NR-CLI-VALUE */
+function chosenFailure({ lock: { plan }, report, events }: RecordedRun, wanted: string | undefined): Failure {
+  const failures = failuresOf(report, { plan, events });
+  const chosen = failures.find(({ expectation }) => wanted === undefined || expectation === wanted);
+  if (chosen) return chosen;
+  if (failures.length > 0) {
+    const failed = new Set(failures.map(({ expectation }) => expectation));
+    throw invalidFlag("--expectation", wanted, `These have failed: ${[...failed].join(", ")}.`);
+  }
+  throw new CodedError(
+    "NR-SEARCH-RUN",
+    `the verdict of run ${report.runId} is ${report.verdict}, but only a failed run can be shrunk`,
+    {
+      hint: "nomos-run list shows all runs, and nomos-run explore FILE looks for failures.",
+    },
+  );
+}
+
+/** Returns the program of a run's real nodes, if this machine has it. */
+function recordedProgram({ nodeKind, nodeProgram }: RunReport): string | undefined {
+  const path = nodeProgram?.program ?? "";
+  return nodeKind !== DEFAULT_NODE_KIND && isAbsolute(path) && existsSync(path) ? path : undefined;
+}
+
+/** @throws CodedError NR-CLI-VALUE */
+function savedPath(args: Arguments, name: string, { folder }: World): string {
+  const written = args.value("save");
+  if (written === undefined) return freePath(folder, `${name}-shrunk`);
+  const path = resolve(folder, written);
+  if (!path.endsWith(".ts")) throw invalidFlag("--save", written, "Name a file such as bug.scenario.ts.");
+  if (existsSync(path)) throw invalidFlag("--save", written, "That file exists. Remove it, or choose another name.");
+  return path;
+}
+
+function resultText({ failure, command }: FailureFile, shrunk: Shrunk, { workers, seconds, world }: Session): string {
+  const rows: Row[] = [
+    ["finding", shrunk.shownBy?.summary ?? failure.summary],
+    ...shrunkRows(shrunk),
+    ["evidence", shrunk.shownBy?.folder, "whole"],
+    ["repeat", command, "whole"],
+  ];
+  const did = shrunk.rateBefore.failed === 0 ? "Couldn't repeat" : "Shrank";
+  const title = `${did} ${identityOf(failure)} in ${counted(workers.runs, "run")} and ${duration(1_000 * seconds)}`;
+  return `\n${printable(title)}\n${rowsText(rows, world.output)}`;
+}

@@ -1,0 +1,88 @@
+import { existsSync, mkdirSync, realpathSync } from "node:fs";
+import { dirname, join, relative } from "node:path";
+import { counted, duration } from "../../evidence/text.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { tasksFileBeside } from "../../host/scenario-files/loader.ts";
+import { hasSteps } from "../../model/steps.ts";
+import type { WrittenDocument } from "../../plan/written.ts";
+import { faultsOf, isChaos } from "../../search/document.ts";
+import { type Failure, identityOf } from "../../search/failure.ts";
+import { type Lender, scenarioSource } from "../../search/print.ts";
+import { commandLine } from "../again.ts";
+import type { LoadedPlan } from "../load-plans.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import type { Session } from "./session.ts";
+import type { OpenSetting } from "./setting.ts";
+
+/** The scenario file that shows a failure. */
+export class FailureFile {
+  readonly failure: Failure;
+  /** The path as the user would type it. */
+  readonly shown: string;
+  readonly command: string;
+  readonly #path: string;
+  readonly #original: LoadedPlan | null;
+
+  constructor(path: string, failure: Failure, { flags, original }: OpenSetting, session: Session) {
+    this.failure = failure;
+    this.shown = session.shown(path);
+    this.command = commandLine(["run", this.shown, ...flags], session.world.env);
+    this.#path = path;
+    this.#original = original;
+  }
+
+  /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+  write(document: WrittenDocument): void {
+    const folder = dirname(this.#path);
+    try {
+      mkdirSync(folder, { recursive: true });
+    } catch (thrown) {
+      throw writeError(folder, thrown, "file");
+    }
+    const { hide } = ownSecrets();
+    const heading = [`Fails ${identityOf(this.failure)}:`, this.command];
+    const lender = this.#original && lenderOf(this.#original, realpathSync(folder));
+    writeFileAtomicallySync(this.#path, scenarioSource(hide(document), hide(heading), hide(lender)));
+  }
+}
+
+function lenderOf({ plan: { document, customs }, path, name }: LoadedPlan, folder: string): Lender {
+  const specifier = (file: string) => relative(folder, realpathSync(file)).replace(/^(?!\.\.\/)/, "./");
+  const hasTasks = document.setup.some(({ task }) => customs.tasks.has(task));
+  const taskPaths = hasTasks ? [path, tasksFileBeside(path) ?? []].flat().map(specifier) : [];
+  return { document, path: specifier(path), exported: name, taskPaths };
+}
+
+/** Returns the path for a new scenario file. It never names one that exists. */
+export function freePath(folder: string, words: string): string {
+  const stem = words
+    .replace(/[^\w]+/g, "-")
+    .slice(0, 80)
+    .replace(/^-|-$/g, "");
+  for (let n = 1; ; n++) {
+    const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
+    if (!existsSync(path)) return path;
+  }
+}
+
+export type Size = ReturnType<typeof sizeOf>;
+
+export function sizeOf(document: WrittenDocument) {
+  const { topology, workloads, durationMs } = document;
+  return {
+    faults: faultsOf(document).map(({ kind }) => kind),
+    nodes: topology.validators + topology.executors,
+    workloads: workloads.filter((one) => !isChaos(one)).map(({ name }) => name),
+    durationMs: hasSteps(document) ? null : durationMs,
+  };
+}
+
+/** The text names the kinds of at most this many faults. */
+const MOST_NAMED = 4;
+
+export function sizeText({ faults, nodes, workloads, durationMs }: Size): string {
+  const kinds = faults.length > 0 && faults.length <= MOST_NAMED ? ` (${faults.join(", ")})` : "";
+  const time = durationMs === null ? [] : [duration(durationMs)];
+  return [counted(faults.length, "fault") + kinds, counted(nodes, "node"), ...workloads, ...time].join(", ");
+}

@@ -1,0 +1,172 @@
+/** The results of `explore` and `shrink`, as data and as text. */
+import { counted, duration, names } from "../../evidence/text.ts";
+import type { Verdict } from "../../model/verdict.ts";
+import { chance } from "../../plan/shown.ts";
+import { printable } from "../../report/printable.ts";
+import { paintFor, type Screen } from "../../report/screen.ts";
+import { clamp, shortIds } from "../../report/shorten.ts";
+import { pairsOf } from "../../search/coverage.ts";
+import { identityOf } from "../../search/failure.ts";
+import type { Rate } from "../../search/shrink.ts";
+import type { Exploration, Group } from "./exploring.ts";
+import { sizeOf, sizeText } from "./failure-file.ts";
+import type { Shrunk } from "./shrinking.ts";
+
+/** A row with empty text is left out. A row that the user may copy stays in one line. */
+export type Row = readonly [label: string, text: string | null | undefined, copied?: "whole"];
+
+const LABEL_COLUMNS = 15;
+const MOST_LINES = 3;
+
+export function rowsText(rows: readonly Row[], screen: Screen): string {
+  const columns = Math.max(40, screen.columns()) - LABEL_COLUMNS;
+  const lines = rows.flatMap(([label, text, copied]) => {
+    if (!text) return [];
+    const parts = copied ? [printable(text)] : clamp(shortIds(printable(text)), columns, MOST_LINES);
+    return parts.map((part, i) => `${(i === 0 ? `  ${label}` : "").padEnd(LABEL_COLUMNS)}${part}\n`);
+  });
+  return lines.join("");
+}
+
+const ENDS = {
+  smallest: "",
+  budget: "; the budget ran out, so it may shrink further",
+  interrupted: "; interrupted, so it may shrink further",
+  lost: "; not shrunk, because the failure didn't repeat",
+} as const;
+
+export function shrunkRows({ from, to, end, rate, rateBefore, undecided }: Shrunk): Row[] {
+  const text = ({ failed, runs }: Rate) => `in ${failed} of ${counted(runs, "run")}`;
+  const before = rateBefore.runs > 1 && end !== "lost" ? `; before shrinking ${text(rateBefore)}` : "";
+  return [
+    ["from", end === "lost" ? null : sizeText(from)],
+    [end === "lost" ? "size" : "to", sizeText(to) + ENDS[end]],
+    ["fails", (rate.runs === 0 ? "not measured" : text(rate)) + before],
+    ["undecided", rate.failed === 0 ? undecided : null],
+  ];
+}
+
+export type ExploreResult = ReturnType<typeof exploreResult>;
+
+/** Returns the document that `explore --json` prints. */
+export function exploreResult(search: Exploration) {
+  const { coverage, options } = search;
+  const { space, seed, shard, session } = options;
+  const all = (keys: readonly string[], counts: ReadonlyMap<string, number>) =>
+    Object.fromEntries(keys.map((key) => [key, counts.get(key) ?? 0]));
+  return {
+    v: 1,
+    name: space.base.name,
+    ...verdictOf(search),
+    seed,
+    shard,
+    seconds: session.seconds,
+    trials: search.trials,
+    verdicts: Object.fromEntries(search.verdicts),
+    saved: Object.fromEntries(search.saved),
+    faults: all(space.faults, coverage.faults),
+    pairs: all(pairsOf(space.faults), coverage.pairs),
+    states: Object.fromEntries(coverage.states),
+    sometimes: Object.fromEntries(coverage.sometimes),
+    undecided: Object.fromEntries(coverage.undecided),
+    refused: Object.fromEntries(coverage.refused),
+    falseAlarm: coverage.falseAlarm,
+    firstError: search.firstError,
+    failures: [...search.groups.values()].map(groupResult),
+  };
+}
+
+function groupResult({ file, document, trial, seconds, runs, naturalConflict, folder, shrunk }: Group) {
+  const found = { trial, seconds, runs, naturalConflict, size: sizeOf(document), shrunk: shrunk ?? null };
+  return { ...file.failure, folder, ...shrunk?.shownBy, file: file.shown, command: file.command, ...found };
+}
+
+function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
+  const { groups, firstError, coverage, verdicts, saved, trials, options } = search;
+  const never = [...coverage.sometimes].filter(([, reached]) => reached === 0).map(([name]) => name);
+  const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
+  const none = `no failure in ${counted(trials, "trial")}`;
+  const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
+  if (groups.size > 0) return { verdict: "failed", why: `${counted(groups.size, "kind")} of failure` };
+  if (options.session.interrupts.first.aborted) return { verdict: "interrupted", why: none };
+  if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
+  if (options.shard.index > options.trials) return { verdict: "passed", why: "the other shards make all trials" };
+  if (trials === 0) return inconclusive("no trial ended in time; use a larger --budget");
+  if (2 * (verdicts.get("passed") ?? 0) < trials) return inconclusive("most trials couldn't be judged");
+  if (never.length > 0) return inconclusive(`no trial reached ${names(never)}`);
+  if (unsure) return inconclusive(`${unsure} couldn't be judged`);
+  const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
+  return { verdict: "passed", why: none + early };
+}
+
+export function exploreText(result: ExploreResult, screen: Screen): string {
+  const { name, seed, seconds, verdict, why, saved, failures } = result;
+  const paint = paintFor(screen);
+  const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
+  const savedBy = Map.groupBy(Object.values(saved), (one) => one);
+  const rows: Row[] = [
+    ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
+    [
+      "trials",
+      Object.entries(result.verdicts)
+        .map(([outcome, trials]) => `${trials} ${outcome}`)
+        .join(", "),
+    ],
+    ["undecided", countsText(result.undecided)],
+    ["faults", result.trials > 0 ? countsText(result.faults) : null],
+    ["pairs", result.trials > 0 ? pairsText(result.pairs) : null],
+    ["states", countsText({ ...result.states, ...result.sometimes })],
+    [
+      "refused",
+      total(result.refused) > 0
+        ? `${counted(total(result.refused), "drawn plan")}: ${countsText(result.refused)}`
+        : null,
+    ],
+    ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
+    ["first error", result.firstError],
+  ];
+  const blocks = [
+    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
+    ...failures.map((failure) => failureText(failure, screen)),
+    `${paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase())}  ${printable(why)}\n`,
+  ];
+  return `\n${blocks.join("\n")}`;
+}
+
+function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {
+  const { trial, runs, summary, shrunk, size, naturalConflict, folder, command } = failure;
+  const first = trial === null ? "a saved scenario" : `trial ${trial}`;
+  const rows: Row[] = [
+    ["finding", summary],
+    ...(shrunk ? shrunkRows(shrunk) : [["size", sizeText(size)] as const]),
+    [
+      "by chance",
+      naturalConflict >= NOTABLE ? `healthy nodes disagree in ${chance(naturalConflict)} of such runs` : null,
+    ],
+    ["evidence", folder, "whole"],
+    ["repeat", command, "whole"],
+  ];
+  const title = paintFor(screen)("bold", printable(identityOf(failure)));
+  return `${title}: ${counted(runs, "run")}, first in ${first}\n${rowsText(rows, screen)}`;
+}
+
+/** A smaller probability of disagreement is no help in judging a failure. */
+const NOTABLE = 1e-9;
+
+type Counts = Readonly<Record<string, number>>;
+
+function countsText(counts: Counts): string {
+  return Object.entries(counts)
+    .sort(([, a], [, b]) => b - a)
+    .map(([name, count]) => `${name} ${count}`)
+    .join(", ");
+}
+
+function pairsText(pairs: Counts): string {
+  const all = Object.keys(pairs);
+  const missing = all.filter((pair) => pairs[pair] === 0);
+  const never = missing.length > 0 && missing.length <= 3 ? `; never ${missing.join(", ")}` : "";
+  return all.length === 0
+    ? ""
+    : `${all.length - missing.length} of ${all.length} pairs of kinds met in a trial${never}`;
+}

@@ -1,0 +1,109 @@
+import { availableParallelism } from "node:os";
+import { relative } from "node:path";
+import { formatDuration, parseDuration } from "../../core/duration.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import type { Plan } from "../../model/plan.ts";
+import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { printable } from "../../report/printable.ts";
+import { every, fit } from "../../report/screen.ts";
+import type { Arguments } from "../arguments.ts";
+import { readCount } from "../batch.ts";
+import { isCi } from "../ci.ts";
+import type { OptionSpec } from "../command.ts";
+import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
+import { notesTo } from "../notes.ts";
+import { invalidFlag } from "../refusals.ts";
+import { outFolder } from "../run-places.ts";
+import type { World } from "../world.ts";
+import type { Setting } from "./protocol.ts";
+import { Workers } from "./workers.ts";
+
+const CLEAR_LINE = "\r\u001b[K";
+
+/** The workers, the signals and the progress line of one command. */
+export class Session implements AsyncDisposable {
+  readonly world: World;
+  readonly workers: Workers;
+  readonly interrupts: Interrupts;
+  /** Says what the command is doing now. */
+  status: () => string = () => "starting";
+  readonly #begunAt = systemClock.now();
+  readonly #isLive: boolean;
+  readonly #stopProgress: () => void;
+
+  constructor(setting: Setting, args: Arguments, world: World) {
+    this.world = world;
+    this.#isLive = world.errors.isTerminal && !isCi(world.env);
+    this.interrupts = listenForInterrupts(world, (signal) =>
+      this.note(`${signal}: ending the runs; what was found so far is kept`),
+    );
+    this.workers = new Workers(setting, outFolder(args, world), this.interrupts.second, world);
+    this.#stopProgress = every(systemClock, this.#isLive ? 500 : 2_000, () => {
+      const line = printable(`${formatDuration(1_000 * Math.ceil(this.seconds))}  ${this.status()}`);
+      world.errors.write(this.#isLive ? CLEAR_LINE + fit(line, world.errors.columns() - 1) : `${line}\n`);
+    });
+  }
+
+  get seconds(): number {
+    return Math.round((systemClock.now() - this.#begunAt) / 100) / 10;
+  }
+
+  /** Returns a signal that aborts after this time, or when the user interrupts the command. */
+  within(ms: number): AbortSignal {
+    const over = new AbortController();
+    if (Number.isFinite(ms)) setTimeout(() => over.abort(), ms).unref();
+    return AbortSignal.any([over.signal, this.interrupts.first]);
+  }
+
+  note(text: string): void {
+    if (this.#isLive) this.world.errors.write(CLEAR_LINE);
+    notesTo(this.world.errors).info(printable(text));
+  }
+
+  /** Ends the progress line, and prints the command's result. */
+  finish(text: string): void {
+    this.#stopProgress();
+    if (this.#isLive) this.world.errors.write(CLEAR_LINE);
+    this.world.output.write(text);
+  }
+
+  /** Returns a path as the user would type it. */
+  shown(path: string): string {
+    const near = relative(this.world.folder, path);
+    return near.startsWith("..") || near.startsWith("-") ? path : near;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.finish("");
+    await this.workers[Symbol.asyncDispose]();
+    this.interrupts.release();
+  }
+}
+
+export const JOBS_OPTION: OptionSpec = {
+  flags: "--jobs <n>",
+  summary: "Make n runs at a time; by default one for each processor, and fewer with real nodes",
+};
+
+/** Real nodes miss their slots if they have to share processors. */
+export function readJobs(args: Arguments, { nodeKind, topology }: Plan): number {
+  const processors = availableParallelism();
+  const usual = nodeKind === DEFAULT_NODE_KIND ? processors : Math.floor(processors / topology.nodes.length);
+  return Math.max(1, Math.min(processors, readCount(args, "jobs") ?? usual));
+}
+
+/** Timers can't wait for much longer. */
+const LONGEST_BUDGET_MS = 500 * 3_600_000;
+
+/** @throws CodedError NR-CLI-VALUE */
+export function readBudget(args: Arguments, flag: string): number | undefined {
+  const written = args.value(flag);
+  if (written === undefined) return undefined;
+  const ms = parseDuration(written);
+  if (ms !== undefined && ms <= LONGEST_BUDGET_MS) return ms;
+  throw invalidFlag(`--${flag}`, written, "Write a time of at most 500h with its unit: 90s, 10m, 2h.");
+}
+
+export function usualBudgetMs(isSimulated: boolean): number {
+  return (isSimulated ? 5 : 60) * 60_000;
+}

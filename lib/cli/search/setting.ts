@@ -1,0 +1,73 @@
+import { must } from "../../core/errors.ts";
+import type { Plan } from "../../model/plan.ts";
+import { DEFAULT_DEPLOYER, DEFAULT_NODE_KIND } from "../../plan/choose.ts";
+import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
+import { readEnvironment } from "../../plan/environment.ts";
+import { resolve } from "../../plan/resolve.ts";
+import { type Customs, writtenPlan } from "../../plan/written.ts";
+import type { Planner } from "../../search/planner.ts";
+import { flagWords } from "../again.ts";
+import { type Arguments, readArguments } from "../arguments.ts";
+import { loadPlan } from "../load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { builtIn } from "../registry.ts";
+import type { World } from "../world.ts";
+import type { Setting } from "./protocol.ts";
+
+const NO_CUSTOMS: Customs = { workloads: new Map(), expectations: new Map(), tasks: new Map() };
+const FLAGS_ONLY = {
+  name: "run",
+  parameters: "",
+  summary: "",
+  options: PLAN_OPTIONS,
+  examples: [],
+  run: async () => 0,
+};
+
+/** A written scenario borrows these parts of a plan from the original, so their `--set` flags have to stay flags. */
+const BORROWED = ["allowed", "customNodeKind", "kubernetes", "observability", "programs", "services", "setup"];
+
+export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
+
+/** Loads what the runs of a search need. The search and each of its workers do this once. */
+export async function openSetting(setting: Setting, world: World) {
+  const args = readArguments(FLAGS_ONLY, setting.flags);
+  const original = setting.original === null ? null : await loadPlan(setting.original, world);
+  const parts = builtIn(args.value("node-bin"));
+  const settings = planSettings(args, world);
+  const customs = original?.plan.customs ?? NO_CUSTOMS;
+  const { nodeKinds } = withCustomNodeKind(parts.registry, customs);
+  const planner: Planner = {
+    resolve: (document, options) =>
+      resolve(
+        writtenPlan({ document, customs, sites: new Map() }),
+        { ...settings, ...options, seed: document.seed ?? undefined },
+        parts.registry,
+      ),
+    kindOf: ({ plan }) => must(nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`),
+  };
+  const isSimulated = ({ deployer }: Plan) => parts.deployers.get(deployer)?.simulate !== undefined;
+  return { flags: setting.flags, original, parts, settings, planner, isSimulated };
+}
+
+/** Returns the flags with which a written scenario runs where this plan did. */
+export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary = args.value("node-bin")): string[] {
+  const { values } = readEnvironment(env);
+  const namesRealNodes = values.nodeBinary ?? values.validatorBinary ?? values.nodeImage ?? values.binariesTar;
+  const isKindClear = plan.customNodeKind || (plan.nodeKind === DEFAULT_NODE_KIND && !namesRealNodes);
+  const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
+  return [
+    ...(plan.deployer === (values.deployer ?? DEFAULT_DEPLOYER) ? [] : ["--deployer", plan.deployer]),
+    // The written durations are already scaled.
+    ...(values.profile === undefined ? [] : ["--profile", "default"]),
+    ...(isKindClear ? [] : ["--node-kind", plan.nodeKind]),
+    ...(nodeBinary === undefined ? [] : flagWords("node-bin", nodeBinary)),
+    ...args.values("program").flatMap((program) => flagWords("program", program)),
+    ...sets.flatMap((set) => flagWords("set", set)),
+  ];
+}
+
+/** Returns true if a plan has parts that only its scenario file can supply. */
+export function needsOriginal(plan: Plan): boolean {
+  return [...plan.workloads, ...plan.expectations].some(({ custom }) => custom) || BORROWED.some((key) => key in plan);
+}

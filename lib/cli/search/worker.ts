@@ -1,0 +1,126 @@
+/** The process that makes the runs of a search, one at a time. It stays alive, because warm code runs much faster. */
+import { rmSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { CodedError, errorText } from "../../core/errors.ts";
+import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
+import type { RunEvent } from "../../model/events.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
+import { verdictOf } from "../../run/stages/judge.ts";
+import { startRun } from "../../run/start.ts";
+import { coverageOf, isAboutStates } from "../../search/coverage.ts";
+import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
+import { drawScenario } from "../../search/draw.ts";
+import { failuresOf } from "../../search/failure.ts";
+import { falseAlarmOf } from "../../search/false-alarms.ts";
+import { commandLine, flagWords } from "../again.ts";
+import { listenForInterrupts } from "../interrupts.ts";
+import { type LoadedPlan, loadPlan } from "../load-plans.ts";
+import { processWorld, type World } from "../world.ts";
+import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
+import { type OpenSetting, openSetting } from "./setting.ts";
+
+/** Answers requests until its input ends, which also happens if the search is killed. */
+export async function runWorker(): Promise<number> {
+  const world = processWorld();
+  let setting: Promise<OpenSetting> | undefined;
+  let cancel = new AbortController();
+  let answered = Promise.resolve();
+  const interrupt = () => cancel.abort(new CodedError("NR-CORE-INTERRUPTED", "the search no longer needs this run"));
+  const answer = async (request: Request, cancelled: AbortSignal) => {
+    const interrupts = listenForInterrupts(world);
+    const signal = AbortSignal.any([cancelled, interrupts.first]);
+    setting ??= openSetting(request.setting, world);
+    const reply = await setting.then((open) => runJob(request, open, signal, world)).catch(replyTo);
+    interrupts.release();
+    process.stdout.write(`${REPLY_MARK}${asLine(reply)}\n`);
+  };
+  for await (const line of createInterface({ input: process.stdin })) {
+    if (line === CANCEL) {
+      interrupt();
+    } else {
+      cancel = new AbortController();
+      answered = answer(JSON.parse(line) as Request, cancel.signal);
+    }
+  }
+  interrupt();
+  await answered;
+  return 0;
+}
+
+function replyTo(thrown: unknown): Reply {
+  if (thrown instanceof RefusedPlan) return { refused: thrown.what, problems: thrown.problems };
+  return { trial: { verdict: "error", why: errorText(thrown), failures: [] }, isSpent: true };
+}
+
+interface Prepared {
+  readonly resolved: ResolvedPlan;
+  readonly loaded: LoadedPlan | null;
+  readonly refused?: readonly string[];
+  readonly command?: string;
+}
+
+async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Prepared> {
+  const { flags, original, parts, planner, settings } = setting;
+  if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original };
+  if (job.type === "draw") {
+    const { document, refused } = drawScenario(job.space, job.seed, planner);
+    return { resolved: planner.resolve(document), loaded: original, refused };
+  }
+  const loaded = await loadPlan(job.file, world);
+  const withSeed = (seed: string) => resolve(loaded.plan, { ...settings, seed }, parts.registry);
+  const given = settings.seed ?? loaded.plan.document.seed ?? settings.environment?.values.seed;
+  const first = withSeed(given ?? `${settings.drawnSeed}-${job.round}`);
+  const resolved =
+    given && job.round > 1 && setting.isSimulated(first.plan) ? withSeed(`${given}-${job.round}`) : first;
+  const others = flags.filter((word) => !word.startsWith("--seed="));
+  const command = commandLine(["run", job.file, ...others, ...flagWords("seed", resolved.plan.seed)], world.env);
+  return { resolved, loaded, command };
+}
+
+async function runJob(
+  { job, out }: Request,
+  setting: OpenSetting,
+  interrupt: AbortSignal,
+  world: World,
+): Promise<Reply> {
+  const { parts } = setting;
+  const { resolved, loaded, command, refused = [] } = await prepare(job, setting, world);
+  const { plan, customs, forecast } = resolved;
+  const events: RunEvent[] = [];
+  const started = await startRun({
+    parts,
+    resolved,
+    out,
+    interrupt,
+    command,
+    keep: "never",
+    page: job.type === "file",
+    scenarioDigest: loaded?.digest ?? null,
+    ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),
+    onStart: () => (event) => void events.push(event),
+  });
+  const report = await started.report;
+  const judged = report.expectations.filter((one) => !isAboutStates(one, customs));
+  const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
+  const { verdict, why } = isJudged ? verdictOf(judged, events) : report;
+  if (verdict !== "failed") rmSync(started.folder, { recursive: true, force: true });
+  const faults = fixedSchedule(plan, events);
+  const run = {
+    document: withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults),
+    coverage: {
+      ...coverageOf(report.expectations, { plan, events }, customs),
+      refused,
+      falseAlarm: falseAlarmOf(resolved, faults.length),
+    },
+    naturalConflict: forecast.naturalConflict,
+    folder: verdict === "failed" ? started.folder : null,
+  };
+  // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
+  const hasCode =
+    plan.workloads.some(({ custom }) => custom) || [...customs.expectations.values()].some(({ isState }) => !isState);
+  return {
+    trial: { verdict, why, failures: failuresOf(report, { plan, events }), run },
+    isSpent: hasCode || verdict === "error",
+  };
+}

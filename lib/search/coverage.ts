@@ -1,0 +1,88 @@
+import { foldChain } from "../evidence/folds/chain.ts";
+import { foldFaults } from "../evidence/folds/faults.ts";
+import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
+import { chaosIn } from "../faults/foresee.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Customs } from "../plan/written.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
+import { chaosOf } from "./document.ts";
+
+/** What one trial has tested. */
+export interface Coverage {
+  /** The kind of each fault that took effect. */
+  readonly faults: readonly string[];
+  /** The states that every search counts, if this trial reached them. */
+  readonly states: readonly string[];
+  /** The states of `sometimes`, and whether this trial reached them. */
+  readonly sometimes: Readonly<Record<string, boolean>>;
+  /** The other expectations that couldn't decide. */
+  readonly undecided: readonly string[];
+  /** The code of each problem for which a drawn plan was refused. */
+  readonly refused: readonly string[];
+  /** An upper bound on the probability that healthy nodes fail this trial by chance. */
+  readonly falseAlarm: number;
+}
+
+/** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
+export function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
+  return kind === "sometimes" || customs.expectations.get(expectation)?.isState === true;
+}
+
+export function coverageOf(
+  judged: readonly JudgedExpectation[],
+  { plan, events }: Pick<Evidence, "plan" | "events">,
+  customs: Customs,
+): Omit<Coverage, "refused" | "falseAlarm"> {
+  const faults = foldFaults(events).filter(({ effectiveAt }) => effectiveAt !== null);
+  // The events call each part of a rolling restart a restart.
+  const written = new Map(chaosIn(plan, chaosOf(plan)).schedule.map(({ fault, options }) => [fault, options?.kind]));
+  const { blocks } = foldChain(events, events.length);
+  const states = {
+    fork: new Set([...blocks.values()].map(({ height }) => height)).size < blocks.size,
+    reorganisation: foldReorganisations(events, blocks, events.length).length > 0,
+    "overlapping faults": faults.some(({ healedAt }, i) => (healedAt ?? 0) > (faults[i + 1]?.startedAt ?? Infinity)),
+  };
+  const asked = judged.filter((one) => isAboutStates(one, customs));
+  const open = judged.filter((one) => one.outcome === "inconclusive" && !asked.includes(one));
+  return {
+    faults: faults.map(({ fault, kind }) => written.get(fault) ?? kind),
+    states: Object.entries(states).flatMap(([state, isReached]) => (isReached ? [state] : [])),
+    sometimes: Object.fromEntries(asked.flatMap(statesIn)),
+    undecided: open.map(({ expectation }) => expectation),
+  };
+}
+
+function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
+  if (kind !== "sometimes") return [[expectation, outcome === "passed"]];
+  return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
+}
+
+/** Counts what the trials of a search have tested. Its size doesn't grow with their number. */
+export class CoverageTotals {
+  readonly faults = new Map<string, number>();
+  /** The trials that had both of two kinds of fault. */
+  readonly pairs = new Map<string, number>();
+  readonly states = new Map<string, number>();
+  readonly sometimes = new Map<string, number>();
+  readonly undecided = new Map<string, number>();
+  readonly refused = new Map<string, number>();
+  falseAlarm = 0;
+
+  add(coverage: Coverage): void {
+    for (const list of ["faults", "states", "undecided", "refused"] as const) {
+      for (const name of coverage[list]) count(this[list], name);
+    }
+    for (const [name, isReached] of Object.entries(coverage.sometimes)) count(this.sometimes, name, Number(isReached));
+    for (const pair of pairsOf(coverage.faults)) count(this.pairs, pair);
+    this.falseAlarm += coverage.falseAlarm;
+  }
+}
+
+export function pairsOf(kinds: readonly string[]): readonly string[] {
+  const sorted = [...new Set(kinds)].sort();
+  return sorted.flatMap((first, i) => sorted.slice(i + 1).map((second) => `${first} + ${second}`));
+}
+
+export function count<Key>(counts: Map<Key, number>, key: Key, more = 1): void {
+  counts.set(key, (counts.get(key) ?? 0) + more);
+}

@@ -1,0 +1,182 @@
+/** The ways to make a scenario smaller. Each lists its boldest changes first. */
+
+import { RETURN_MS } from "../faults/checks/cuts.ts";
+import { kindOf } from "../faults/kinds.ts";
+import type { Plan } from "../model/plan.ts";
+import { hasSteps } from "../model/steps.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
+import { roster } from "../plan/topology.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import {
+  automaticExpectations,
+  type FixedFault,
+  faultsOf,
+  fixedFault,
+  isChaos,
+  reliesOnNodes,
+  withFaults,
+  withNodes,
+  withoutWorkload,
+} from "./document.ts";
+import { CALM_BLOCKS, driveFor, endOf } from "./episodes.ts";
+import type { Failure } from "./failure.ts";
+import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
+
+/** A smaller scenario. `change` stays the same after other changes, so that a round doesn't try it twice. */
+export type Candidate = readonly [change: string, document: WrittenDocument];
+
+export type Cut = (document: WrittenDocument, resolved: ResolvedPlan, failure: Failure) => Iterable<Candidate>;
+
+/** Other expectations go first, because some of them need a long run. Less traffic makes all later runs cheaper. */
+export const CUTS: readonly Cut[] = [
+  fewerExpectations,
+  earlierEnd,
+  lessTraffic,
+  fewerFaults,
+  lessWaiting,
+  simplerFaults,
+  fewerNodes,
+  plainerNetwork,
+  rounderTimes,
+];
+
+/** Yields a list, then its halves, its quarters and so on. Later parts come first. */
+function* partsOf<T>(items: readonly T[]): Generator<readonly T[]> {
+  for (let size = items.length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    for (let end = items.length; end > 0; end -= size) yield items.slice(Math.max(0, end - size), end);
+  }
+}
+
+function* fewerExpectations(document: WrittenDocument, _: ResolvedPlan, failure: Failure): Generator<Candidate> {
+  const automatic = automaticExpectations(document).map(({ name }) => name);
+  const usual = document.expectations.flatMap((piece) => {
+    const { falseAlarm, ...options } = piece.options;
+    if (piece.custom || falseAlarm !== TRIAL_FALSE_ALARM) return [piece];
+    return automatic.includes(piece.name) && Object.keys(options).length === 0 ? [] : [{ ...piece, options }];
+  });
+  // `divergence` changes what the other expectations demand.
+  const needed = [...automatic, failure.expectation, "divergence"];
+  for (const part of partsOf(usual.filter(({ name, custom }) => !custom && !needed.includes(name)))) {
+    yield [JSON.stringify(part), { ...document, expectations: usual.filter((piece) => !part.includes(piece)) }];
+  }
+  yield ["usual false alarms", { ...document, expectations: usual }];
+}
+
+/** Ends the drive earlier, without the faults that no longer fit. */
+function* earlierEnd(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+  if (hasSteps(plan)) return;
+  const faults = faultsOf(document);
+  const step = 5 * unitOf(plan);
+  const ends = [plan.durationMs / 2, driveFor(faults, plan), (3 * plan.durationMs) / 4];
+  for (const durationMs of ends.map((ms) => step * Math.ceil(ms / step)).filter((ms) => ms < plan.durationMs)) {
+    const kept = faults.filter((fault) => driveFor([fault], plan) <= durationMs);
+    const change = kept.length < faults.length ? `keep ${kept.length} faults` : `end at ${durationMs}`;
+    yield [change, withFaults({ ...document, durationMs }, kept)];
+  }
+}
+
+function* lessTraffic(document: WrittenDocument): Generator<Candidate> {
+  for (const { name } of document.workloads.filter((one) => !one.custom && !isChaos(one))) {
+    yield [name, withoutWorkload(document, name)];
+  }
+}
+
+export function* fewerFaults(document: WrittenDocument): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const part of partsOf(faults)) {
+    yield [
+      JSON.stringify(part),
+      withFaults(
+        document,
+        faults.filter((fault) => !part.includes(fault)),
+      ),
+    ];
+  }
+}
+
+/** Shortens the calm before each fault, and after the last. Faults that were apart stay apart. */
+function* lessWaiting(document: WrittenDocument, resolved: ResolvedPlan): Generator<Candidate> {
+  const { plan, forecast } = resolved;
+  const faults = faultsOf(document);
+  const step = 5 * unitOf(plan);
+  const calmMs = RETURN_MS + CALM_BLOCKS * Math.max(forecast.blockIntervalMs, plan.consensus.slotMs);
+  for (const candidate of earlierEnd(document, resolved))
+    if (faultsOf(candidate[1]).length === faults.length) yield candidate;
+  for (const [i, { atMs }] of faults.entries()) {
+    const earliest = Math.max(step, ...faults.slice(0, i).map((fault) => endOf(fault, plan) + calmMs));
+    const steps = Math.floor((atMs - earliest) / step);
+    for (const saved of [steps, steps >> 1].filter((count) => count > 0)) {
+      const moved = faults.map((fault, j) => (j < i ? fault : { ...fault, atMs: fault.atMs - saved * step }));
+      const durationMs = plan.durationMs - (hasSteps(plan) ? 0 : saved * step);
+      yield [`wait ${steps - saved} before ${i}`, withFaults({ ...document, durationMs }, moved)];
+    }
+  }
+}
+
+function* simplerFaults(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const [i, fault] of faults.entries()) {
+    for (const [change, simpler] of simplerForms(fault, plan))
+      yield [`${i} ${change}`, withFaults(document, faults.with(i, simpler))];
+  }
+}
+
+function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [string, FixedFault]> {
+  const { targets, atMs } = fault;
+  const names = Array.isArray(targets) ? targets : [];
+  for (const part of [...partsOf(names)].slice(1)) {
+    yield [part.join(), { ...fault, targets: names.filter((name) => !part.includes(name)) }];
+  }
+  const { inTurn } = kindOf(fault);
+  if (inTurn && inTurn !== fault.kind && names.length === 1)
+    yield ["alone", fixedFault({ kind: inTurn, targets }, atMs)];
+  if ("oneWay" in fault && fault.oneWay) yield ["both ways", { ...fault, oneWay: false }];
+  if (!("forMs" in fault)) return;
+  const forMs = unitOf(plan) * Math.ceil(fault.forMs / 2 / unitOf(plan));
+  if (forMs < fault.forMs && forMs >= plan.consensus.slotMs) yield [`for ${forMs}`, { ...fault, forMs }];
+}
+
+/** Removes nodes that no fault names. The others move up, and faults follow them to their new names. */
+function* fewerNodes(document: WrittenDocument): Generator<Candidate> {
+  // Steps take their nodes by position, so with fewer nodes the same line can fail for another reason.
+  if (hasSteps(document)) return;
+  const nodes = roster(document.topology);
+  const faults = JSON.stringify(faultsOf(document));
+  for (const part of partsOf(nodes.filter(({ name }) => !faults.includes(`"${name}"`)))) {
+    const kept = nodes.filter((node) => !part.includes(node));
+    const indexes = (wanted: string) => kept.filter(({ role }) => role === wanted).map(({ index }) => index);
+    const topology = withNodes(document.topology, indexes("validator"), indexes("executor"));
+    const names = new Map<unknown, string>(roster(topology).map(({ name }, i) => [kept[i]?.name, name]));
+    if (kept.length === 0 || (reliesOnNodes(document) && [...names].some(([old, name]) => old !== name))) continue;
+    const renamed: FixedFault[] = JSON.parse(faults, (_, value: unknown) => names.get(value) ?? value);
+    yield [`${part.map(({ name }) => name).join()} of ${nodes.length}`, withFaults({ ...document, topology }, renamed)];
+  }
+}
+
+function* plainerNetwork(document: WrittenDocument): Generator<Candidate> {
+  const { topology, workloads, expectations } = document;
+  yield ["equal stakes", { ...document, topology: { ...topology, stakes: {} } }];
+  yield ["one down", withFaults(document, faultsOf(document), 1)];
+  if (workloads.every(isChaos) && !expectations.some(({ custom }) => custom)) {
+    yield ["no wallets", { ...document, wallets: { count: 0, totalFunds: 0 } }];
+  }
+}
+
+function* rounderTimes(document: WrittenDocument, { plan }: ResolvedPlan): Generator<Candidate> {
+  const faults = faultsOf(document);
+  for (const step of [5 * unitOf(plan), unitOf(plan)]) {
+    for (const part of partsOf(faults.filter(({ atMs }) => atMs % step !== 0))) {
+      for (const round of [Math.floor, Math.ceil]) {
+        const rounded = faults.map((fault) =>
+          part.includes(fault) ? { ...fault, atMs: step * Math.max(1, round(fault.atMs / step)) } : fault,
+        );
+        yield [`${round.name} ${step} ${JSON.stringify(part)}`, withFaults(document, rounded)];
+      }
+    }
+  }
+}
+
+/** Returns the smallest time that a person would write for this chain, in ms. */
+function unitOf({ consensus }: Plan): number {
+  return consensus.slotMs < 1_000 ? 200 : 1_000;
+}

@@ -1,0 +1,136 @@
+import { must } from "../core/errors.ts";
+import type { Random } from "../core/random.ts";
+import { longestSafePartition } from "../evidence/judgement/partition.ts";
+import { lastsMs, RETURN_MS, sidesLeft } from "../faults/checks/cuts.ts";
+import { healAllowanceMs } from "../faults/checks/figures.ts";
+import { whyUnfit } from "../faults/fit.ts";
+import { FAULT_KINDS, type FaultName, kindOf } from "../faults/kinds.ts";
+import { type PlannedFault, stopsNodes } from "../faults/schedule.ts";
+import type { NodeKind } from "../model/node-kind.ts";
+import type { Plan } from "../model/plan.ts";
+import { hasSteps } from "../model/steps.ts";
+import { occupancyOf } from "../plan/forecast.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
+import { type FixedFault, fixedFault } from "./document.ts";
+import { TRIAL_FALSE_ALARM } from "./false-alarms.ts";
+
+/** The length of an episode if finality allows more, or if the nodes have no chain, in blocks. */
+const LONGEST_BLOCKS = 40;
+const BLOCKS_WITHOUT_CHAIN = 5;
+/** The nodes get at least this many blocks to meet on one chain after an episode. */
+export const CALM_BLOCKS = 3;
+
+/**
+ * Draws the faults of one trial. They come in episodes of up to three that overlap. The plan's checks look at each fault
+ * alone, so a whole episode stays as short as a safe partition.
+ */
+export class Episodes {
+  readonly maxUnavailable: number;
+  readonly #plan: Plan;
+  readonly #random: Random;
+  readonly #kinds: readonly FaultName[];
+  /** Most faults hit this node, because a bug often needs several in the same place. */
+  readonly #victim: string;
+  readonly #blockSlots: number;
+  readonly #safeSlots: number;
+
+  constructor(kinds: readonly FaultName[], { plan, forecast }: ResolvedPlan, nodeKind: NodeKind, random: Random) {
+    const { nodes, restMs } = plan.topology;
+    const patched = nodes.filter(({ configPatch }) => configPatch !== undefined);
+    this.#plan = plan;
+    this.#random = random;
+    // With a subset of the kinds, no kind can always hide the effects of another.
+    this.#kinds = random.shuffle(kinds).slice(0, random.int(1, kinds.length));
+    this.#victim = random.pick(patched.length > 0 && random.int(0, 1) === 0 ? patched : nodes).name;
+    this.#blockSlots = nodeKind.chain ? 1 / forecast.p : 1;
+    const safe = nodeKind.chain ? safeSlots(plan, nodeKind) : BLOCKS_WITHOUT_CHAIN;
+    this.#safeSlots = Math.max(1, Math.min(safe, Math.round(LONGEST_BLOCKS * this.#blockSlots)));
+    this.maxUnavailable = restMs === undefined ? Math.max(1, (nodes.length - 1) >> 1) : 1;
+  }
+
+  /** Draws the episode that follows the `earlier` faults. It has at least one fault, and `most` at most. */
+  draw(earlier: readonly FixedFault[], most: number): readonly FixedFault[] {
+    const random = this.#random;
+    const { slotMs } = this.#plan.consensus;
+    const from = this.#nextStart(earlier, most);
+    const until = from + this.#safeSlots * slotMs;
+    // A node can't join after a fault has hit it.
+    const later = this.#kinds.filter((kind) => !kindOf({ kind }).joins);
+    const first = this.#fault(random.pick(earlier.length > 0 && later.length > 0 ? later : this.#kinds), from, until);
+    const { joins, inTurn, takesDown } = kindOf(first);
+    if (joins || inTurn) return [first];
+    // An outage that leaves the others connected may outlast finality. Its node then has a long way to catch up.
+    const isHarmless = takesDown && !sidesLeft(planned(first, this.#plan), this.#plan.topology.nodes);
+    if (isHarmless && "forMs" in first && random.int(1, 6) === 1) return [{ ...first, forMs: 3 * (until - from) }];
+    const episode = [first];
+    for (let left = Math.min(most, random.int(1, 3)) - 1, at = from; left > 0; left--) {
+      at += random.int(1, Math.max(1, Math.floor((until - at) / 2)));
+      const next = this.#fault(random.pick(later), at, until);
+      if (endOf(next, this.#plan) <= until && this.#fitsBeside(next, episode)) episode.push(next);
+    }
+    return episode;
+  }
+
+  #nextStart(earlier: readonly FixedFault[], left: number): number {
+    const { consensus, durationMs } = this.#plan;
+    const blockMs = this.#blockSlots * consensus.slotMs;
+    const calmFrom = Math.max(0, ...earlier.map((fault) => endOf(fault, this.#plan) + RETURN_MS));
+    // A long drive has room to spread its faults out.
+    const spareMs = hasSteps(this.#plan) ? 0 : (durationMs - calmFrom) / (left + 1);
+    const spreadMs = Math.max(spareMs, (earlier.length === 0 ? 10 : 2) * blockMs);
+    return Math.round(calmFrom + (earlier.length === 0 ? 1 : CALM_BLOCKS) * blockMs + this.#random.float() * spreadMs);
+  }
+
+  #fault(kind: FaultName, atMs: number, until: number): FixedFault {
+    const [random, plan] = [this.#random, this.#plan];
+    const { slotMs } = plan.consensus;
+    const room = Math.max(1, Math.floor((until - atMs - (stopsNodes({ kind }) ? RETURN_MS : 0)) / slotMs));
+    const forMs = slotMs * random.pick([room, random.int(1, room)]);
+    const names = random.shuffle(plan.topology.nodes.map(({ name }) => name));
+    const size = random.int(1, 4) === 1 ? random.int(1, this.maxUnavailable) : 1;
+    const targets = [...new Set(random.int(1, 4) === 1 ? names : [this.#victim, ...names])].slice(0, size).sort();
+    const options = must(FAULT_KINDS[kind].draw({ random, plan, targets, forMs }), `options of ${kind}`);
+    return fixedFault({ kind, ...options }, atMs);
+  }
+
+  /** Returns false if the run would skip the fault, or couldn't see its effect. */
+  #fitsBeside(fault: FixedFault, episode: readonly FixedFault[]): boolean {
+    const next = planned(fault, this.#plan);
+    const open = episode.map((one) => planned(one, this.#plan));
+    const isDown = (one: PlannedFault) =>
+      kindOf(one).takesDown &&
+      one.at + lastsMs(one) + 500 > next.at &&
+      one.targets.some((name) => next.targets.includes(name));
+    if (kindOf(fault).inTurn || open.some(isDown)) return false;
+    const network = { open, stopped: new Set<string>(), toJoin: new Set<string>() };
+    return whyUnfit(next, network, this.#plan.topology.nodes, this.maxUnavailable) === null;
+  }
+}
+
+/** Returns the longest safe partition between two halves of the stake, which is the worst case. */
+function safeSlots(plan: Plan, nodeKind: NodeKind): number {
+  const halves = plan.topology.nodes.map((node) => ({ ...node, stake: node.stake / 2 }));
+  const half = occupancyOf(halves, plan, nodeKind);
+  return longestSafePartition({ sides: [half, half], k: plan.consensus.k, limit: TRIAL_FALSE_ALARM });
+}
+
+function planned(options: FixedFault, { topology: { restMs = 0 } }: Plan): PlannedFault {
+  const { kind, atMs, targets } = options;
+  const named = Array.isArray(targets) ? targets : [];
+  return { fault: kind, kind, at: atMs, targets: named, options, restMs: stopsNodes(options) ? restMs : 0 };
+}
+
+/** Returns the time at which a fault stops disturbing the network, in ms from the start of the drive. */
+export function endOf(fault: FixedFault, plan: Plan): number {
+  const one = planned(fault, plan);
+  const kind = kindOf(fault);
+  const ownMs = lastsMs(one) + (kind.backlogMs?.(fault) ?? 0) + (stopsNodes(fault) ? RETURN_MS : 0);
+  const turnMs = ownMs + ("pauseMs" in fault ? fault.pauseMs : 0) + plan.consensus.slotMs;
+  return fault.atMs + ownMs + (kind.inTurn ? (one.targets.length - 1) * turnMs : 0);
+}
+
+/** Returns the shortest drive in which the nodes can recover from these faults, in ms. */
+export function driveFor(faults: readonly FixedFault[], plan: Plan): number {
+  const lastMs = Math.max(0, ...faults.map((fault) => endOf(fault, plan)));
+  return 1_000 * Math.ceil((lastMs + healAllowanceMs(plan.consensus.slotMs)) / 1_000);
+}

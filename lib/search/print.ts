@@ -1,0 +1,120 @@
+import * as v from "valibot";
+import { EXPECTATIONS } from "../expectations/built-in.ts";
+import { hasSteps } from "../model/steps.ts";
+import { DEFAULT_FUNDS_PER_WALLET, DEFAULT_STEPS_MS } from "../plan/bounds.ts";
+import type { JsonObject, WrittenDocument, WrittenPiece } from "../plan/written.ts";
+import { changed } from "./document.ts";
+import { workloadCall } from "./print-workloads.ts";
+import { call, closureCall, comment, durationText, literal, withDurations } from "./source-text.ts";
+
+/** The scenario whose code a printed one borrows. */
+export interface Lender {
+  readonly document: WrittenDocument;
+  /** Its file, relative to the printed one. */
+  readonly path: string;
+  readonly exported: string;
+  /** The files that export the tasks which it calls by name. */
+  readonly taskPaths: readonly string[];
+}
+
+/** Writes a document whose schedule is fixed as a scenario file. @param heading the lines of the opening comment */
+export function scenarioSource(document: WrittenDocument, heading: readonly string[], lender: Lender | null): string {
+  const { name, seed, durationMs, chain, snapshot, nodeControl, workloads, expectations, without } = document;
+  const hasUsualLimit = hasSteps(document) && durationMs === DEFAULT_STEPS_MS;
+  const calls = [
+    closureCall("topologyWith", "t", topologyCalls(document)),
+    ...(chain ? [call("chainWith", withDurations(withoutNulls(chain)))] : []),
+    ...(snapshot === undefined ? [] : [call("fromSnapshot", snapshot)]),
+    ...walletCalls(document),
+    ...(nodeControl ? [call("enableNodeControl")] : []),
+    ...workloads.filter(({ custom }) => !custom).map(workloadCall),
+    ...expectations.filter(({ custom }) => !custom).flatMap(expectationCalls),
+    ...without.map((expectation) => call("without", expectation)),
+    ...(lender ? [borrowCall(document, lender.document)] : []),
+    ...(durationMs === null || hasUsualLimit ? [] : [call("withRunDuration", durationText(durationMs))]),
+    ...(seed === null ? [] : [call("seed", seed)]),
+    ".build();",
+  ];
+  const imports = ['import { scenario } from "nomos-run";', ...(lender ? lenderImports(lender) : [])];
+  const body = [`export default scenario(${literal(name)})`, ...calls].join("\n  ");
+  return [...heading.map(comment), ...imports, "", body, ""].join("\n");
+}
+
+function withoutNulls(chain: NonNullable<WrittenDocument["chain"]>): JsonObject {
+  const { blend } = chain;
+  return { ...chain, ...(blend && { blend: changed(blend, { providers: null }) }) } as JsonObject;
+}
+
+function lenderImports({ path, exported, taskPaths }: Lender): string[] {
+  const name = /^\w+$/.test(exported) ? exported : JSON.stringify(exported);
+  const binding = exported === "default" ? "original" : `{ ${name} as original }`;
+  const tasks = taskPaths.map((file) => `export * from ${JSON.stringify(file)};`);
+  return [`import ${binding} from ${JSON.stringify(path)};`, ...tasks];
+}
+
+/** The call names the options of custom pieces that a profile or `--set` has changed. */
+function borrowCall(document: WrittenDocument, original: WrittenDocument): string {
+  const changes = (["workloads", "expectations"] as const).flatMap((list) =>
+    document[list]
+      .filter(({ custom }) => custom)
+      .flatMap(({ name, options }) => {
+        const others = changed(options, original[list].find((one) => one.name === name)?.options ?? {});
+        return Object.keys(others).length === 0 ? [] : [[`${list}.${name}`, others]];
+      }),
+  );
+  return `.withPartsOf(original${changes.length === 0 ? "" : `, ${literal(Object.fromEntries(changes))}`})`;
+}
+
+const LAYOUT_METHODS = { star: "networkStar", chain: "networkChain", full: "networkFull" } as const;
+
+function topologyCalls({ topology, consensus: { slotMs, k, f, tieBreak } }: WrittenDocument): string[] {
+  const { layout, validators, executors, stakes, configPatches, startedBySteps } = topology;
+  const { memoryMiB, cpus } = topology.limits;
+  const settings = {
+    validators,
+    executors,
+    slotDuration: slotMs && durationText(slotMs),
+    securityParam: k,
+    activeSlotCoeff: f,
+    tieBreak,
+    limits: (memoryMiB ?? cpus) && { ...(memoryMiB && { memory: `${memoryMiB}MiB` }), ...(cpus && { cpus }) },
+  };
+  return [
+    call(startedBySteps ? "startedBySteps" : LAYOUT_METHODS[layout]),
+    ...Object.entries(settings).flatMap(([method, value]) => (value ? [call(method, value)] : [])),
+    ...Object.entries(stakes).map(([index, stake]) => call("stake", Number(index), stake)),
+    ...Object.entries(configPatches).map(([index, patch]) => call("nodeConfigPatch", Number(index), patch)),
+  ];
+}
+
+function walletCalls({ wallets: { count, totalFunds, named = [] } }: WrittenDocument): string[] {
+  const own = named.map(({ name, notes }) => {
+    const [value] = notes;
+    if (value === undefined) return call("wallet", name);
+    const areEqual = notes.length > 2 && notes.every((note) => note === value);
+    return call("wallet", name, { notes: areEqual ? { count: notes.length, value } : notes });
+  });
+  if (count === 0) return own;
+  const isUsual = totalFunds === count * DEFAULT_FUNDS_PER_WALLET;
+  return [isUsual ? call("wallets", count) : call("initializeWallet", totalFunds, count), ...own];
+}
+
+function expectationCalls({ kind, options }: WrittenPiece): string[] {
+  const keys = Object.keys(options).join();
+  if (kind === "thresholds" && keys === "limits") {
+    return v.parse(EXPECTATIONS.thresholds.options, options).limits.map((one) => {
+      const limit = "limitMs" in one ? durationText(one.limitMs) : one.limit.toLocaleString("en", PLAIN_DIGITS);
+      return call("expectThreshold", `${one.subject} ${one.op} ${limit}`);
+    });
+  }
+  if (kind === "logs" && keys === "rules") {
+    return v.parse(EXPECTATIONS.logs.options, options).rules.map(({ pattern, flags, must, nodes }) => {
+      const rule = `${must ? "must" : "mustNot"}: ${String(new RegExp(pattern, flags))}`;
+      return `.expectLog({ ${rule}${nodes ? `, nodes: ${literal(nodes)}` : ""} })`;
+    });
+  }
+  return [keys === "" ? call("expect", kind) : call("expect", kind, withDurations(options))];
+}
+
+/** A threshold can't have an exponent. */
+const PLAIN_DIGITS = { useGrouping: false, maximumSignificantDigits: 21 } as const;

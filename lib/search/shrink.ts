@@ -1,0 +1,166 @@
+import { RefusedPlan } from "../plan/problem.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import { type Candidate, CUTS, type Cut, fewerFaults } from "./cuts.ts";
+import type { Failure } from "./failure.ts";
+import { checked, type Planner } from "./planner.ts";
+import { inParallel, isDecided, runsToRuleOut, shows, type Trial } from "./trial.ts";
+
+/** Of `runs` decided runs, `failed` showed the failure. */
+export interface Rate {
+  readonly failed: number;
+  readonly runs: number;
+}
+
+export interface ShrinkOptions {
+  readonly failure: Failure;
+  readonly planner: Planner;
+  /** True if a seed repeats a run exactly. */
+  readonly isExact: boolean;
+  readonly jobs: number;
+  /** Ends the shrinking. The smallest scenario so far stays. */
+  readonly signal: AbortSignal;
+  run(document: WrittenDocument, signal: AbortSignal): Promise<Trial>;
+  onSmaller(document: WrittenDocument): void;
+}
+
+/** A measurement ends when it has seen the failure this often, or after this many runs. */
+const ENOUGH_FAILURES = 4;
+const MOST_MEASURED = 20;
+/** A changed plan shifts the delays of later messages, so a simulation gets this many other seeds. */
+const OTHER_SEEDS = 2;
+
+/** Measures how often runs show a failure. */
+export async function measureRate(
+  run: () => Promise<Trial>,
+  { failure, isExact, jobs, signal }: Pick<ShrinkOptions, "failure" | "isExact" | "jobs" | "signal">,
+): Promise<Rate> {
+  const rate = { failed: 0, runs: 0 };
+  let left = isExact ? 1 : MOST_MEASURED;
+  await inParallel(jobs, async () => {
+    while (!signal.aborted && rate.failed < ENOUGH_FAILURES && left-- > 0) {
+      const trial = await run();
+      rate.runs += Number(isDecided(trial));
+      rate.failed += Number(shows(trial, failure));
+    }
+  });
+  return rate;
+}
+
+/** Returns a careful estimate of a failure's probability: a few failures in a row don't prove that it always happens. */
+export function probabilityOf({ failed, runs }: Rate): number {
+  return failed / (runs + 1);
+}
+
+/** Makes a scenario smaller for as long as it fails in the same way. */
+export class Shrinker {
+  readonly #options: ShrinkOptions;
+  readonly #original: ResolvedPlan;
+  /** The digests of the plans that were accepted or ruled out. */
+  readonly #tried = new Set<string>();
+  #best: WrittenDocument;
+
+  /** @throws RefusedPlan */
+  constructor(document: WrittenDocument, options: ShrinkOptions) {
+    this.#options = options;
+    this.#best = document;
+    this.#original = options.planner.resolve(document);
+    this.#tried.add(this.#original.digest);
+  }
+
+  /** Measures how often the unchanged scenario fails. A simulation that doesn't gets other seeds. */
+  async reproduce(): Promise<Rate> {
+    const { run, signal, isExact } = this.#options;
+    const rate = await measureRate(() => run(this.#best, signal), this.#options);
+    if (rate.failed > 0 || !isExact) return rate;
+    const isFound = await this.#takeFirst(this.#reseeded(["", this.#best], MOST_MEASURED), new Set(), 1);
+    return isFound ? { failed: 1, runs: 1 } : rate;
+  }
+
+  /** Applies all cuts in rounds, until a round changes nothing. @param rate the result of `reproduce` */
+  async shrink(rate: Rate): Promise<void> {
+    const { isExact } = this.#options;
+    const repeats = isExact ? 1 : runsToRuleOut(probabilityOf(rate));
+    const withOtherSeeds: Cut = (document) =>
+      [...fewerFaults(document)].flatMap((one) => this.#reseeded(one, OTHER_SEEDS));
+    for (let before: WrittenDocument | undefined; before !== this.#best; ) {
+      before = this.#best;
+      for (const cut of CUTS) await this.#exhaust(cut, repeats);
+      if (isExact && before === this.#best) await this.#exhaust(withOtherSeeds, repeats);
+    }
+  }
+
+  #reseeded([change, document]: Candidate, seeds: number): readonly Candidate[] {
+    const { seed } = this.#original.plan;
+    return Array.from({ length: seeds }, (_, i) => [`${change} ${i}`, { ...document, seed: `${seed}-${i + 1}` }]);
+  }
+
+  async #exhaust(cut: Cut, repeats: number): Promise<void> {
+    const { planner, failure } = this.#options;
+    const rejected = new Set<string>();
+    for (let isSmaller = true; isSmaller; ) {
+      isSmaller = await this.#takeFirst(cut(this.#best, planner.resolve(this.#best), failure), rejected, repeats);
+    }
+  }
+
+  /**
+   * Accepts the first candidate that fails in the same way. Later ones run ahead on free workers, but their results
+   * count only in order, so the outcome doesn't depend on the number of workers.
+   */
+  async #takeFirst(candidates: Iterable<Candidate>, rejected: Set<string>, repeats: number): Promise<boolean> {
+    const { jobs, onSmaller } = this.#options;
+    const over = new AbortController();
+    const signal = AbortSignal.any([this.#options.signal, over.signal]);
+    const waiting = this.#worthTrying(candidates, rejected).map((one) => ({
+      ...one,
+      fails: this.#fails(one.document, repeats, signal),
+    }));
+    const start = () => (signal.aborted ? [] : [waiting.next().value ?? []].flat());
+    const running = Array.from({ length: jobs }, start).flat();
+    for (const { change, document, digest, fails } of running) {
+      this.#tried.add(digest);
+      if (await fails) {
+        over.abort();
+        await Promise.all(running.map((one) => one.fails));
+        this.#best = document;
+        onSmaller(document);
+        return true;
+      }
+      rejected.add(change);
+      running.push(...start());
+    }
+    return false;
+  }
+
+  *#worthTrying(candidates: Iterable<Candidate>, rejected: ReadonlySet<string>) {
+    const { planner, failure } = this.#options;
+    const listed = new Set<string>();
+    const fits = ({ plan }: ResolvedPlan) => plan.fitted?.length ?? 0;
+    for (const [change, document] of candidates) {
+      if (rejected.has(change)) continue;
+      const resolved = checked(() => planner.resolve(document), this.#original);
+      // Fitting would undo the change.
+      if (resolved instanceof RefusedPlan || fits(resolved) > fits(this.#original)) continue;
+      const { plan, digest } = resolved;
+      const canFail = [...plan.expectations, ...plan.workloads].some(({ name }) => name === failure.expectation);
+      if (!canFail || this.#tried.has(digest) || listed.has(digest)) continue;
+      listed.add(digest);
+      yield { change, document, digest };
+    }
+  }
+
+  /** In real time a candidate must fail twice. One lucky run could lead to a scenario that hardly ever fails. */
+  async #fails(document: WrittenDocument, repeats: number, signal: AbortSignal): Promise<boolean> {
+    const { failure, isExact, run } = this.#options;
+    if (isExact) return shows(await run(document, signal), failure);
+    const failsOnce = async () => {
+      for (let [decided, all] = [0, 0]; decided < repeats && all < 2 * repeats && !signal.aborted; all++) {
+        const trial = await run(document, signal);
+        if (shows(trial, failure)) return true;
+        decided += Number(isDecided(trial));
+      }
+      return false;
+    };
+    return (await failsOnce()) && (await failsOnce());
+  }
+}

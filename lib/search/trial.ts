@@ -1,0 +1,40 @@
+import type { Verdict } from "../model/verdict.ts";
+import type { WrittenDocument } from "../plan/written.ts";
+import type { Coverage } from "./coverage.ts";
+import { type Failure, identityOf } from "./failure.ts";
+
+/** The result of one run of a search. */
+export interface Trial {
+  readonly verdict: Verdict;
+  readonly why: string;
+  readonly failures: readonly Failure[];
+  /** Absent if no run began. */
+  readonly run?: {
+    /** The scenario that ran, with its schedule fixed. */
+    readonly document: WrittenDocument;
+    readonly coverage: Coverage;
+    /** The probability that healthy nodes of this plan disagree about a final block. */
+    readonly naturalConflict: number;
+    /** Null unless the run has failed and its folder was kept. */
+    readonly folder: string | null;
+  };
+}
+
+export function shows({ failures }: Trial, wanted: Failure): boolean {
+  return failures.some((failure) => identityOf(failure) === identityOf(wanted));
+}
+
+/** Returns true if a run says something about the nodes. */
+export function isDecided({ verdict }: Trial): boolean {
+  return verdict === "passed" || verdict === "failed";
+}
+
+/** Returns how many runs must pass to rule out a failure that a run shows with probability `rate`. */
+export function runsToRuleOut(rate: number, confidence = 0.95): number {
+  return Math.max(1, Math.ceil(Math.log(1 - confidence) / Math.log(1 - rate)));
+}
+
+/** Runs `jobs` copies of a loop side by side. */
+export async function inParallel(jobs: number, loop: () => Promise<void>): Promise<void> {
+  await Promise.all(Array.from({ length: jobs }, loop));
+}
