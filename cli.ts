@@ -62,6 +62,10 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       const { runClusterSweep } = await import("./lib/host/kubernetes/sweep.ts");
       return runClusterSweep(rest, process.env, print);
     }
+    case "search-worker": {
+      const { runWorker } = await import("./lib/cli/search/worker.ts");
+      return runWorker();
+    }
     case "find-node": {
       const { printNode } = await import("./lib/cli/find-node.ts");
       return printNode();

@@ -40,6 +40,7 @@ export type { BenchBuilder } from "./scenario/bench.ts";
 export type * from "./scenario/chaos.ts";
 export type { DataAvailabilityBuilder } from "./scenario/data-availability.ts";
 export type { ConvergenceLimit, LogPatterns, SometimesState } from "./scenario/expectations.ts";
+export type { ExploreOptions } from "./scenario/explore.ts";
 export type { InscriptionsBuilder } from "./scenario/inscriptions.ts";
 export type { KubernetesOptions } from "./scenario/kubernetes.ts";
 export type { Limits, MemorySize } from "./scenario/limits.ts";

@@ -63,7 +63,7 @@ export function readBatch(args: Arguments): Batch {
   return { cells, times, untilFailure, jobs: readCount(args, "jobs") ?? 1 };
 }
 
-function readCount(args: Arguments, flag: string): number | undefined {
+export function readCount(args: Arguments, flag: string): number | undefined {
   const written = args.value(flag);
   if (written === undefined) return undefined;
   const times = /^\d{1,6}$/.test(written) ? Number(written) : 0;

@@ -62,6 +62,18 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load">>
     summary: "Repeat a recorded run with the same seed, traffic and faults",
     load: async () => (await import("./commands/replay.ts")).replayCommand,
   },
+  "explore <file>": {
+    summary: "Run random variations of a scenario, and save each failure",
+    load: async () => (await import("./commands/explore.ts")).exploreCommand,
+  },
+  "shrink <run>": {
+    summary: "Write the smallest scenario that fails as a run did",
+    load: async () => (await import("./commands/shrink.ts")).shrinkCommand,
+  },
+  "bisect <file>": {
+    summary: "Judge a commit for `git bisect run`",
+    load: async () => (await import("./commands/bisect.ts")).bisectCommand,
+  },
   "diff <run> <run>": {
     summary: "Compare two runs, or two folders of runs, in per cent",
     load: async () => (await import("./commands/diff.ts")).diffCommand,

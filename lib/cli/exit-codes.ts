@@ -26,3 +26,11 @@ export function verdictExit(verdict: Verdict, signal: EndSignal | null): number 
 export function errorExit(thrown: unknown): number {
   return thrown instanceof CodedError ? EXIT[thrown.class] : EXIT.error;
 }
+
+/** Tells `git bisect run` that a commit can't be judged. */
+export const BISECT_SKIP = 125;
+
+/** Keeps a refusal or an error from blaming a commit: `git bisect run` takes every other code up to 127 as bad. */
+export function bisectExit(code: number): number {
+  return code > EXIT.failed && code < BISECT_SKIP ? BISECT_SKIP : code;
+}

@@ -11,7 +11,7 @@ import { renderError, renderOrigin } from "../report/error-text.ts";
 import { readArguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
-import { EXIT, errorExit } from "./exit-codes.ts";
+import { bisectExit, EXIT, errorExit } from "./exit-codes.ts";
 import { printCommandHelp, printHelp } from "./help.ts";
 import { heedNohup } from "./interrupts.ts";
 import { VERSION_LINE } from "./version.ts";
@@ -24,7 +24,8 @@ const MOST_SHOWN = 100;
 export async function main(argv: readonly string[]): Promise<number> {
   try {
     heedNohup();
-    return await inWorld(argv, processWorld());
+    const code = await inWorld(argv, processWorld());
+    return argv[0] === "bisect" ? bisectExit(code) : code;
   } catch (thrown) {
     // Deno throws here if it lacks permission to access the terminal and the environment.
     const refused = thrown instanceof CodedError ? thrown : permissionError(thrown);

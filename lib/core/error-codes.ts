@@ -120,6 +120,7 @@ export const ERROR_CODES = {
   "NR-NODE-STATE": { class: "error", title: "A node's current state doesn't allow the action" },
   "NR-LOCAL-PORT-TAKEN": { class: "error", title: "Another program took a node's port" },
   "NR-NODE-UNKILLABLE": { class: "error", title: "A node's process survives SIGKILL" },
+  "NR-SEARCH-RUN": { class: "refused", title: "The run can't be shrunk" },
   "NR-SIM-NODE-KIND": { class: "refused", title: "This node kind can't be simulated" },
   "NR-SIM-OUTSIDE": { class: "error", title: "Something in a simulated run waits for real time" },
   "NR-SIM-STANDSTILL": { class: "error", title: "Code in a simulated run never lets time pass" },

@@ -25,3 +25,12 @@ export function names(list: readonly string[]): string {
   const each = [...new Set(list)];
   return each.length < 2 ? each.join("") : `${each.slice(0, -1).join(", ")} and ${each.at(-1)}`;
 }
+
+/** Returns the first line of a foreign message without its numbers and ids, so that its repeats are equal. */
+export function fingerprint(message: string): string {
+  return message
+    .replace(/\n.*/s, "")
+    .replace(/\b(?:validator|executor)-\d+/g, "a node")
+    .replace(/\b[\da-f]{8,}\b|\d+(?:\.\d+)?/g, "N")
+    .slice(0, 100);
+}

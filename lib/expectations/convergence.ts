@@ -20,6 +20,8 @@ const EXCHANGE_SLOTS = 5;
 const schema = v.strictObject({
   /** Longest time from the end of a fault until all running nodes share one chain: at least two slots. */
   withinMs: v.optional(positive, USUAL_MS),
+  /** Highest probability that a healthy node counts as fallen behind; 1e-6 if it is left out. */
+  falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
 });
 
 /** The time limit must be at least two slots: one for nodes to exchange blocks, and one to report them. */
@@ -51,9 +53,9 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     ["longestLagMs", "at most", "lagMs"],
   ]),
 
-  describe({ withinMs }, plan, forecast) {
+  describe({ withinMs, falseAlarm }, plan, forecast) {
     const { slotMs } = plan.consensus;
-    const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs), slotMs);
+    const lag = slotsText(stalenessLimitMs(forecast.windowSlots, slotMs, falseAlarm), slotMs);
     const ties = keepsTies(plan) ? ", not counting the time in which their chains are equally long" : "";
     return [
       ...(makesFaults(plan)
@@ -71,7 +73,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     return [{ code: "NR-PLAN-VALUE", path: "options.withinMs", message, hint }];
   },
 
-  judge: inWindow((evidence, window, { withinMs }) => {
+  judge: inWindow((evidence, window, { withinMs, falseAlarm }) => {
     const all = foldConvergence(evidence.events, withinMs, window.closedSeq, keepsTies(evidence.plan));
     const own = all.filter(({ isOvertaken }) => !isOvertaken);
     const late = own.filter((one) => took(one) > withinMs && window.closedAt >= one.endedAt + one.tiedMs + withinMs);
@@ -79,7 +81,7 @@ export const convergence: BuiltInExpectation<typeof schema> = {
     const shared = own.filter(({ sharedAt }) => sharedAt !== null);
     const slowest = Math.max(0, ...shared.map(took));
     const slots = Math.max(1, window.toSlot - window.fromSlot + 1);
-    const lagMs = stalenessLimitMs(slots, window.slotMs);
+    const lagMs = stalenessLimitMs(slots, window.slotMs, falseAlarm);
     const { stale, longestLagMs } = foldStaleness(evidence, window, { limitMs: lagMs, graceMs: withinMs });
     const inSlots = (ms: number) => slotsText(ms, window.slotMs);
     const figures = {

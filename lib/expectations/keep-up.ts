@@ -66,6 +66,8 @@ export const keepUp: BuiltInExpectation<typeof schema> = {
 
   figures: () => ["nodes", "behind", "longestLagMs"],
 
+  kindsOfFinding: ({ figures: { behind } }) => (behind === undefined ? [] : [behind ? "node behind" : "standstill"]),
+
   describe: ({ blocks, withinMs }, plan) => [
     plan.customNodeKind
       ? "every node is ready at the end"

@@ -37,6 +37,12 @@ export const logs: BuiltInExpectation<typeof schema> = {
 
   figures: () => ["rules", "lines", "matches"],
 
+  kindsOfFinding(_, { plan, events }) {
+    const { rules } = v.parse(schema, plan.expectations.find(({ kind }) => kind === "logs")?.options);
+    const searched = events.filter((event) => event.type === "log.searched");
+    return rules.filter((rule, i) => searched.some((one) => one.rule === i && breaks(rule, one))).map(patternText);
+  },
+
   describe: ({ rules }) =>
     rules.map((rule) => `the log of ${rule.nodes === null ? "every node" : names(rule.nodes)} ${wanted(rule)}`),
 

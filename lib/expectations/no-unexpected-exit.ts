@@ -3,7 +3,7 @@ import { formatDuration } from "../core/duration.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldSilences, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
 import { findWindow } from "../evidence/folds/window.ts";
-import { atTime, counted, names, seconds } from "../evidence/text.ts";
+import { atTime, counted, fingerprint, names, seconds } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import { positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -35,6 +35,13 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
   isMachineTime: () => true,
 
   figures: () => ["starts", "ends", "unexpected"],
+  kindsOfFinding(_, { events }) {
+    const exits = events.filter((event) => event.type === "node.ended").filter(({ expected }) => !expected);
+    if (exits.length === 0) return ["silence"];
+    return exits.map(
+      ({ code, signal, why }) => signal ?? (typeof code === "number" ? `exit code ${code}` : fingerprint(why)),
+    );
+  },
   describe({ maxSilenceMs }) {
     const silence = maxSilenceMs === null ? "" : `, or is silent for more than ${formatDuration(maxSilenceMs)},`;
     return [`no node exits${silence} without a planned fault`];

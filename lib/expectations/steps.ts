@@ -17,6 +17,10 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
   dependsOnPace: true,
 
   figures: () => ["steps", "passed", "longestMs"],
+  kindsOfFinding(_, { events }) {
+    const failed = failedStep(events);
+    return failed ? [failed.source ? `line ${failed.source.line}` : `step ${failed.step}`] : [];
+  },
   describe: () => ["every step passes"],
 
   judge({ events }) {

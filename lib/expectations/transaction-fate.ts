@@ -70,6 +70,7 @@ export function droppersOf(
   accepted: readonly TxLife[],
   chain: ChainEvidence,
   maxPercent: number,
+  falseAlarm = FALSE_ALARM,
 ): readonly Dropper[] {
   const led = Map.groupBy(
     [...chain.blocks.values()]
@@ -98,7 +99,7 @@ export function droppersOf(
   }
   return [...dropped].flatMap(([node, findings]) => {
     const all = due.get(node) ?? 0;
-    if (binomialAtLeast(all, maxPercent / 100, findings.length) > FALSE_ALARM) return [];
+    if (binomialAtLeast(all, maxPercent / 100, findings.length) > falseAlarm) return [];
     const part = percentText(percentOf(findings.length, all));
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
     return [{ summary, findings }];

@@ -29,6 +29,8 @@ const schema = v.strictObject({
   maxRefusedPercent: v.optional(percent, 1),
   /** Maximum percentage of its accepted transactions that a node may drop. */
   maxDroppedPercent: v.optional(percent, 1),
+  /** Highest probability that a node is blamed for drops although it keeps that limit; 1e-6 if it is left out. */
+  falseAlarm: v.optional(v.pipe(v.number(), v.gtValue(0), v.ltValue(1))),
   /** Maximum percentage of starts that may be missed or over a slot late. Above it, the run is `inconclusive`. */
   maxMissedOrLatePercent: v.optional(percent, MAX_UNHEALTHY_PERCENT),
   /** Limits on the time until inclusion; null means none. */
@@ -111,7 +113,7 @@ function judge(evidence: Evidence, window: Window, limits: Options): Judgement {
   const slow = slowness(included, latencies, limits);
   const forged = judgeInvalid(evidence, all, window);
   const chain = foldChain(evidence.events, window.closedSeq);
-  const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent);
+  const droppers = droppersOf(evidence, window, accepted, chain, maxDroppedPercent, limits.falseAlarm);
   const drops = droppers.flatMap(({ findings }) => findings);
 
   const facts = [

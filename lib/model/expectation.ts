@@ -80,6 +80,8 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   figures(options: Options): readonly string[];
   /** Pairs the figures of a judgement with their limits. Absent if the expectation has no numeric limits. */
   margins?(judgement: Judgement): readonly Margin[];
+  /** Names the ways in which it has failed, if its broken limits don't tell them apart. Shrinking keeps them. */
+  kindsOfFinding?(judgement: Judgement, recorded: Pick<Evidence, "plan" | "events">): readonly string[];
   /** Further topics in which to look for the culprits of a failure, besides the topics of its margins. */
   readonly topics?: readonly Topic[];
   describe(options: Options, plan: Plan, forecast: Forecast): readonly string[];

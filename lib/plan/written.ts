@@ -31,7 +31,10 @@ export interface CustomWorkload extends Omit<Workload, "resend">, CustomPart {
 }
 
 /** A custom expectation. Its `options` are part of the plan, so `--set` can change them. */
-export interface CustomExpectation extends Expectation, CustomPart {}
+export interface CustomExpectation extends Expectation, CustomPart {
+  /** Set by `sometimes`: it only asks for a state, so `explore` needs just one trial in which it passes. */
+  readonly isState?: true;
+}
 
 /** The custom code that a scenario file supplies, by name. */
 export interface Customs {
@@ -54,6 +57,18 @@ export interface WrittenPiece {
   /** Options that no profile scales; absent if there are none. */
   readonly unscaled?: string[];
   readonly custom: boolean;
+}
+
+type Range = readonly [least: number, most: number];
+
+/** The options of `exploreWith`. They are no part of a plan. */
+export interface SearchBounds {
+  readonly nodes?: Range;
+  readonly layouts?: readonly Layout[];
+  readonly stakes?: Range;
+  readonly load?: Range;
+  readonly faults?: readonly string[];
+  readonly faultCount?: Range;
 }
 
 /** The settings that the scenario file makes, before defaults, flags and environment variables are applied. */
@@ -87,6 +102,7 @@ export interface WrittenDocument {
   readonly setup: readonly { readonly task: string; readonly options: Readonly<Record<string, string>> }[];
   /** Expectations switched off, by name. */
   readonly without: readonly string[];
+  readonly explore?: SearchBounds;
 }
 
 /** A global symbol, so that plans from another copy of this module are recognised. */

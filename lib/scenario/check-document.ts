@@ -9,7 +9,7 @@ import type { Draft } from "./draft.ts";
 import { checkStepsJudged } from "./steps.ts";
 import { BUILT_IN_WORKLOADS } from "./workloads.ts";
 
-const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
+export const BUILT_IN = { workloads: BUILT_IN_WORKLOADS, expectations: BUILT_IN_EXPECTATIONS };
 
 /** Finds the problems that a written plan has on every backend. Skips checks that rely on a refused value. */
 export function checkDocument(draft: Draft): Objection[] {

@@ -85,7 +85,7 @@ function addPiece(
 }
 
 /** Reads a list of known names. @param noun what they name, such as `option` @param example one of them */
-function readKnown<Name extends string>(
+export function readKnown<Name extends string>(
   call: string,
   value: unknown,
   known: readonly Name[],

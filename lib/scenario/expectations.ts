@@ -147,7 +147,11 @@ export function addSometimes(
   at: Site,
 ): void {
   if (typeof state === "function") {
-    return addExpectation(draft, { name, judge: (evidence) => stateJudgement(Boolean(state(evidence))) }, at);
+    return addExpectation(
+      draft,
+      { name, isState: true, judge: (evidence) => stateJudgement(Boolean(state(evidence))) },
+      at,
+    );
   }
   const part = draft.part("expectations.sometimes", at);
   const call = `sometimes(${shown(name)})`;

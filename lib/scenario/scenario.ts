@@ -23,10 +23,12 @@ import { addSetup, addWorkload, type SetupOptions, setNodeKind } from "./custom-
 import { DataAvailabilityBuilder } from "./data-availability.ts";
 import { Draft, type DraftPiece } from "./draft.ts";
 import { ExpectationCalls } from "./expectation-calls.ts";
+import { type ExploreOptions, takeBounds } from "./explore.ts";
 import { InscriptionsBuilder } from "./inscriptions.ts";
 import { type KubernetesOptions, takeKubernetes } from "./kubernetes.ts";
 import { addWallet, type WalletOptions } from "./named-wallets.ts";
 import type { Site } from "./part.ts";
+import { type PartOptions, takePartsOf } from "./parts-of.ts";
 import type { Capabilities, WalletConfig } from "./shapes.ts";
 import { allowFaults, setSteps } from "./steps.ts";
 import { TopologyBuilder } from "./topology.ts";
@@ -305,6 +307,18 @@ export class ScenarioBuilder<Wallets extends object = object> extends Expectatio
       const url = given[key];
       if (url !== undefined) this.#observe(key, `withCapabilities ${key}`, url, at);
     }
+    return this;
+  }
+
+  /** Sets the bounds within which `nomos-run explore` varies the scenario. An ordinary run ignores them. */
+  exploreWith(bounds: ExploreOptions): this {
+    takeBounds(this.draft, bounds, callSite(this.exploreWith));
+    return this;
+  }
+
+  /** Borrows what another plan has besides its network, traffic, faults and limits: steps, custom code, tasks and so on. */
+  withPartsOf(other: WrittenPlan, options: PartOptions = {}): this {
+    takePartsOf(this.draft, other, options, callSite(this.withPartsOf));
     return this;
   }
 

@@ -90,5 +90,6 @@ export const LAYERS: readonly Layer[] = [
       "uplot",
     ],
   },
+  { name: "search", content: "draws, shrinks and prints scenarios", packages: ["valibot"], pure: [] },
   { name: "cli", content: "the commands", packages: ["cac", "consola", "valibot"] },
 ];

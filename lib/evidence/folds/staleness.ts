@@ -14,8 +14,8 @@ const FALSE_ALARM = 1e-6;
  * behind by the number of consecutive slots in which its blocks were late, plus the time until an observer sees it.
  * @param slots length of the judged window
  */
-export function stalenessLimitMs(slots: number, slotMs: number): number {
-  const lateInARow = Math.ceil(Math.log(FALSE_ALARM / Math.max(1, slots)) / Math.log(LATE_SLOTS));
+export function stalenessLimitMs(slots: number, slotMs: number, falseAlarm = FALSE_ALARM): number {
+  const lateInARow = Math.ceil(Math.log(falseAlarm / Math.max(1, slots)) / Math.log(LATE_SLOTS));
   return lateInARow * slotMs + NOTICE_MS;
 }
 
