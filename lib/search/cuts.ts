@@ -127,9 +127,9 @@ function* simplerForms(fault: FixedFault, plan: Plan): Generator<readonly [strin
   for (const part of [...partsOf(names)].slice(1)) {
     yield [part.join(), { ...fault, targets: names.filter((name) => !part.includes(name)) }];
   }
-  const { inTurn } = kindOf(fault);
-  if (inTurn && inTurn !== fault.kind && names.length === 1)
-    yield ["alone", fixedFault({ kind: inTurn, targets }, atMs)];
+  const [turn, second] = kindOf(fault).turns?.(fault, names, new Map()) ?? [];
+  if (turn?.kind && !second) yield ["alone", fixedFault({ kind: turn.kind, targets }, atMs)];
+  if ("rollback" in fault && fault.rollback) yield ["no rollback", { ...fault, rollback: false }];
   if ("oneWay" in fault && fault.oneWay) yield ["both ways", { ...fault, oneWay: false }];
   if (!("forMs" in fault)) return;
   const forMs = unitOf(plan) * Math.ceil(fault.forMs / 2 / unitOf(plan));

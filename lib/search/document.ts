@@ -122,15 +122,14 @@ export function fixedSchedule(plan: Plan, events: readonly RunEvent[]): readonly
   const { foreseen } = chaosIn(plan, chaosOf(plan));
   const started = new Map(events.filter((event) => event.type === "fault.started").map((one) => [one.fault, one]));
   const successors = new Map(foreseen.map((fault) => [fault.follows?.fault, fault]));
-  const hit = ({ fault, targets }: ForeseenFault): readonly string[] => {
-    const [start, next] = [started.get(fault), successors.get(fault)];
-    const own = targets.length > 0 ? targets : start?.targets;
-    return [...((start && own) ?? []), ...(next ? hit(next) : [])];
-  };
+  const sequence = (fault: ForeseenFault | undefined): readonly ForeseenFault[] =>
+    fault ? [fault, ...sequence(successors.get(fault.fault))] : [];
+  const hit = ({ fault, targets }: ForeseenFault) =>
+    targets.length > 0 ? targets : (started.get(fault)?.targets ?? []);
   return foreseen.flatMap((fault) => {
     const { kind, options, at, follows } = fault;
-    const targets = follows ? [] : hit(fault);
-    if (targets.length === 0) return [];
+    if (follows || !sequence(fault).some((turn) => started.has(turn.fault))) return [];
+    const targets = [...new Set(sequence(fault).flatMap(hit))];
     const namesOthers = options && (("groups" in options && options.groups) || ("links" in options && options.links));
     return [fixedFault({ kind, ...options, ...(!namesOthers && { targets }) }, at)];
   });
@@ -144,7 +143,7 @@ export function withFaults(
 ): WrittenDocument {
   const { workloads } = document;
   if (faults.length === 0) return withoutWorkload(document, "chaos");
-  const options = { faults: faults.toSorted((a, b) => a.atMs - b.atMs), maxUnavailable } as JsonObject;
+  const options = { faults: faults.toSorted((a, b) => a.atMs - b.atMs), maxUnavailable } as unknown as JsonObject;
   const chaos = { kind: "chaos", name: "chaos", options, custom: false };
   const all = workloads.some(isChaos) ? workloads.map((one) => (isChaos(one) ? chaos : one)) : [...workloads, chaos];
   return { ...document, nodeControl: true, workloads: customLast(all) };
@@ -160,8 +159,9 @@ export function withoutWorkload(document: WrittenDocument, name: string): Writte
 }
 
 /** Returns true if the number and names of the nodes may matter to code or data that a search can't change. */
-export function reliesOnNodes({ workloads, expectations, snapshot }: WrittenDocument): boolean {
-  const namesNode = /\b(validator|executor)-\d/.test(JSON.stringify(expectations));
+export function reliesOnNodes(document: WrittenDocument): boolean {
+  const { workloads, expectations, snapshot } = document;
+  const namesNode = /\b(validator|executor)-\d/.test(JSON.stringify([expectations, borrowedSettings(document)]));
   return namesNode || snapshot !== undefined || [...workloads, ...expectations].some(({ custom }) => custom);
 }
 

@@ -5,7 +5,7 @@ import { lastsMs, RETURN_MS, sidesLeft } from "../faults/checks/cuts.ts";
 import { healAllowanceMs } from "../faults/checks/figures.ts";
 import { whyUnfit } from "../faults/fit.ts";
 import { FAULT_KINDS, type FaultName, kindOf } from "../faults/kinds.ts";
-import { type PlannedFault, stopsNodes } from "../faults/schedule.ts";
+import { firstPrograms, type PlannedFault, stopsNodes } from "../faults/schedule.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
@@ -57,8 +57,8 @@ export class Episodes {
     // A node can't join after a fault has hit it.
     const later = this.#kinds.filter((kind) => !kindOf({ kind }).joins);
     const first = this.#fault(random.pick(earlier.length > 0 && later.length > 0 ? later : this.#kinds), from, until);
-    const { joins, inTurn, takesDown } = kindOf(first);
-    if (joins || inTurn) return [first];
+    const { joins, turns, takesDown } = kindOf(first);
+    if (joins || turns) return [first];
     // An outage that leaves the others connected may outlast finality. Its node then has a long way to catch up.
     const isHarmless = takesDown && !sidesLeft(planned(first, this.#plan), this.#plan.topology.nodes);
     if (isHarmless && "forMs" in first && random.int(1, 6) === 1) return [{ ...first, forMs: 3 * (until - from) }];
@@ -89,7 +89,8 @@ export class Episodes {
     const names = random.shuffle(plan.topology.nodes.map(({ name }) => name));
     const size = random.int(1, 4) === 1 ? random.int(1, this.maxUnavailable) : 1;
     const targets = [...new Set(random.int(1, 4) === 1 ? names : [this.#victim, ...names])].slice(0, size).sort();
-    const options = must(FAULT_KINDS[kind].draw({ random, plan, targets, forMs }), `options of ${kind}`);
+    const draw = (hit: string[]) => FAULT_KINDS[kind].draw({ random, plan, targets: hit, forMs });
+    const options = must(draw(targets) ?? draw([this.#victim]), `options of ${kind}`);
     return fixedFault({ kind, ...options }, atMs);
   }
 
@@ -101,7 +102,7 @@ export class Episodes {
       kindOf(one).takesDown &&
       one.at + lastsMs(one) + 500 > next.at &&
       one.targets.some((name) => next.targets.includes(name));
-    if (kindOf(fault).inTurn || open.some(isDown)) return false;
+    if (kindOf(fault).turns || open.some(isDown)) return false;
     const network = { open, stopped: new Set<string>(), toJoin: new Set<string>() };
     return whyUnfit(next, network, this.#plan.topology.nodes, this.maxUnavailable) === null;
   }
@@ -126,7 +127,8 @@ export function endOf(fault: FixedFault, plan: Plan): number {
   const kind = kindOf(fault);
   const ownMs = lastsMs(one) + (kind.backlogMs?.(fault) ?? 0) + (stopsNodes(fault) ? RETURN_MS : 0);
   const turnMs = ownMs + ("pauseMs" in fault ? fault.pauseMs : 0) + plan.consensus.slotMs;
-  return fault.atMs + ownMs + (kind.inTurn ? (one.targets.length - 1) * turnMs : 0);
+  const turns = kind.turns?.(fault, one.targets, firstPrograms(plan.topology.nodes)).length ?? 1;
+  return fault.atMs + ownMs + (turns - 1) * turnMs;
 }
 
 /** Returns the shortest drive in which the nodes can recover from these faults, in ms. */

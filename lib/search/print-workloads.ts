@@ -78,7 +78,7 @@ function chaosCalls(written: JsonObject): string[] {
 function faultCall(fault: FaultOptions): string {
   const fields: Readonly<Record<string, Field>> = { ...TIMES, ...kindOf(fault).fields };
   const written = Object.entries(fields).flatMap(([name, field]) => {
-    const value = (fault as JsonObject)[field.key] ?? null;
+    const value: Json = Reflect.get(fault, field.key) ?? null;
     // A reader shouldn't have to know how long a fault lasts by default.
     const isImplied = value === null || (name !== "for" && isEqual(value, v.getDefault(field.schema)));
     return isImplied ? [] : [[name, asWritten(field, value)]];

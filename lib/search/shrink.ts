@@ -111,11 +111,11 @@ export class Shrinker {
     const { jobs, onSmaller } = this.#options;
     const over = new AbortController();
     const signal = AbortSignal.any([this.#options.signal, over.signal]);
-    const waiting = this.#worthTrying(candidates, rejected).map((one) => ({
-      ...one,
-      fails: this.#fails(one.document, repeats, signal),
-    }));
-    const start = () => (signal.aborted ? [] : [waiting.next().value ?? []].flat());
+    const waiting = this.#worthTrying(candidates, rejected);
+    const start = () => {
+      const next = signal.aborted ? undefined : waiting.next().value;
+      return next ? [{ ...next, fails: this.#fails(next.document, repeats, signal) }] : [];
+    };
     const running = Array.from({ length: jobs }, start).flat();
     for (const { change, document, digest, fails } of running) {
       this.#tried.add(digest);

@@ -16,6 +16,7 @@ import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { loadPlanFor } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { nodeBinaryOf } from "../program-flags.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
 import { OUT_OPTION } from "../run-places.ts";
@@ -58,7 +59,7 @@ export const exploreCommand: CommandDetail = {
     const shard = readShard(args) ?? { index: 1, count: 1 };
     const saved = savedFolder(args, world);
     const settings = planSettings(args, world);
-    const { registry } = builtIn(args.value("node-bin"));
+    const { registry } = builtIn(nodeBinaryOf(args));
     const loaded = await loadPlanFor(args.positionals[0] ?? "", settings, registry, world);
     const resolved = simulatedIfPossible(loaded.plan, settings, registry);
     const { plan } = resolved;

@@ -5,13 +5,12 @@ import { counted, duration } from "../../evidence/text.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { withLaterOptions } from "../../plan/later-options.ts";
 import { printable, printableJson } from "../../report/printable.ts";
-import type { RunReport } from "../../run/run-report.ts";
 import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts";
 import { type Failure, failuresOf, identityOf } from "../../search/failure.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, verdictExit } from "../exit-codes.ts";
-import { PLAN_OPTIONS } from "../plan-flags.ts";
+import { nodeBinaryOf, PROGRAM_OPTIONS } from "../program-flags.ts";
 import { type RecordedRun, readRecordedRun, revealedPlan } from "../recorded-run.ts";
 import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
 import { invalidFlag } from "../refusals.ts";
@@ -20,7 +19,7 @@ import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 import { FailureFile, freePath } from "../search/failure-file.ts";
 import { type Row, rowsText, shrunkRows } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
-import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
+import { flagsFor, isUnnamed, needsOriginal, openSetting } from "../search/setting.ts";
 import { type Shrunk, shrinkInto } from "../search/shrinking.ts";
 import type { World } from "../world.ts";
 
@@ -31,7 +30,7 @@ export const shrinkCommand: CommandDetail = {
     { flags: "--save <file>", summary: "The new scenario file; by default NAME-shrunk.scenario.ts" },
     { flags: "--expectation <name>", summary: "Keep the failure of this expectation, if several have failed" },
     JOBS_OPTION,
-    ...PLAN_OPTIONS.filter(({ flags }) => /^--(node-bin|program) /.test(flags)),
+    ...PROGRAM_OPTIONS,
     SCENARIO_OPTION,
     JSON_OPTION,
     OUT_OPTION,
@@ -62,7 +61,7 @@ export const shrinkCommand: CommandDetail = {
     const hasFile =
       lock.environment.scenario !== undefined || [...plan.workloads, ...plan.expectations].some(({ custom }) => custom);
     const original = hasFile && needsOriginal(plan) ? (await recordedScenario(wanted, world)).scenario : null;
-    const common = { flags: flagsFor(plan, args, world, args.value("node-bin") ?? recordedProgram(report)), original };
+    const common = { flags: flagsFor(plan, args, world, nodeBinaryOf(args) ?? recordedProgram(recorded)), original };
     const setting = await openSetting(common, world);
     const document = withFaults(
       documentOf(plan, setting.original?.plan.document, registry),
@@ -112,7 +111,8 @@ function chosenFailure({ lock: { plan }, report, events }: RecordedRun, wanted: 
 }
 
 /** Returns the program of a run's real nodes, if this machine has it. */
-function recordedProgram({ nodeKind, nodeProgram }: RunReport): string | undefined {
+function recordedProgram({ lock: { plan }, report: { nodeKind, nodeProgram } }: RecordedRun): string | undefined {
+  if (plan.programs) return isUnnamed(plan) ? plan.programs[0]?.source?.name : undefined;
   const path = nodeProgram?.program ?? "";
   return nodeKind !== DEFAULT_NODE_KIND && isAbsolute(path) && existsSync(path) ? path : undefined;
 }

@@ -3,6 +3,7 @@ import type { Plan } from "../../model/plan.ts";
 import { DEFAULT_DEPLOYER, DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import { SOURCE_FLAGS } from "../../plan/programs.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { type Customs, writtenPlan } from "../../plan/written.ts";
 import type { Planner } from "../../search/planner.ts";
@@ -10,6 +11,7 @@ import { flagWords } from "../again.ts";
 import { type Arguments, readArguments } from "../arguments.ts";
 import { loadPlan } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
+import { filledProgramsOf, nodeBinaryOf } from "../program-flags.ts";
 import { builtIn } from "../registry.ts";
 import type { World } from "../world.ts";
 import type { Setting } from "./protocol.ts";
@@ -33,7 +35,7 @@ export type OpenSetting = Awaited<ReturnType<typeof openSetting>>;
 export async function openSetting(setting: Setting, world: World) {
   const args = readArguments(FLAGS_ONLY, setting.flags);
   const original = setting.original === null ? null : await loadPlan(setting.original, world);
-  const parts = builtIn(args.value("node-bin"));
+  const parts = builtIn(nodeBinaryOf(args));
   const settings = planSettings(args, world);
   const customs = original?.plan.customs ?? NO_CUSTOMS;
   const { nodeKinds } = withCustomNodeKind(parts.registry, customs);
@@ -51,7 +53,7 @@ export async function openSetting(setting: Setting, world: World) {
 }
 
 /** Returns the flags with which a written scenario runs where this plan did. */
-export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary = args.value("node-bin")): string[] {
+export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary = nodeBinaryOf(args)): string[] {
   const { values } = readEnvironment(env);
   const namesRealNodes = values.nodeBinary ?? values.validatorBinary ?? values.nodeImage ?? values.binariesTar;
   const isKindClear = plan.customNodeKind || (plan.nodeKind === DEFAULT_NODE_KIND && !namesRealNodes);
@@ -62,9 +64,22 @@ export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary
     ...(values.profile === undefined ? [] : ["--profile", "default"]),
     ...(isKindClear ? [] : ["--node-kind", plan.nodeKind]),
     ...(nodeBinary === undefined ? [] : flagWords("node-bin", nodeBinary)),
-    ...args.values("program").flatMap((program) => flagWords("program", program)),
+    ...programFlags(plan, args),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];
+}
+
+function programFlags(plan: Plan, args: Arguments): readonly string[] {
+  const programs = [...(isUnnamed(plan) ? [] : (plan.programs ?? [])), ...filledProgramsOf(args)];
+  const sources = new Map(programs.map(({ name, source }) => [name, source]));
+  return [...sources].flatMap(([name, source]) =>
+    source ? [`--${SOURCE_FLAGS[source.type]}`, `${name}=${source.name}`] : [],
+  );
+}
+
+/** Returns true if a plan's only program comes from a plain `--node-bin`, which names another nomos-run. */
+export function isUnnamed({ programs }: Plan): boolean {
+  return programs?.length === 1 && programs[0]?.name === "nomos-run";
 }
 
 /** Returns true if a plan has parts that only its scenario file can supply. */
