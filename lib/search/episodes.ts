@@ -110,7 +110,7 @@ export class Episodes {
 
 /** Returns the longest safe partition between two halves of the stake, which is the worst case. */
 function safeSlots(plan: Plan, nodeKind: NodeKind): number {
-  const halves = plan.topology.nodes.map((node) => ({ ...node, stake: node.stake / 2 }));
+  const halves = plan.topology.nodes.map((node) => ({ ...node, stake: Math.ceil(node.stake / 2) }));
   const half = occupancyOf(halves, plan, nodeKind);
   return longestSafePartition({ sides: [half, half], k: plan.consensus.k, limit: TRIAL_FALSE_ALARM });
 }

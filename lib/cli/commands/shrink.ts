@@ -43,7 +43,7 @@ export const shrinkCommand: CommandDetail = {
     const budgetMs = readBudget(args, "budget");
     const folder = findRunFolder(args.positionals[0] ?? "", args, world);
     const recorded = readRecordedRun(folder);
-    const { lock, report, events } = recorded;
+    const { lock, events } = recorded;
     const { registry } = builtIn();
     const failure = chosenFailure(recorded, args.value("expectation"));
     if (!registry.deployers.has(lock.plan.deployer)) {
