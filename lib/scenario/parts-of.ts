@@ -59,6 +59,7 @@ export function takePartsOf(draft: Draft, other: WrittenPlan, options: PartOptio
   for (const [name, workload] of customs.workloads) draft.customWorkloads.set(name, workload);
   for (const [name, expectation] of customs.expectations) draft.customExpectations.set(name, expectation);
   for (const [name, task] of customs.tasks) draft.customTasks.set(name, task);
+  for (const [name, service] of customs.services ?? []) draft.customServices.set(name, service);
   draft.customNodeKind ??= customs.nodeKind;
   draft.steps ??= customs.steps;
 }

@@ -1,62 +1,72 @@
 import { type Random, randomStream } from "../core/random.ts";
-import type { Json } from "../model/plan.ts";
+import { counted } from "../evidence/text.ts";
+import type { Json, Plan } from "../model/plan.ts";
 import { DEFAULT_STAKE } from "../plan/bounds.ts";
-import { RefusedPlan } from "../plan/problem.ts";
+import { type Problem, RefusedPlan } from "../plan/problem.ts";
+import type { ResolvedPlan } from "../plan/resolve.ts";
 import { roster } from "../plan/topology.ts";
 import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
-import { byIndex, type FixedFault, withFaults, withNodes } from "./document.ts";
+import { byIndex, type FixedFault, faultsOf, withFaults, withNodes } from "./document.ts";
 import { driveFor, Episodes } from "./episodes.ts";
 import { checked, type Planner } from "./planner.ts";
 import type { Space } from "./space.ts";
 
-/** A trial gives up after this many refused plans. */
-const MOST_REFUSALS = 300;
-/** A network is given up after this many refused episodes, because it may have no room for the drawn kinds. */
-const REFUSALS_PER_NETWORK = 8;
+/** A trial gives up after this many networks. */
+const MOST_NETWORKS = 50;
+/** A network gets this many spare draws, because it may have no room for the drawn kinds. */
+const SPARE_EPISODES = 8;
+
+/** Returns the plan of a document, or null if the checks refuse it. */
+type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 
 /**
  * Draws the scenario of one trial. The same seed gives the same scenario.
  * @throws RefusedPlan if the bounds seem to hold no plan that passes the checks
  */
-export function drawScenario(
-  space: Space,
-  seed: string,
-  planner: Planner,
-): { document: WrittenDocument; refused: string[] } {
+export function drawScenario(space: Space, seed: string, planner: Planner) {
   const random = randomStream(seed, "explore");
   const { base, lengthens, faultCount } = space;
   const before = planner.resolve(withFaults(base, []), { lengthens });
-  const refusals: RefusedPlan[] = [];
-  const accept = (document: WrittenDocument) => {
+  const problems: Problem[] = [];
+  const accept: Accept = (document) => {
     const result = checked(() => planner.resolve(document, { lengthens }), before);
     if (!(result instanceof RefusedPlan)) return result;
-    if (refusals.push(result) < MOST_REFUSALS) return null;
-    throw new RefusedPlan(`the last of ${MOST_REFUSALS} plans that were drawn for one trial`, result.problems);
+    problems.push(...result.problems.slice(0, 1));
+    return null;
   };
-  for (;;) {
+  for (let left = MOST_NETWORKS; left > 0; left--) {
     const workloads = base.workloads.map((workload) => drawLoad(workload, space, random));
     const network = { ...base, seed, topology: drawTopology(space, random), workloads };
-    let document = withFaults(network, []);
-    let resolved = accept(document);
-    if (!resolved) continue;
+    const calm = accept(withFaults(network, []));
+    if (!calm) continue;
     // Long schedules hold more combinations for the same cost of starting and settling.
     const wanted = Math.max(random.int(...faultCount), random.int(...faultCount));
-    const episodes = new Episodes(space.faults, resolved, planner.kindOf(resolved), random);
-    let faults: readonly FixedFault[] = [];
-    for (
-      const most = refusals.length + REFUSALS_PER_NETWORK + wanted;
-      faults.length < wanted && refusals.length < most;
-    ) {
-      const more = [...faults, ...episodes.draw(faults, wanted - faults.length)];
-      const durationMs: number = Math.max(network.durationMs ?? 0, lengthens ? driveFor(more, resolved.plan) : 0);
-      const longer: WrittenDocument = withFaults({ ...network, durationMs }, more, episodes.maxUnavailable);
-      const accepted = accept(longer);
-      if (accepted) [faults, document, resolved] = [more, longer, accepted];
-    }
-    if (faults.length < faultCount[0]) continue;
-    const refused = refusals.flatMap(({ problems }) => problems[0]?.code ?? []);
-    return { document: { ...document, durationMs: resolved.plan.durationMs }, refused };
+    const episodes = new Episodes(space.faults, calm, planner.kindOf(calm), random);
+    const document = withEpisodes(network, calm.plan, episodes, { wanted, lengthens, accept });
+    if (faultsOf(document).length >= faultCount[0]) return { document, refused: problems.map(({ code }) => code) };
   }
+  const message = `none of ${MOST_NETWORKS} drawn networks passed the checks with ${counted(faultCount[0], "fault")}`;
+  const hint = "Widen the bounds of exploreWith, or lower its faultCount.";
+  throw new RefusedPlan("the search", [{ code: "NR-PLAN-IMPOSSIBLE", message, hint }, ...problems.slice(-1)]);
+}
+
+/** Adds one episode after the other, and leaves out those that the checks refuse. */
+function withEpisodes(
+  network: WrittenDocument,
+  plan: Plan,
+  episodes: Episodes,
+  { wanted, lengthens, accept }: { wanted: number; lengthens: boolean; accept: Accept },
+): WrittenDocument {
+  let faults: readonly FixedFault[] = [];
+  let document = { ...withFaults(network, []), durationMs: plan.durationMs };
+  for (let left = 2 * wanted + SPARE_EPISODES; left > 0 && faults.length < wanted; left--) {
+    const more = [...faults, ...episodes.draw(faults, wanted - faults.length)];
+    const durationMs = Math.max(plan.durationMs, lengthens ? driveFor(more, plan) : 0);
+    const longer = withFaults({ ...network, durationMs }, more, episodes.maxUnavailable);
+    const accepted = accept(longer);
+    if (accepted) [faults, document] = [more, { ...longer, durationMs: accepted.plan.durationMs }];
+  }
+  return document;
 }
 
 function drawTopology({ base, nodes, layouts, stakes }: Space, random: Random): WrittenDocument["topology"] {

@@ -40,7 +40,7 @@ export class Episodes {
     this.#plan = plan;
     this.#random = random;
     // With a subset of the kinds, no kind can always hide the effects of another.
-    this.#kinds = random.shuffle(kinds).slice(0, random.int(1, kinds.length));
+    this.#kinds = random.shuffle(kinds).slice(0, random.int(1, Math.max(1, kinds.length)));
     this.#victim = random.pick(patched.length > 0 && random.int(0, 1) === 0 ? patched : nodes).name;
     this.#blockSlots = nodeKind.chain ? 1 / forecast.p : 1;
     const safe = nodeKind.chain ? safeSlots(plan, nodeKind) : BLOCKS_WITHOUT_CHAIN;
@@ -48,15 +48,19 @@ export class Episodes {
     this.maxUnavailable = restMs === undefined ? Math.max(1, (nodes.length - 1) >> 1) : 1;
   }
 
-  /** Draws the episode that follows the `earlier` faults. It has at least one fault, and `most` at most. */
+  /** Draws the episode that follows the `earlier` faults. It has at most `most` faults, and none if no kind is left. */
   draw(earlier: readonly FixedFault[], most: number): readonly FixedFault[] {
     const random = this.#random;
     const { slotMs } = this.#plan.consensus;
     const from = this.#nextStart(earlier, most);
     const until = from + this.#safeSlots * slotMs;
-    // A node can't join after a fault has hit it.
-    const later = this.#kinds.filter((kind) => !kindOf({ kind }).joins);
-    const first = this.#fault(random.pick(earlier.length > 0 && later.length > 0 ? later : this.#kinds), from, until);
+    // A node can't join after a fault has hit it, so a join gets half of the first places.
+    const { early = [], later = [] } = Object.groupBy(this.#kinds, (kind) =>
+      kindOf({ kind }).joins ? "early" : "later",
+    );
+    const choices = [earlier.length === 0 ? early : [], later].filter((kinds) => kinds.length > 0);
+    if (choices.length === 0) return [];
+    const first = this.#fault(random.pick(random.pick(choices)), from, until);
     const { joins, turns, takesDown } = kindOf(first);
     if (joins || turns) return [first];
     // An outage that leaves the others connected may outlast finality. Its node then has a long way to catch up.

@@ -1,0 +1,85 @@
+import assert from "node:assert/strict";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test } from "node:test";
+import type { ExploreResult } from "../../lib/cli/search/results.ts";
+import { eventually } from "../support/eventually.ts";
+import { nomosRun, scratch, start } from "../support/program.ts";
+import { writeBuggy } from "../support/search.ts";
+
+const BUG = { kind: "ban-peers-after-pause" };
+const SIM = ["--deployer", "sim"];
+
+function writeHealthy(cwd: string, calls: string): string {
+  const source = `import { scenario } from "nomos-run";
+let starts = 0;
+export default scenario("own").topologyWith((t) => t.validators(3)).withRunDuration("30s").seed("1")${calls}.build();`;
+  writeFileSync(join(cwd, "own.scenario.ts"), source);
+  return "own.scenario.ts";
+}
+
+test("explore saves the smallest form of a planted bug, runs it first next time, and bisect calls it bad", async (t) => {
+  const cwd = scratch(t);
+  const file = writeBuggy(cwd, BUG, 3, '.exploreWith({ nodes: 3, faults: ["pause"], faultCount: 3 })');
+  const explore = ["explore", file, "--seed", "1", "--trials", "20", "--until-failure", "--jobs", "1"];
+  const first = await nomosRun(t, [...explore, "--json"], { cwd });
+  assert.equal(first.code, 1, first.stderr);
+  const [found] = (JSON.parse(first.stdout) as ExploreResult).failures;
+  assert.deepEqual([found?.shrunk?.to.faults, found?.shrunk?.rate], [["pause"], { failed: 1, runs: 1 }]);
+  assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs"]);
+  assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
+
+  assert.match((await nomosRun(t, explore, { cwd })).stdout, /1 run, first in a saved scenario/);
+  const bad = await nomosRun(t, ["bisect", found?.file ?? "", ...SIM], { cwd });
+  assert.deepEqual([bad.code, bad.stdout.includes(`BAD  run 1 failed ${found?.expectation}`)], [1, true]);
+});
+
+test("a shard makes its own trials, judges sometimes over all of them, and keeps no folder of a pass", async (t) => {
+  const cwd = scratch(t);
+  const third = '.sometimes("third", ({ plan }) => plan.seed === "1-3")';
+  const file = writeHealthy(cwd, `${third}.sometimes("never", { fork: 9 }).exploreWith({ faultCount: 0 })`);
+  const { code, stdout } = await nomosRun(
+    t,
+    ["explore", file, "--trials", "4", "--shard", "1/2", "--jobs", "1", "--json"],
+    { cwd },
+  );
+  const { verdicts, sometimes, why } = JSON.parse(stdout) as ExploreResult;
+  assert.deepEqual(
+    [code, verdicts, sometimes, why],
+    [2, { passed: 2 }, { third: 1, never: 0 }, "no trial reached never"],
+  );
+  assert.deepEqual(readdirSync(join(cwd, ".nomos-run/runs")), []);
+});
+
+test("custom code survives shrinking with fresh variables in each run, and Ctrl-C keeps the best so far", async (t) => {
+  const cwd = scratch(t);
+  const workload = '{ name: "first", async start() { if (++starts === 1) throw new Error("broken"); } }';
+  const file = writeHealthy(
+    cwd,
+    `.withWorkload(${workload}).enableNodeControl().chaosWith((c) => c.restart({ at: "9s" }))`,
+  );
+  assert.equal((await nomosRun(t, [file, ...SIM], { cwd })).code, 1);
+  const written = join(cwd, "own-shrunk.scenario.ts");
+  const { child, finished } = start(t, ["shrink", "latest", "--jobs", "1"], { cwd });
+  await eventually(
+    "a scenario without the fault",
+    () => assert.doesNotMatch(readFileSync(written, "utf8"), /restart/),
+    60_000,
+  );
+  child.kill("SIGINT");
+  const { code, stdout } = await finished;
+  assert.deepEqual([code, /0 faults.*interrupted/.test(stdout)], [130, true]);
+  assert.match((await nomosRun(t, [written, ...SIM], { cwd })).stdout, /first.*broken/);
+});
+
+test("bisect repeats a good commit, and skips whatever neither passes nor fails", async (t) => {
+  const cwd = scratch(t);
+  const bisect = (calls: string, ...flags: string[]) =>
+    nomosRun(t, ["bisect", writeHealthy(cwd, calls), ...SIM, ...flags], { cwd });
+  const good = await bisect("", "--rate", "80%");
+  assert.deepEqual([good.code, good.stdout.startsWith("GOOD  2 runs passed")], [0, true]);
+  assert.equal((await bisect('.sometimes("never", { fork: 9 })', "--rate", "100%")).code, 125);
+  assert.equal((await bisect(".wallets(-1)")).code, 125);
+  assert.equal((await bisect(".map(() => process.exit(1))")).code, 125);
+  assert.equal((await bisect("", "--unknown")).code, 125);
+});

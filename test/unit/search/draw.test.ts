@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FAULT_KINDS } from "../../../lib/faults/kinds.ts";
+import { type ExploreOptions, type ScenarioBuilder, scenario } from "../../../lib/index.ts";
+import { documentOf, faultsOf } from "../../../lib/search/document.ts";
+import { drawScenario } from "../../../lib/search/draw.ts";
+import { falseAlarmOf } from "../../../lib/search/false-alarms.ts";
+import { spaceOf } from "../../../lib/search/space.ts";
+import { plannerOf, registry } from "./support.ts";
+
+function five(bounds: ExploreOptions = {}) {
+  return scenario("five")
+    .topologyWith((t) => t.validators(5))
+    .exploreWith(bounds);
+}
+
+function draws(builder: ScenarioBuilder, length: number, deployer = "sim") {
+  const written = builder.build();
+  const planner = plannerOf(written, deployer);
+  const resolved = planner.resolve(written.document);
+  const space = spaceOf(
+    documentOf(resolved.plan, written.document, registry),
+    resolved,
+    written.document.explore ?? {},
+    true,
+  );
+  return Array.from({ length }, (_, i) => {
+    const { document } = drawScenario(space, `seed-${i}`, planner);
+    return { ...planner.resolve(document), faults: faultsOf(document) };
+  });
+}
+
+test("drawn plans pass the checks without a warning, and cover every kind of fault", () => {
+  const all = draws(
+    five()
+      .program("old")
+      .program("new", { patch: { misbehave: { kind: "stall" } } }),
+    40,
+    "compose",
+  );
+  assert.deepEqual(
+    all.flatMap(({ warnings }) => warnings),
+    [],
+  );
+  assert.deepEqual(
+    new Set(all.flatMap(({ faults }) => faults.map(({ kind }) => kind))),
+    new Set(Object.keys(FAULT_KINDS)),
+  );
+  assert.deepEqual(new Set(all.map(({ plan }) => plan.topology.nodes.length)), new Set([3, 4, 5, 6, 7]));
+});
+
+test("drawn plans stay within their bounds, and a seed repeats them", () => {
+  const bounded = () =>
+    five({ nodes: 4, layouts: ["chain"], stakes: [7, 9], load: 2, faults: ["pause"], faultCount: 3 })
+      .wallets(20)
+      .transactionsWith((txs) => txs.rate(1))
+      .expectConvergence();
+  const all = draws(bounded(), 4);
+  for (const drawn of all) {
+    const { topology, workloads } = drawn.plan;
+    assert.deepEqual([topology.layout, topology.nodes.length, workloads[0]?.options["rate"]], ["chain", 4, 2]);
+    assert.ok(topology.nodes.every(({ stake }) => stake >= 7 && stake <= 9));
+    assert.deepEqual(
+      drawn.faults.map(({ kind }) => kind),
+      ["pause", "pause", "pause"],
+    );
+    assert.ok(falseAlarmOf(drawn, 3) < 1e-7);
+  }
+  assert.equal(draws(bounded(), 1)[0]?.digest, all[0]?.digest);
+});
+
+test("a node with its own patch stays in networks of every size", () => {
+  const patched = five({ faultCount: 0 }).topologyWith((t) => t.nodeConfigPatch(4, { misbehave: { kind: "stall" } }));
+  for (const { plan } of draws(patched, 10))
+    assert.equal(plan.topology.nodes.filter((one) => one.configPatch).length, 1);
+});
+
+test("impossible bounds are refused with their reason", () => {
+  assert.throws(() => five({ nodes: [7, 3], layouts: [] }).build(), /7 is more than 3.*the list is empty/s);
+  assert.throws(() => draws(five({ faults: ["bandwidth"] }), 1), /bandwidth can't be drawn .* backend sim/);
+  assert.throws(() => draws(five({ nodes: 2, stakes: 1, faults: ["pause"] }), 1), /NR-PLAN-QUORUM/);
+  assert.throws(
+    () =>
+      draws(
+        five().topologyWith((t) => t.tieBreak("first-seen").securityParam(3)),
+        1,
+      ),
+    /would find just that/,
+  );
+});

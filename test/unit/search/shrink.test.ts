@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { randomStream } from "../../../lib/core/random.ts";
+import { scenario } from "../../../lib/index.ts";
+import { faultsOf } from "../../../lib/search/document.ts";
+import { Shrinker } from "../../../lib/search/shrink.ts";
+import { runsToRuleOut, type Trial } from "../../../lib/search/trial.ts";
+import { plannerOf } from "./support.ts";
+
+const failure = { expectation: "keep-up", finding: "node behind", summary: "" };
+const FAILED: Trial = { verdict: "failed", why: "", failures: [failure] };
+const PASSED: Trial = { verdict: "passed", why: "", failures: [] };
+
+/** Shrinks twenty faults under a rule that says whether a run fails if it has both the wipe and the pause. */
+async function shrunk(outcome: (hasBoth: boolean) => Trial, { isExact = true, jobs = 2 } = {}) {
+  const written = scenario("twenty")
+    .topologyWith((t) => t.networkFull().validators(8))
+    .enableNodeControl()
+    .chaosWith((chaos) => {
+      for (let i = 0; i < 20; i++) {
+        chaos[i === 6 ? "wipe" : i === 15 ? "pause" : "kill"]({
+          at: 10_123 + 30_007 * i,
+          targets: `validator-${i % 8}`,
+        });
+      }
+    })
+    .withRunDuration("12m")
+    .build();
+  let best = written.document;
+  const shrinker = new Shrinker(best, {
+    failure,
+    isExact,
+    jobs,
+    planner: plannerOf(written),
+    signal: new AbortController().signal,
+    run: async (document) => outcome(faultsOf(document).filter(({ kind }) => kind !== "kill").length === 2),
+    onSmaller(smaller) {
+      best = smaller;
+    },
+  });
+  await shrinker.shrink(await shrinker.reproduce());
+  return { ...best, kinds: faultsOf(best).map(({ kind }) => kind) };
+}
+
+test("shrinking leaves the needed faults at round times, whatever the number of workers", async () => {
+  const best = await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED));
+  assert.deepEqual(
+    faultsOf(best).map(({ kind, atMs, targets }) => [kind, atMs, targets]),
+    [
+      ["wipe", 5_000, ["validator-1"]],
+      ["pause", 20_000, ["validator-2"]],
+    ],
+  );
+  assert.deepEqual([best.topology.validators, best.durationMs], [3, 35_000]);
+  assert.deepEqual(await shrunk((hasBoth) => (hasBoth ? FAILED : PASSED), { jobs: 5 }), best);
+});
+
+test("shrinking doesn't slide to another finding of the same expectation", async () => {
+  const other = { ...FAILED, failures: [{ ...failure, finding: "standstill" }] };
+  assert.deepEqual((await shrunk((hasBoth) => (hasBoth ? FAILED : other))).kinds, ["wipe", "pause"]);
+});
+
+test("a failure that shows every second time shrinks, even among inconclusive runs", async () => {
+  const random = randomStream("coin");
+  const outcome = (hasBoth: boolean) =>
+    random.pick<Trial>([hasBoth ? FAILED : PASSED, PASSED, { ...PASSED, verdict: "inconclusive" }]);
+  assert.deepEqual((await shrunk(outcome, { isExact: false })).kinds, ["wipe", "pause"]);
+});
+
+test("a rarer failure needs more passes to be ruled out", () => {
+  assert.deepEqual(
+    [1, 0.5, 0.2].map((rate) => runsToRuleOut(rate)),
+    [1, 5, 14],
+  );
+});
