@@ -28,7 +28,7 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
-  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
+  /^test\/(unit\/docs\/|runs\/(released\/|search\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
 /** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
 const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 /** Tests of whole runs that must keep up with short slots in real time. */
