@@ -1,10 +1,12 @@
+import type { Plan } from "../../model/plan.ts";
+import type { KeyRule } from "./dialect.ts";
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import { must } from "../../core/errors.ts";
-import type { NodeChain } from "../../model/node-chain.ts";
+import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
 import { createLogosServices } from "./client.ts";
-import { nodeKeys } from "./keys.ts";
+import { nodeKeys, underRule } from "./keys.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 
 /** The chain of `logos-blockchain-node`. */
@@ -18,14 +20,7 @@ export const logosChain: NodeChain = {
   proposalIn,
   da: () => null,
   genesis: () => NO_GENESIS,
-  keptWallets: (plan) => ({
-    serveLaterRuns: true,
-    keys: walletKeys(plan)
-      .slice(0, plan.wallets.count)
-      .map((key) => key.public),
-    messages: feeNotes(plan) * plan.topology.nodes.length,
-    payerOf: (name) => nodeKeys(plan.seed, name).fees.public,
-  }),
+  keptWallets,
   namedWallets: ({ seed }) => ({
     hasFees: true,
     hasDeposits: true,
@@ -39,3 +34,12 @@ export const logosChain: NodeChain = {
   // The client is loaded on first access, which a plan must not cause.
   services: (node, transport, signal) => createLogosServices(node, transport, signal),
 };
+
+export function keptWallets(plan: Plan, rule: KeyRule = "direct"): KeptWallets {
+  return {
+    serveLaterRuns: true,
+    keys: underRule(walletKeys(plan).slice(0, plan.wallets.count), rule).map((key) => key.public),
+    messages: feeNotes(plan) * plan.topology.nodes.length,
+    payerOf: (name) => nodeKeys(plan.seed, name, rule).fees.public,
+  };
+}

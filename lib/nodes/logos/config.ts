@@ -5,7 +5,7 @@ import { type KeyPair, peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { SAMPLE_RATIO, type Tracing } from "../real/tracing.ts";
 import { tagged } from "../real/yaml.ts";
-import type { Dialect, MetricsForm } from "./dialect.ts";
+import type { MetricsForm, NodeDialect } from "./dialect.ts";
 import type { NodeKeys } from "./keys.ts";
 
 /** Nothing listens at this address, so the node counts slots with its own timer. */
@@ -17,20 +17,11 @@ export interface KeyedNode {
 }
 
 /**
- * Returns the configuration of one node. Omitted settings keep the node's defaults.
+ * Returns the settings that give a node its place in a test network. Omitted settings keep the node's defaults.
  * @param others all other nodes. A node only dials its peers at startup, so it must know all of them.
- * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
  */
-export function userConfig(
-  { second }: Dialect,
-  { bound, keys }: KeyedNode,
-  others: readonly KeyedNode[],
-  wallets: readonly KeyPair[],
-): object {
+export function placeConfig({ second }: NodeDialect, { bound, keys }: KeyedNode, others: readonly KeyedNode[]): Json {
   const { host, listen = host, apiPort, testingPort, peerPort, reach } = bound;
-  // The rewards of a Blend provider go to its Blend key.
-  const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
-  const stored = [keys.blendSigning, ...owned];
   return {
     network: {
       backend: {
@@ -48,36 +39,44 @@ export function userConfig(
         ),
       },
     },
-    blend: {
-      non_ephemeral_signing_key_id: keys.blendSigning.public,
-      core: {
-        // These nodes have no testing API, so its port is free for Blend.
-        backend: { listening_address: quic(listen, testingPort) },
-        zk: { secret_key_kms_id: keys.blend.public },
-      },
-    },
-    cryptarchia: {
-      // No block is finalised until this period ends, and the default is an hour.
-      service: { bootstrap: { prolonged_bootstrap_period: second } },
-      leader: { wallet: { funding_pk: keys.fees.public } },
-    },
+    // These nodes have no testing API, so its port is free for Blend.
+    blend: { core: { backend: { listening_address: quic(listen, testingPort) } } },
+    // No block is finalised until this period ends, and the default is an hour.
+    cryptarchia: { service: { bootstrap: { prolonged_bootstrap_period: second } } },
     time: { backend: { server: NO_TIME_SERVER, client: { listening_interface: "127.0.0.1" } } },
-    sdp: { wallet: { funding_pk: keys.fees.public } },
     // Traffic to a published port arrives on a different address from the one that peers use.
     api: { backend: { listen_address: `${reach ? "0.0.0.0" : host}:${apiPort}` } },
-    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
-    wallet: {
-      known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
-      voucher_master_key_id: keys.stake.public,
-    },
     tracing: { logger: { stdout: true, stderr: false }, level: "INFO" },
     state: { base_folder: "./state" },
   };
 }
 
+/**
+ * Returns the settings that give a node its keys.
+ * @param wallets the wallets' keys. Every node gets all of them, so that it can pay from any wallet.
+ */
+export function keysConfig(keys: NodeKeys, wallets: readonly KeyPair[]): Json {
+  // The rewards of a Blend provider go to its Blend key.
+  const owned = [keys.blend, keys.stake, keys.fees, ...wallets];
+  const stored = [keys.blendSigning, ...owned];
+  return {
+    blend: {
+      non_ephemeral_signing_key_id: keys.blendSigning.public,
+      core: { zk: { secret_key_kms_id: keys.blend.public } },
+    },
+    cryptarchia: { leader: { wallet: { funding_pk: keys.fees.public } } },
+    sdp: { wallet: { funding_pk: keys.fees.public } },
+    kms: { backend: { keys: Object.fromEntries(stored.map((key) => [key.public, tagged(key.type, key.secret)])) } },
+    wallet: {
+      known_keys: Object.fromEntries(owned.map((key) => [key.public, key.public])),
+      voucher_master_key_id: keys.stake.public,
+    },
+  };
+}
+
 /** The forms in which a program takes its settings. */
 export interface ProgramForms {
-  readonly dialect: Dialect;
+  readonly dialect: NodeDialect;
   /** Null if the program can't push metrics over HTTP. */
   readonly metricsForm: MetricsForm | null;
 }

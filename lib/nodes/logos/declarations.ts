@@ -15,8 +15,13 @@ const QUIC = Uint8Array.of(0xcd, 0x03);
 
 export const DECLARE_OPCODE = 32;
 
+/** The fields that identify a provider. */
+type Provider = { readonly locators: readonly [string]; readonly provider_id: Hex32; readonly zk_id: Hex32 };
+/** A provider, and the note that it locks. */
+export type Declared = Provider & { readonly note: Hex32 };
+
 /** Returns the fields that declare a node as a Blend provider, except for the note that it locks. */
-export function declarationOf({ bound, keys }: KeyedNode): object {
+export function declarationOf({ bound, keys }: KeyedNode): Provider & { readonly service_type: string } {
   return {
     service_type: BLEND,
     locators: [quic(bound.host, bound.testingPort)],
@@ -26,19 +31,20 @@ export function declarationOf({ bound, keys }: KeyedNode): object {
 }
 
 /** Encodes the operation that declares a node, with its opcode. */
-export function encodeDeclaration(node: KeyedNode, note: Hex32): Uint8Array {
-  const { blend, blendSigning } = node.keys;
-  const out = new Writer().u8(DECLARE_OPCODE).u8(BLEND_BYTE).bytes(encodeLocators(node));
-  return out.id(blendSigning.public).id(blend.public).id(note).finish();
+export function encodeDeclaration(declared: Declared): Uint8Array {
+  const out = new Writer().u8(DECLARE_OPCODE).u8(BLEND_BYTE).bytes(encodeLocators(declared));
+  return out.id(declared.provider_id).id(declared.zk_id).id(declared.note).finish();
 }
 
 /** Returns the id of a node's declaration. The node needs it to prove its activity. */
 export function declarationId(node: KeyedNode): Hex32 {
   const { blend, blendSigning } = node.keys;
-  return domainHash(BLEND, hexToBytes(blendSigning.public), hexToBytes(blend.public), encodeLocators(node));
+  return domainHash(BLEND, hexToBytes(blendSigning.public), hexToBytes(blend.public), encodeLocators(declarationOf(node)));
 }
 
-function encodeLocators({ bound: { host, testingPort: port } }: KeyedNode): Uint8Array {
+function encodeLocators({ locators: [locator] }: Provider): Uint8Array {
+  const [, , host = "", , digits] = locator.split("/");
+  const port = Number(digits);
   const address = Uint8Array.of(...IP4, ...host.split(".").map(Number), ...UDP, port >> 8, port & 255, ...QUIC);
   return new Writer().u8(1).u16(address.length).bytes(address).finish();
 }

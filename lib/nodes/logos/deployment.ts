@@ -11,10 +11,10 @@ import type { GenesisBlock } from "./genesis.ts";
  * The least that nodes accept; the public network has 12. A restarted node loads no blocks below its last final one, and
  * for good refuses a block whose uncle branches off down there. A short window makes that rare.
  */
-const UNCLE_WINDOW = 1;
+export const UNCLE_WINDOW = 1;
 
 /** Keeps the nodes on plain gossip, even if some declare themselves as providers. */
-const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
+export const NO_BLEND: BlendSettings = { ...DEFAULT_BLEND, minProviders: BLEND_FROM };
 const BLEND_WORK = {
   base_difficulty: 19,
   target_transactions_per_block: 512,
@@ -23,7 +23,7 @@ const BLEND_WORK = {
   damping_den_offset: 1,
 };
 /** With Blend, each node mines a few solutions in every epoch. At the usual difficulty, that keeps a core busy. */
-const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
+export const EASY_BLEND_WORK = { ...BLEND_WORK, base_difficulty: 8 };
 /** Disables proof-of-work rewards, so that only stake produces blocks and income. */
 const NO_REWARD = {
   reward_pool_genesis: 1_000_000_000,
@@ -132,7 +132,7 @@ function slotOf({ second }: Dialect, { slotMs }: Consensus): string {
 }
 
 /** Converts a decimal to a fraction in lowest terms. */
-function fraction(decimal: number): { readonly numerator: number; readonly denominator: number } {
+export function fraction(decimal: number): { readonly numerator: number; readonly denominator: number } {
   const digits = String(decimal).split(".")[1]?.length ?? 0;
   const denominator = 10 ** digits;
   const numerator = Math.round(decimal * denominator);

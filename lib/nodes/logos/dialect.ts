@@ -13,13 +13,22 @@ export interface GenesisForm {
 }
 
 /** The configuration format that a node release expects. */
-export interface Dialect {
+export interface Dialect extends NodeDialect {
   readonly genesis: GenesisForm;
   /**
    * The layout of the deployment file, oldest first. Services lost their retention period. Then came uncle blocks, then
    * rewards for work with other Blend settings, and then one set of parameters per era.
    */
   readonly deployment: "retention" | "plain" | "uncles" | "rewards" | "eras";
+}
+
+/** A public key is the hash of its secret. Since November 2026, a nullifier key stands between the two. */
+export const KEY_RULES = ["direct", "nullifier"] as const;
+export type KeyRule = (typeof KEY_RULES)[number];
+
+/** The part of a dialect that concerns a node's own file and its API. It seldom changes. */
+export interface NodeDialect {
+  readonly keyRule: KeyRule;
   /** How the configuration files spell a duration of one second. */
   readonly second: "1.000000000" | "1s";
   /** False if the node knows only gRPC for OTLP, and so has no setting for the protocol. */
@@ -39,13 +48,11 @@ const V0_2_1: GenesisForm = { ...V0_2_0, timeBytes: 4 };
 const V0_3_0: GenesisForm = { ...V0_2_1, lengthBytes: 1, root: "body_root" };
 const V0_3_1: GenesisForm = { ...V0_3_0, isVersioned: false, noteField: "service_note_id" };
 
-const PLAIN: Dialect = {
-  genesis: V0_2_1,
-  deployment: "plain",
-  second: "1.000000000",
-  choosesProtocol: true,
-  funds: true,
-};
+const USUAL: NodeDialect = { keyRule: "direct", second: "1.000000000", choosesProtocol: true, funds: true };
+/** The forms to try on a build whose genesis and deployment file come from elsewhere. */
+export const NODE_DIALECTS: readonly NodeDialect[] = [USUAL, { ...USUAL, second: "1s" }];
+
+const PLAIN: Dialect = { ...USUAL, genesis: V0_2_1, deployment: "plain" };
 const FIRST: Dialect = { ...PLAIN, genesis: V0_2_0, deployment: "retention", choosesProtocol: false, funds: false };
 /** No release has this form: it is that of the sources in August 2026. */
 const UNCLES: Dialect = { ...PLAIN, genesis: V0_3_0, deployment: "uncles" };

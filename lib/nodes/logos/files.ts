@@ -1,3 +1,5 @@
+import type { Definition } from "./definition.ts";
+import { underRule } from "./keys.ts";
 import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
 import { providersOf } from "../../model/chain-definition.ts";
@@ -6,16 +8,33 @@ import type { Json } from "../../model/plan.ts";
 import { merge } from "../merge.ts";
 import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
-import { userConfig } from "./config.ts";
+import { keysConfig, placeConfig } from "./config.ts";
 import { declarationId } from "./declarations.ts";
-import type { Dialect } from "./dialect.ts";
-import { networkOf } from "./network.ts";
+import type { Dialect, NodeDialect } from "./dialect.ts";
+import { type LogosNetwork, networkOf } from "./network.ts";
 import { walletKeys } from "./wallets.ts";
 
-const USER_FILE = "user.yaml";
-const DEPLOYMENT_FILE = "deployment.yaml";
+export const USER_FILE = "user.yaml";
+export const DEPLOYMENT_FILE = "deployment.yaml";
 /** The arguments that start a node in its folder. */
 export const START = [USER_FILE, "--deployment", DEPLOYMENT_FILE];
+
+/** Returns the definition by which this program writes all files itself. */
+export function ownDefinition(dialect: Dialect): Definition {
+  return {
+    dialect,
+    define: async (plan, binding) => ({
+      genesisId: networkOf(plan, asAtGenesis(binding), dialect).genesis.id,
+      deployment: networkOf(plan, binding, dialect).deployment,
+      filesOf: (name, patch) => filesOf(plan, binding, dialect, name, patch),
+    }),
+  };
+}
+
+/** A node takes only the time of slot 0 from its deployment file, if its state already has a genesis. */
+function asAtGenesis(binding: Binding): Binding {
+  return binding.firstStartMs === undefined ? binding : { ...binding, chainStartMs: binding.firstStartMs };
+}
 
 /** Renders the files of one node. `patch` is merged into its user configuration. */
 export function filesOf(
@@ -25,14 +44,25 @@ export function filesOf(
   name: string,
   patch?: Json,
 ): readonly RenderedFile[] {
-  const { nodes, deployment } = networkOf(plan, binding, dialect);
+  return nodeFiles(plan, networkOf(plan, binding, dialect), dialect, name, patch);
+}
+
+/** Renders the files of one node for a deployment file that is already made. */
+export function nodeFiles(
+  plan: NetworkPlan,
+  { nodes, deployment }: Omit<LogosNetwork, "genesis">,
+  dialect: NodeDialect,
+  name: string,
+  patch?: Json,
+): readonly RenderedFile[] {
   const own = must(
     nodes.find(({ bound }) => bound.name === name),
     `the keys of ${name}`,
   );
   const others = nodes.filter((node) => node !== own);
   const declared = providersOf(plan).includes(name) ? { sdp: { declaration_id: declarationId(own) } } : undefined;
-  const config = merge(merge(userConfig(dialect, own, others, walletKeys(plan)) as Json, declared), patch) as object;
+  const keys = keysConfig(own.keys, underRule(walletKeys(plan), dialect.keyRule));
+  const config = [keys, declared, patch].reduce(merge, placeConfig(dialect, own, others)) as object;
   return [
     { path: USER_FILE, content: toYaml(config) },
     { path: DEPLOYMENT_FILE, content: deployment },

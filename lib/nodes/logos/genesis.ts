@@ -4,7 +4,7 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { encodeInscription, encodeLedgerTx, type JsonNote } from "../real/transaction.ts";
 import { tagged } from "../real/yaml.ts";
 import type { KeyedNode } from "./config.ts";
-import { DECLARE_OPCODE, declarationOf, encodeDeclaration } from "./declarations.ts";
+import { DECLARE_OPCODE, type Declared, declarationOf, encodeDeclaration } from "./declarations.ts";
 import type { GenesisForm } from "./dialect.ts";
 import { noteId } from "./note-id.ts";
 import { domainHash } from "./transaction.ts";
@@ -36,34 +36,22 @@ export function genesisBlock(
   providers: readonly KeyedNode[] = [],
 ): GenesisBlock {
   const transfer = { inputs: [], outputs: notes };
-  const message = {
-    channel_id: ZERO_ID,
-    inscription: parametersOf(form, chain, startS),
-    parent: ZERO_ID,
-    signer: ZERO_ID,
-  };
+  const inscription = bytesToHex(parametersOf(form, chain, startS));
   const declared = providers.map((node, index) => ({ node, note: noteId({ inputs: [], outputs: notes }, index) }));
   const ops = [
     { opcode: 0, payload: transfer },
-    { opcode: 17, payload: { ...message, inscription: bytesToHex(message.inscription) } },
+    { opcode: 17, payload: messageOf(inscription) },
     ...declared.map(({ node, note }) => ({
       opcode: DECLARE_OPCODE,
       payload: { ...declarationOf(node), [form.noteField]: note },
     })),
   ];
-  const encoded = new Writer()
-    .u8(ops.length)
-    .u8(0)
-    .bytes(encodeLedgerTx(transfer))
-    .u8(17)
-    .bytes(encodeInscription(message));
-  for (const { node, note } of declared) encoded.bytes(encodeDeclaration(node, note));
-  const tx = domainHash("MANTLE_TXHASH_V1", encoded.finish());
+  const roots = genesisRoots(notes, inscription, declared.map(({ node, note }) => ({ ...declarationOf(node), note })));
   const isList = form.root === "body_root";
-  const root = isList ? domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx)) : tx;
+  const root = roots[form.root];
   return {
     id: genesisId(form, root),
-    tx,
+    tx: roots.block_root,
     root,
     document: {
       header: {
@@ -92,6 +80,27 @@ export function genesisBlock(
       ],
     },
   };
+}
+
+function messageOf<Content>(inscription: Content) {
+  return { channel_id: ZERO_ID, inscription, parent: ZERO_ID, signer: ZERO_ID };
+}
+
+/** Hashes the transaction of a genesis, for both forms of the header. @param inscription in hex */
+export function genesisRoots(
+  notes: readonly JsonNote[],
+  inscription: string,
+  declared: readonly Declared[],
+): Record<GenesisForm["root"], Hex32> {
+  const encoded = new Writer()
+    .u8(2 + declared.length)
+    .u8(0)
+    .bytes(encodeLedgerTx({ inputs: [], outputs: notes }))
+    .u8(17)
+    .bytes(encodeInscription(messageOf(hexToBytes(inscription))));
+  for (const one of declared) encoded.bytes(encodeDeclaration(one));
+  const tx = domainHash("MANTLE_TXHASH_V1", encoded.finish());
+  return { block_root: tx, body_root: domainHash("BODY_ROOT_V1", Uint8Array.of(0), hexToBytes(tx)) };
 }
 
 /** Returns the id of a header that has this transaction root and zeros in all other fields. */

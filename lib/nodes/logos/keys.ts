@@ -1,13 +1,21 @@
 import { fromLittleEndian } from "../../chain/scalars.ts";
 import { deriveBytes } from "../../core/random.ts";
-import { elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
-import { FIELD } from "../real/poseidon2.ts";
+import { elementFromHex, elementHex, elementOf, type KeyPair, signingKey, zkKeyPair } from "../real/keys.ts";
+import { FIELD, permute } from "../real/poseidon2.ts";
+import type { KeyRule } from "./dialect.ts";
 
 const KDF = elementOf("KDF");
+const NULLIFIER_KDF = elementOf("NF_KDF_V1");
 
 /** Derives a key pair from a secret field element. */
-export function zkKey(secret: bigint): KeyPair {
-  return zkKeyPair(KDF, secret);
+export function zkKey(secret: bigint, rule: KeyRule = "direct"): KeyPair {
+  if (rule === "direct") return zkKeyPair(KDF, secret);
+  return { ...zkKeyPair(KDF, permute([NULLIFIER_KDF, secret, 0n])[0]), secret: elementHex(secret) };
+}
+
+/** Returns key pairs with the same secrets, and the public keys that this rule gives. */
+export function underRule(keys: readonly KeyPair[], rule: KeyRule): readonly KeyPair[] {
+  return rule === "direct" ? keys : keys.map(({ secret }) => zkKey(elementFromHex(secret), rule));
 }
 
 /** Derives the key pair with these names from the run's public seed. */
@@ -27,9 +35,9 @@ export interface NodeKeys {
 }
 
 /** Derives the keys of a node from the run's public seed. */
-export function nodeKeys(seed: string, name: string): NodeKeys {
+export function nodeKeys(seed: string, name: string, rule?: KeyRule): NodeKeys {
   const bytes = (role: string) => deriveBytes(seed, "logos", name, role);
-  const zk = (role: string) => derivedKey(seed, name, role);
+  const zk = (role: string) => zkKey(fromLittleEndian(bytes(role)) % FIELD, rule);
   return {
     peer: signingKey(bytes("peer")),
     stake: zk("stake"),

@@ -1,10 +1,13 @@
+import type { Plan } from "../../model/plan.ts";
+import type { KeyRule } from "./dialect.ts";
+import { logosSource } from "./source.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
 import type { Variables } from "../real/ask-program.ts";
-import { logosChain } from "./chain.ts";
+import { keptWallets, logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
-import { logosSource, logosTasks, prepareLogos } from "./prepare.ts";
+import { logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
 
 /**
@@ -13,9 +16,11 @@ import { logosObjections, logosSuggestions } from "./restrictions.ts";
  * @param path the path of the program; by default it is taken from the environment
  */
 export function createLogosKind(env: Variables, path?: string): ChainKind {
+  // The wallets' public keys depend on the build, which only `prepare` sees.
+  const keyRules = new WeakMap<Plan, KeyRule>();
   return {
     name: "logos",
-    chain: logosChain,
+    chain: { ...logosChain, keptWallets: (plan) => keptWallets(plan, keyRules.get(plan)) },
     chainSettings: ["blend", "epoch", "deploymentPatch"],
     objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
@@ -27,9 +32,14 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
       storesBlobs: false,
       // Their clocks stay as they are: with a faster one, a restarted node refuses its own blocks and splits off.
       fast: { consensus: { k: 20, f: 0.5 }, driveMs: 120_000, leastScale: 0.25 },
+      programSources: ["file", "image", "release", "checkout"],
       source: (plan) => logosSource(plan, env, path),
       tasksFor: (plan) => logosTasks(plan, env, path),
-      prepare: (request) => prepareLogos(request, env, path),
+      async prepare(request) {
+        const prepared = await prepareLogos(request, env, path);
+        keyRules.set(request.plan, prepared.keyRule);
+        return prepared;
+      },
       attach: () => ({ connect: (node, transport) => createLogosClient(node.name, transport) }),
     },
   };

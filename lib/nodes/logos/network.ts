@@ -8,9 +8,9 @@ import type { JsonNote } from "../real/transaction.ts";
 import { toYaml } from "../real/yaml.ts";
 import type { KeyedNode } from "./config.ts";
 import { deploymentFile } from "./deployment.ts";
-import type { Dialect } from "./dialect.ts";
+import type { Dialect, KeyRule } from "./dialect.ts";
 import { type GenesisBlock, genesisBlock } from "./genesis.ts";
-import { nodeKeys } from "./keys.ts";
+import { nodeKeys, underRule } from "./keys.ts";
 import { FEE_NOTE_UNITS, feeNotes, walletKeys } from "./wallets.ts";
 
 /** The parts that all nodes of a network have in common. */
@@ -27,10 +27,7 @@ const cache = new WeakMap<Dialect, WeakMap<Binding, LogosNetwork>>();
 export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect): LogosNetwork {
   const inDialect = getOrMake(cache, dialect, () => new WeakMap<Binding, LogosNetwork>());
   return getOrMake(inDialect, binding, () => {
-    const nodes = plan.topology.nodes.map(({ name }) => ({
-      bound: boundNode(binding, name),
-      keys: nodeKeys(plan.seed, name),
-    }));
+    const nodes = keyedNodes(plan, binding);
     const providers = nodes.slice(0, providersOf(plan).length);
     const { chainId = binding.runId } = binding;
     const startS = binding.chainStartMs / 1_000;
@@ -39,8 +36,12 @@ export function networkOf(plan: NetworkPlan, binding: Binding, dialect: Dialect)
   });
 }
 
+export function keyedNodes({ seed, topology }: NetworkPlan, binding: Binding, rule?: KeyRule): KeyedNode[] {
+  return topology.nodes.map(({ name }) => ({ bound: boundNode(binding, name), keys: nodeKeys(seed, name, rule) }));
+}
+
 /** Returns the notes of the genesis: the nodes' stakes, the notes that pay for inscriptions, and the wallets' notes. */
-function notesOf(plan: NetworkPlan, nodes: readonly KeyedNode[]): JsonNote[] {
+export function notesOf(plan: NetworkPlan, nodes: readonly KeyedNode[], rule: KeyRule = "direct"): JsonNote[] {
   const stakes = plan.topology.nodes.map(({ stake }, index) => ({
     value: stake * UNITS_PER_STAKE,
     pk: must(nodes[index], `node ${index}`).keys.stake.public,
@@ -49,5 +50,5 @@ function notesOf(plan: NetworkPlan, nodes: readonly KeyedNode[]): JsonNote[] {
   const fees = nodes.flatMap(({ keys }) =>
     Array.from({ length: each }, () => ({ value: FEE_NOTE_UNITS, pk: keys.fees.public })),
   );
-  return [...stakes, ...fees, ...walletNotes(plan.wallets, walletKeys(plan))];
+  return [...stakes, ...fees, ...walletNotes(plan.wallets, underRule(walletKeys(plan), rule))];
 }

@@ -1,52 +1,57 @@
 import { boundNode } from "../../model/binding.ts";
-import type { Json, Plan, PlannedNode } from "../../model/plan.ts";
+import type { Json, Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
-import type { AskProgram } from "../real/ask-program.ts";
-import { sampleNetwork } from "../real/network.ts";
+import { type Build, labelOf } from "./builds.ts";
 import { defectOf, patchObjections, SAMPLE_METRICS_URL } from "../real/patches.ts";
 import { refusalOf } from "../real/program.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
 import { machineConfig } from "./config.ts";
-import { filesOf, START } from "./files.ts";
-import { type LogosProgram, PROGRAM } from "./program.ts";
+import { START } from "./files.ts";
+import { PROGRAM, SAMPLE } from "./program.ts";
 
 const NAME = "validator-0";
-const SAMPLE = sampleNetwork({ [NAME]: "validator" }, { slotMs: 1_000, f: 0.2, chainStartMs: 1_800_000_000_000 });
 const HINT =
   "Correct the key or its value. A patch changes the node's own file, user.yaml; " +
   "chainWith({ deploymentPatch }) changes the settings that all nodes share.";
 
-/** Asks `logos-blockchain-node` whether it accepts the patches of these nodes. */
-export function logosPatchObjections(
-  nodes: readonly PlannedNode[],
-  { program, ask, tracing }: { readonly program: LogosProgram; readonly ask: AskProgram; readonly tracing: Tracing },
-): Promise<readonly Objection[]> {
-  const { plan, binding } = SAMPLE;
-  const pushed = { ...tracing, ...(program.metricsForm && { metricsUrl: SAMPLE_METRICS_URL }) };
-  const machine = machineConfig(boundNode(binding, NAME), null, pushed, program);
-  const files = (patch: Json) => filesOf(plan, binding, program.dialect, NAME, merge(machine, patch));
-  return patchObjections(nodes, () => ({ program: PROGRAM, ask, args: START, files }), HINT);
+const nameOf = (build: Build) => (build.named ? labelOf(build) : PROGRAM);
+
+/** Asks a program whether it accepts its own patch, and those of the nodes that start with it. */
+export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tracing): Promise<readonly Objection[]> {
+  const { ask, metricsForm, named, sample } = build;
+  const pushed = { ...tracing, ...(metricsForm && { metricsUrl: SAMPLE_METRICS_URL }) };
+  const machine = machineConfig(boundNode(SAMPLE.binding, NAME), null, pushed, build);
+  const files = (patch: Json) => sample.filesOf(NAME, merge(machine, patch));
+  const trial = { program: nameOf(build), ask, args: START, files };
+  const nodes = plan.topology.nodes.filter(({ program }) => program === named?.name);
+  const ofNodes = await patchObjections(nodes, () => trial, HINT);
+  const own = plan.programs?.find(({ name }) => name === named?.name);
+  const defect = own?.configPatch && (await defectOf(own.configPatch, trial));
+  if (!defect) return ofNodes;
+  const message = `the patch of the program ${own.name}: ${defect}`;
+  return [...ofNodes, { code: "NR-PLAN-VALUE", path: `programs.${own.name}`, message, hint: HINT }];
 }
 
 /** Asks `logos-blockchain-node` whether it accepts the plan's Blend providers and its deployment patch. */
 export async function logosChainObjections(
   { chain = {} }: Plan,
-  { program, ask }: { readonly program: LogosProgram; readonly ask: AskProgram },
+  build: Build,
 ): Promise<readonly Objection[]> {
   const { deploymentPatch, blend } = chain;
-  const files = (patch: Json) => {
-    // The sample has a single node. Its files are cached by its binding, so each patch needs a copy of that.
+  const { ask } = build;
+  const files = async (patch: Json) => {
+    // The sample has its own nodes. Its files are cached by its binding, so each patch needs a copy of that.
     const sample = { ...chain, ...(blend && { blend: { ...blend, providers: null } }), deploymentPatch: patch };
-    return filesOf({ ...SAMPLE.plan, chain: sample }, { ...SAMPLE.binding }, program.dialect, NAME);
+    return (await build.define({ ...SAMPLE.plan, chain: sample }, { ...SAMPLE.binding })).filesOf(NAME);
   };
-  const refusal = blend ? await refusalOf(ask, START, files({})) : null;
+  const refusal = blend ? await refusalOf(ask, START, await files({})) : null;
   if (refusal !== null) {
-    const message = `${PROGRAM} ${program.version} refuses the files for Blend: ${refusal}`;
+    const message = `${labelOf(build)} refuses the files for Blend: ${refusal}`;
     return [unsupported("chain.blend", message, "Remove blend from chainWith, or use another release.")];
   }
-  const defect = deploymentPatch && (await defectOf(deploymentPatch, { program: PROGRAM, ask, args: START, files }));
+  const defect = deploymentPatch && (await defectOf(deploymentPatch, { program: nameOf(build), ask, args: START, files }));
   if (!defect) return [];
   const hint = "Correct the key or its value. The folder of each node in a run has the whole file, deployment.yaml.";
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];

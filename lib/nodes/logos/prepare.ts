@@ -1,47 +1,57 @@
-import { CodedError } from "../../core/errors.ts";
-import type { PreparedNodes, PrepareRequest, ProgramSource } from "../../model/node-program.ts";
+import { CodedError, must } from "../../core/errors.ts";
+import type { PreparedNodes, PrepareRequest } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
+import type { Objection } from "../../model/workload.ts";
 import { readEnvironment } from "../../plan/environment.ts";
-import { askProgram, type Variables } from "../real/ask-program.ts";
-import { programSource } from "../real/source.ts";
-import { tracingOf } from "../real/tracing.ts";
+import type { Variables } from "../real/ask-program.ts";
+import { type Tracing, tracingOf } from "../real/tracing.ts";
 import { bindLogos } from "./bind.ts";
+import { type Build, findBuilds, labelOf } from "./builds.ts";
+import type { KeyRule } from "./dialect.ts";
+import { chainObjections } from "./one-chain.ts";
 import { logosChainObjections, logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
-import { releaseLimits } from "./release-limits.ts";
-
-export function logosSource(plan: Plan, env: Variables, path: string | undefined): ProgramSource {
-  const { nodeBinary, nodeImage } = readEnvironment(env).values;
-  return programSource(plan, { flag: path, file: nodeBinary, image: nodeImage });
-}
+import { type ReleaseLimits, releaseLimits } from "./release-limits.ts";
+import { logosSource, usualPlace } from "./source.ts";
+import { finishedLimits, unknownBuildObjections } from "./unknown/limits.ts";
 
 /**
- * Finds `logos-blockchain-node` for a plan.
+ * Finds each `logos-blockchain-node` of a plan.
  * @param path the program that the user named with a flag, which beats the environment
  */
 export async function prepareLogos(
-  { plan, runId, runInImage: run }: PrepareRequest,
+  request: PrepareRequest,
   env: Variables,
   path: string | undefined,
-): Promise<PreparedNodes> {
-  const environment = readEnvironment(env);
-  const tracing = tracingOf(environment, plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
-  const { nodeBinary, nodeVersion: version } = environment.values;
-  const source = logosSource(plan, env, path);
-  const image = source.type === "image" ? { name: source.name, runId, run } : undefined;
-  const program = await findProgram({ path: path ?? nodeBinary, image, version }, env);
-  const executable = { path: program.path, ...(program.image !== undefined && { image: program.image }) };
-  const ask = askProgram(program.path, image, env);
-  const patches = await logosPatchObjections(plan.topology.nodes, { program, ask, tracing });
-  const chain = await logosChainObjections(plan, { program, ask });
-  const limits = releaseLimits(plan, program, tracing);
+): Promise<PreparedNodes & { readonly keyRule: KeyRule }> {
+  const { plan } = request;
+  const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
+  const builds = await findBuilds(request, env, usualPlace(plan, env, path));
+  const first = must(builds[0], "the first program");
+  const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, Date.now())];
+  for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
+  const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
   return {
-    found: { program: program.image ?? program.path, version: program.version },
-    objections: [...limits.objections, ...patches, ...chain],
-    warnings: limits.warnings,
-    executableOf: () => executable,
-    bind: (binding, context) => bindLogos({ plan, program, executable, tracing }, binding, context),
+    found: { program: first.executable.image ?? first.path, version: first.version },
+    ...(plan.programs && { programs }),
+    keyRule: first.dialect.keyRule,
+    objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),
+    warnings: distinct(limits.flatMap(({ warnings }) => warnings)),
+    executableOf: ({ program }) => (builds.find(({ named }) => named?.name === program) ?? first).executable,
+    bind: (binding, context) => bindLogos({ plan, builds, tracing }, binding, context),
   };
+}
+
+async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<ReleaseLimits> {
+  const { objections, warnings } = releaseLimits(plan, build, tracing);
+  const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
+  const patches = await logosPatchObjections(plan, build, tracing);
+  return { objections: [...objections, ...unknown, ...patches, ...(await logosChainObjections(plan, build))], warnings };
+}
+
+/** Several programs often have the same objection. */
+function distinct(objections: readonly Objection[]): Objection[] {
+  return [...new Map(objections.map((one) => [`${one.path} ${one.message}`, one])).values()];
 }
 
 /** Returns the task that downloads a release, if the user named no program and this machine has none. */

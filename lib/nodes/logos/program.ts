@@ -1,3 +1,4 @@
+import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
@@ -6,15 +7,16 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { Json } from "../../model/plan.ts";
-import { askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
+import { type AskProgram, askProgram, type NodeImage, type Variables } from "../real/ask-program.ts";
 import { sampleNetwork } from "../real/network.ts";
-import { refusalOf, versionOf } from "../real/program.ts";
+import { buildOf, refusalOf } from "../real/program.ts";
 import { metricsConfig, type ProgramForms } from "./config.ts";
 import { dialectsOf, METRICS_FORMS, type MetricsForm, VERSIONS } from "./dialect.ts";
-import { filesOf, START } from "./files.ts";
+import { ownDefinition, START } from "./files.ts";
 
 export const PROGRAM = "logos-blockchain-node";
 const GIVE_PATH = `Set the path to ${PROGRAM} with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.`;
+const OTHER_BUILDS = "For another build, name its checkout with --node-source, or its files with --node-files.";
 
 export interface ProgramSettings {
   /** Defaults to a search of the PATH. */
@@ -23,19 +25,26 @@ export interface ProgramSettings {
   readonly image: NodeImage | undefined;
   /** Treats the program as this release, whatever version it reports. */
   readonly version: string | undefined;
+  /** If true, `version` doesn't apply to a known release. One variable can't be meant for several releases. */
+  readonly keepsKnown?: boolean;
+  /** Defines the chain. By default, this program writes the files that the version needs. */
+  readonly source?: ChainSource | undefined;
 }
 
-export interface LogosProgram extends ProgramForms {
+export interface LogosProgram extends ProgramForms, Definition {
   readonly path: string;
-  /** The image that contains `path`; absent for a local program. */
-  readonly image?: string;
   readonly version: string;
+  /** The version with the commit, if the program names one. All builds from source have the same version. */
+  readonly fullVersion: string;
+  readonly ask: AskProgram;
+  /** The files of {@link SAMPLE}, which the program accepts. */
+  readonly sample: ChainFiles;
 }
 
 /** The program's path in the official images. */
 const PATH_IN_IMAGES = `/usr/bin/${PROGRAM}`;
 
-const SAMPLE = sampleNetwork(
+export const SAMPLE = sampleNetwork(
   { "validator-0": "validator", "validator-1": "validator" },
   { slotMs: 1_000, f: 0.2, chainStartMs: 1_800_000_000_000 },
 );
@@ -49,26 +58,35 @@ export async function findProgram(
   env: Variables,
   clock: Clock = systemClock,
 ): Promise<LogosProgram> {
-  const { image } = settings;
+  const { image, source } = settings;
   const path = image === undefined ? locate(settings.path, env) : PATH_IN_IMAGES;
   const ask = askProgram(path, image, env, clock);
-  const version = await versionOf(path, ask, { name: PROGRAM, givePath: GIVE_PATH });
-  const dialects = dialectsOf(settings.version ?? version);
-  if (!dialects) throw unknownVersion(path, settings.version, version);
+  const { version, commit } = await buildOf(path, ask, { name: PROGRAM, givePath: GIVE_PATH });
+  const fullVersion = commit === undefined ? version : `${version}+${commit}`;
   const refusals = new Set<string>();
-  for (const dialect of dialects) {
-    const check = (patch?: Json) =>
-      refusalOf(ask, START, filesOf(SAMPLE.plan, SAMPLE.binding, dialect, "validator-0", patch));
+  for (const definition of source?.definitions ?? knownDefinitions(path, version, settings)) {
+    const sample = await definition.define(SAMPLE.plan, SAMPLE.binding);
+    const check = (patch?: Json) => refusalOf(ask, START, sample.filesOf("validator-0", patch));
     const refusal = await check();
     if (refusal === null) {
-      return { path, version, dialect, metricsForm: await metricsFormOf(check), ...(image && { image: image.name }) };
+      return { ...definition, path, version, fullVersion, ask, sample, metricsForm: await metricsFormOf(check) };
     }
     refusals.add(refusal);
   }
-  const message = `${path} (${version}) rejects the generated configuration: ${[...refusals].join("; in another form: ")}`;
+  const files = source?.label ?? "the generated configuration";
+  const message = `${path} (${fullVersion}) rejects ${files}: ${[...refusals].join("; in another form: ")}`;
   throw new CodedError("NR-NODE-VERSION", message, {
-    hint: `The supported releases are ${releases()}. This build may use a different configuration format.`,
+    hint: source
+      ? "Use a program and files of the same commit."
+      : `The supported releases are ${releases()}. ${OTHER_BUILDS}`,
   });
+}
+
+function knownDefinitions(path: string, reported: string, { version, keepsKnown }: ProgramSettings): Definition[] {
+  const own = keepsKnown && reported !== "0.0.0" ? dialectsOf(reported) : undefined;
+  const dialects = own ?? dialectsOf(version ?? reported);
+  if (!dialects) throw unknownVersion(path, version, reported);
+  return dialects.map(ownDefinition);
 }
 
 /** @param check returns the program's refusal of a patch, or null */
@@ -107,7 +125,7 @@ function missing(given: string | undefined): CodedError {
 function unknownVersion(path: string, given: string | undefined, version: string): CodedError {
   const what = given === undefined ? `${path} is version ${version}` : `LOGOS_BLOCKCHAIN_NODE_VERSION is ${given}`;
   return new CodedError("NR-NODE-VERSION", `${what}, but only ${releases()} are supported`, {
-    hint: "Use one of these releases, or set LOGOS_BLOCKCHAIN_NODE_VERSION to the release closest to your build.",
+    hint: `${OTHER_BUILDS} Or set LOGOS_BLOCKCHAIN_NODE_VERSION to the closest release.`,
   });
 }
 

@@ -1,3 +1,5 @@
+import { CodedError } from "../../core/errors.ts";
+import { checkedDigest } from "../../host/files/file-digest.ts";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -44,6 +46,21 @@ export function askProgram(
     const { code, said } = await run(image.name, path, args, files);
     return { code, stdout: said, stderr: "" };
   };
+}
+
+/** Returns the SHA-256 of a program, or the id of its image. An image in a cluster has one only if it can compute it. */
+export async function checksumOf(path: string, image: NodeImage | undefined, env: Variables): Promise<{ sha256?: string }> {
+  if (!image) return { sha256: await checkedDigest(path) };
+  if (!image.run) {
+    const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);
+    return { sha256: Id.replace("sha256:", "") };
+  }
+  const answer = await image.run(image.name, "/usr/bin/sha256sum", [path], []).catch((thrown: unknown) => {
+    if (thrown instanceof CodedError) return null;
+    throw thrown;
+  });
+  const sha256 = answer?.said.match(/^[\da-f]{64}/)?.[0];
+  return sha256 === undefined ? {} : { sha256 };
 }
 
 async function runLocally(path: string, args: readonly string[], files: readonly RenderedFile[], clock: Clock) {

@@ -15,7 +15,7 @@ export interface PatchTrial {
   /** The arguments that would start a node with the files. */
   readonly args: readonly string[];
   /** Renders a sample of the node's files with this patch. */
-  files(patch: Json): readonly RenderedFile[];
+  files(patch: Json): readonly RenderedFile[] | Promise<readonly RenderedFile[]>;
 }
 
 /** Returns the program's complaint about a patch; null if it has none. */
@@ -65,7 +65,7 @@ async function complaintOf(patch: Json, { program, ask, args, files }: PatchTria
       hint: "Try again when the machine is less busy.",
     });
   };
-  const refusal = await refusalOf(answering, args, files(patch));
+  const refusal = await refusalOf(answering, args, await files(patch));
   // Lines and columns are those of the sample, which the user never sees.
   return refusal && plainLine(refusal).replace(/^Error: | at line \d+ column \d+/g, "");
 }

@@ -25,13 +25,23 @@ const NEWER_SYSTEM = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or 
  * @throws CodedError NR-NODE-PROGRAM with the reason if it doesn't print one
  */
 export async function versionOf(path: string, ask: AskProgram, wanted: WantedProgram): Promise<string> {
+  return (await buildOf(path, ask, wanted)).version;
+}
+
+/** Like {@link versionOf}, but also returns the commit if the program prints one. */
+export async function buildOf(
+  path: string,
+  ask: AskProgram,
+  wanted: WantedProgram,
+): Promise<{ readonly version: string; readonly commit: string | undefined }> {
   const answer = await ask(["--version"]);
   const line = answer?.stdout
     .split("\n")
     .map(plainLine)
     .find((each) => each.startsWith(`${wanted.name} `));
   if (line === undefined) throw await diagnose(path, answer, wanted);
-  return line.slice(wanted.name.length + 1).trim();
+  const commit = /^commit:\s+([\da-f]{7,12})/m.exec(answer?.stdout ?? "")?.[1];
+  return { version: line.slice(wanted.name.length + 1).trim(), commit };
 }
 
 /**

@@ -64,8 +64,8 @@ const MACHINES: Readonly<Record<string, number>> = { x86_64: 62, aarch64: 183 };
 
 const GIVE = "Set the path to logos-blockchain-node with --node-bin or LOGOS_BLOCKCHAIN_NODE_BIN.";
 const NEWER = "Use a newer system, such as Debian 13 or Ubuntu 24.04, or build the node on this machine.";
-const RESEMBLES =
-  "Use one of these releases, or set LOGOS_BLOCKCHAIN_NODE_VERSION to the release closest to your build.";
+const OTHER_BUILDS = "For another build, name its checkout with --node-source, or its files with --node-files.";
+const RESEMBLES = `${OTHER_BUILDS} Or set LOGOS_BLOCKCHAIN_NODE_VERSION to the closest release.`;
 
 describe("findProgram", { concurrency: 2 }, () => {
   it("findProgram finds the node program in the PATH or at the given path", async (t) => {
@@ -176,7 +176,7 @@ describe("findProgram", { concurrency: 2 }, () => {
     const path = program(t, reporting("0.3.6"));
     await refuses(
       find(path, { version: "0.2.2" }),
-      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | The supported releases are 0.2.0 to 0.3.6. This build may use a different configuration format.`,
+      `NR-NODE-VERSION ${path} (0.3.6) rejects the generated configuration: Error: missing field \`eras\` | The supported releases are 0.2.0 to 0.3.6. ${OTHER_BUILDS}`,
     );
   });
 });

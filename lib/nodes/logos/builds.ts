@@ -1,0 +1,82 @@
+/** Finds the programs of a plan: the only one, or those that the scenario names. */
+
+import { join } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
+import type { ProgramBuild } from "../../model/events.ts";
+import type { Executable, PrepareRequest } from "../../model/node-program.ts";
+import type { PlannedProgram } from "../../model/plan.ts";
+import { readEnvironment } from "../../plan/environment.ts";
+import { checksumOf, type Variables } from "../real/ask-program.ts";
+import type { ChainSource } from "./definition.ts";
+import { findProgram, type LogosProgram, PROGRAM } from "./program.ts";
+import { ceremonyOf } from "./unknown/ceremony.ts";
+import { findCheckout } from "./unknown/checkout.ts";
+import { readFinished } from "./unknown/finished.ts";
+
+export interface Build extends LogosProgram {
+  readonly executable: Executable;
+  /** Absent if the plan names no programs. */
+  readonly named?: ProgramBuild;
+}
+
+/** The place of a program. Undefined means that the usual places are searched. */
+export type Place = PlannedProgram["source"];
+
+/**
+ * Finds each program, one after another, because a cluster asks only one image at a time.
+ * @param usual the place of the programs that have no source of their own
+ */
+export async function findBuilds(request: PrepareRequest, env: Variables, usual: Place): Promise<Build[]> {
+  const { plan, runId, runInImage: run } = request;
+  const wanted: readonly Partial<PlannedProgram>[] = plan.programs ?? [{}];
+  const { nodeVersion } = readEnvironment(env).values;
+  const sourceFor = chainSources(request, env);
+  const builds: Build[] = [];
+  for (const { name, source: place = usual } of wanted) {
+    const image = place?.type === "image" ? { name: place.name, runId, run } : undefined;
+    try {
+      const settings = { path: pathOf(place, env), image, version: nodeVersion, keepsKnown: name !== undefined };
+      const program = await findProgram({ ...settings, source: await sourceFor(place) }, env);
+      const executable = { path: program.path, ...(image && { image: image.name }) };
+      const named = name && { name, version: program.fullVersion, ...(await checksumOf(program.path, image, env)) };
+      builds.push({ ...program, executable, ...(named && { named }) });
+    } catch (thrown) {
+      throw name === undefined ? thrown : inProgram(name, thrown, builds);
+    }
+  }
+  return builds;
+}
+
+function pathOf(place: Place, env: Variables): string | undefined {
+  if (place?.type === "checkout") return findCheckout(place.name, env).program;
+  if (place?.type === "release") return join(env["HOME"] ?? "/", `.${PROGRAM}-${place.name}`, PROGRAM);
+  return place?.type === "file" ? place.name : undefined;
+}
+
+/**
+ * Returns a function that gives the source of a program's chain. A program without a checkout gets the files of the
+ * first checkout, because nodes must agree in many more values than this program's own files would copy.
+ */
+function chainSources({ plan }: PrepareRequest, env: Variables): (place: Place) => Promise<ChainSource | undefined> {
+  const shared = plan.nodeSource ?? plan.programs?.find(({ source }) => source?.type === "checkout")?.source?.name;
+  const ceremonies = new Map<string, Promise<ChainSource>>();
+  return async (place) => {
+    if (plan.nodeFiles !== undefined) return await readFinished(plan.nodeFiles, plan.topology.nodes.length);
+    const folder = place?.type === "checkout" ? place.name : shared;
+    if (folder === undefined) return undefined;
+    return await getOrMake(ceremonies, folder, () => ceremonyOf(findCheckout(folder, env)));
+  };
+}
+
+function inProgram(name: string, thrown: unknown, [first]: readonly Build[]): unknown {
+  if (!(thrown instanceof CodedError)) return thrown;
+  const beside = first && thrown.code === "NR-NODE-VERSION" ? ` beside ${labelOf(first)}` : "";
+  const message = `the program ${name} can't run${beside}: ${thrown.message}`;
+  return new CodedError(thrown.code, message, { cause: thrown, ...(thrown.hint && { hint: thrown.hint }) });
+}
+
+/** Names a program and its version in messages. */
+export function labelOf({ named, fullVersion }: Build): string {
+  return named ? `${named.name} (${fullVersion})` : `${PROGRAM} ${fullVersion}`;
+}

@@ -1,0 +1,32 @@
+import type { HeaderId } from "../../chain/types.ts";
+import type { Binding } from "../../model/binding.ts";
+import type { RenderedFile } from "../../model/node-program.ts";
+import type { Json } from "../../model/plan.ts";
+import type { NetworkPlan } from "../real/network.ts";
+import type { NodeDialect } from "./dialect.ts";
+
+/** The files of one chain, for one program. */
+export interface ChainFiles {
+  /** Null if only the nodes can compute it. */
+  readonly genesisId: HeaderId | null;
+  /** The time of slot 0, if the files don't take it from the binding. */
+  readonly startMs?: number;
+  /** The content of the deployment file. */
+  readonly deployment: string;
+  /** Renders the files of one node. `patch` is merged into its own file. */
+  filesOf(node: string, patch?: Json): readonly RenderedFile[];
+}
+
+/** One way to write a program's files: by this program, by a checkout's genesis tool, or from finished files. */
+export interface Definition {
+  readonly dialect: NodeDialect;
+  define(plan: NetworkPlan, binding: Binding): Promise<ChainFiles>;
+}
+
+/** A checkout or a folder that defines the chain, so that the program's version needn't be known. */
+export interface ChainSource {
+  /** Names its files in messages. */
+  readonly label: string;
+  /** The forms to offer to a program, the most likely first. */
+  readonly definitions: readonly Definition[];
+}

@@ -1,0 +1,115 @@
+/** Lets a checkout's genesis tool make the genesis and the deployment file. */
+
+import { join } from "node:path";
+import { CodedError, must } from "../../../core/errors.ts";
+import type { Binding } from "../../../model/binding.ts";
+import { providersOf } from "../../../model/chain-definition.ts";
+import { plainLine } from "../../../model/log-text.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
+import type { Json } from "../../../model/plan.ts";
+import { merge } from "../../merge.ts";
+import { ANSWER_MS, askProgram } from "../../real/ask-program.ts";
+import type { NetworkPlan } from "../../real/network.ts";
+import type { KeyedNode } from "../config.ts";
+import { declarationOf } from "../declarations.ts";
+import type { ChainFiles, ChainSource } from "../definition.ts";
+import { type KeyRule, NODE_DIALECTS, type NodeDialect } from "../dialect.ts";
+import { nodeFiles } from "../files.ts";
+import { nodeKeys } from "../keys.ts";
+import { keyedNodes, notesOf } from "../network.ts";
+import { type Checkout, keyRuleOf, TOOL } from "./checkout.ts";
+import { parseYaml, patched, readText, writeYaml } from "./document.ts";
+import { fillTemplate } from "./template.ts";
+
+const TEMPLATE = "deployment-template.yaml";
+/** The checkout's file for each flag of the tool. Other flags have a file of their own name. */
+const FILES: Readonly<Record<string, string>> = {
+  "inscription-params": "inscribe.yaml",
+  "stake-holders": "stakeholders.yaml",
+  template: TEMPLATE,
+  deployment: TEMPLATE,
+};
+const fileOf = (flag: string) => FILES[flag] ?? `${flag}.yaml`;
+
+/** The content of the tool's input files, by their flags. */
+type Inputs = Readonly<Record<string, Json>>;
+
+/** @throws CodedError NR-NODE-VERSION, NR-NODE-MISSING, NR-NODE-CONFIG */
+export async function ceremonyOf(checkout: Checkout): Promise<ChainSource> {
+  const keyRule = await keyRuleOf(checkout);
+  const samples = await readSamples(checkout);
+  const define = async (plan: NetworkPlan, binding: Binding, dialect: NodeDialect): Promise<ChainFiles> => {
+    const nodes = keyedNodes(plan, binding, keyRule);
+    const flag = "template" in samples ? "template" : "deployment";
+    const inputs = Object.entries<Json>({
+      ...samples,
+      ...distribution(samples, plan, nodes, keyRule),
+      "inscription-params": merge(samples["inscription-params"] ?? null, identityOf(binding)),
+      [flag]: fillTemplate(samples[flag] ?? null, plan, join(checkout.inputs, TEMPLATE)),
+    });
+    const args = inputs.flatMap(([name]) => [`--${name}`, fileOf(name)]);
+    const files = inputs.map(([name, content]) => ({ path: fileOf(name), content: writeYaml(content) }));
+    const deployment = patched(await runCeremony(checkout, args, files), plan.chain?.deploymentPatch);
+    const filesOf = (name: string, patch?: Json) => nodeFiles(plan, { nodes, deployment }, dialect, name, patch);
+    return { genesisId: null, deployment, filesOf };
+  };
+  const dialects = NODE_DIALECTS.map((dialect) => ({ ...dialect, keyRule }));
+  return {
+    label: `the files from the checkout ${checkout.folder}`,
+    definitions: dialects.map((dialect) => ({ dialect, define: (plan, binding) => define(plan, binding, dialect) })),
+  };
+}
+
+/** Reads the checkout's own inputs for the flags that its tool requires. They supply the fields that are new. */
+async function readSamples(checkout: Checkout): Promise<Inputs> {
+  const help = await runCeremony(checkout, ["--help"]);
+  const required = /^Usage:.*/m.exec(help)?.[0].match(/(?<= --)[\w-]+/g) ?? [];
+  const samples: Record<string, Json> = {};
+  for (const flag of [...required, help.includes("--template ") ? "template" : "deployment"]) {
+    const path = join(checkout.inputs, fileOf(flag));
+    samples[flag] = parseYaml(await readText(path, `Add this file: ${TOOL} needs it for --${flag}.`), path);
+  }
+  return samples;
+}
+
+function identityOf({ runId, chainId = runId, chainStartMs }: Binding): Json {
+  return { chain_id: chainId, genesis_time: new Date(chainStartMs).toISOString().replace(/\.\d+/, "") };
+}
+
+/** Returns the inputs that give out notes. They have the plan's notes and no others, because a genesis may be full. */
+function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedNode[], rule: KeyRule): Inputs {
+  const declared = nodes.slice(0, providersOf(plan).length);
+  // The tool locks a note of each provider's Blend key, so that key gets the node's stake.
+  const holders = notesOf(plan, nodes, rule).map(({ pk, value }, index) => ({
+    zk_id: declared[index]?.keys.blend.public ?? pk,
+    stake: value,
+  }));
+  const faucet = "faucet" in samples ? holders.pop() : undefined;
+  const sample: Json = Array.isArray(samples["providers"]) ? samples["providers"][0] : null;
+  const providers = declared.length > 0 ? declared : [idleProvider(plan, nodes)];
+  return {
+    "stake-holders": holders,
+    providers: providers.map((node) => merge(sample, declarationOf(node))),
+    ...(faucet && { faucet: { zk_id: faucet.zk_id, funds: faucet.stake } }),
+  };
+}
+
+/** The tool refuses a genesis without providers. No node can sign for this one, and one is too few to start Blend. */
+function idleProvider({ seed }: NetworkPlan, [first]: readonly KeyedNode[]): KeyedNode {
+  const { bound, keys } = must(first, "the first node");
+  // The address is fixed, because that of an exported node is only a placeholder.
+  const nowhere = { ...bound, host: "127.0.0.1", testingPort: 1 };
+  return { bound: nowhere, keys: { ...nodeKeys(seed, "idle provider"), blend: keys.stake } };
+}
+
+/** Returns the tool's output. @throws CodedError NR-NODE-VERSION with the tool's complaint */
+async function runCeremony({ tool }: Checkout, args: readonly string[], files?: readonly RenderedFile[]) {
+  const answer = await askProgram(tool, undefined, {})(["ceremony", ...args], files);
+  if (answer?.code === 0) return answer.stdout;
+  const lines = answer?.stderr.split("\n").map((line) => plainLine(line).trim()) ?? [];
+  const said = lines.filter(Boolean).slice(0, 5).join(" ") || `exit code ${answer?.code}`;
+  const reason = answer ? `failed: ${said}` : `didn't end within ${ANSWER_MS / 1_000} s`;
+  throw new CodedError("NR-NODE-VERSION", `${tool} ceremony ${reason}`, {
+    hint: "Build the tool again if the checkout has changed, or pass finished files with --node-files.",
+  });
+}

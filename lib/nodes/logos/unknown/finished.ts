@@ -1,0 +1,96 @@
+/** Runs nodes from a user's own files. Only the settings that tie a node to a machine are replaced. */
+
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { CodedError, must } from "../../../core/errors.ts";
+import { counted } from "../../../evidence/text.ts";
+import type { Binding } from "../../../model/binding.ts";
+import type { RenderedFile } from "../../../model/node-program.ts";
+import type { Json } from "../../../model/plan.ts";
+import { isObject, merge } from "../../merge.ts";
+import type { NetworkPlan } from "../../real/network.ts";
+import { placeConfig } from "../config.ts";
+import type { ChainFiles, ChainSource } from "../definition.ts";
+import { NODE_DIALECTS, type NodeDialect } from "../dialect.ts";
+import { DEPLOYMENT_FILE, USER_FILE } from "../files.ts";
+import { keyedNodes } from "../network.ts";
+import { parseYaml, patched, readText, valueAt, writeYaml } from "./document.ts";
+
+const LAYOUT = `--node-files takes a folder with ${DEPLOYMENT_FILE} and a file for each node: node-1.yaml, node-2.yaml and so on.`;
+/** The run replaces these settings as a whole. They would lead a test node to other hosts, or to real state. */
+const REPLACED = [
+  "network.backend.swarm.nat",
+  "cryptarchia.network.bootstrap.ibd.peers",
+  "storage.backend.folder_name",
+  "time",
+  "tracing",
+];
+
+interface FinishedNode {
+  readonly config: Json;
+  readonly keystore: readonly RenderedFile[];
+}
+
+/**
+ * Reads the files of a network with this many nodes.
+ * @throws CodedError NR-NODE-MISSING, NR-NODE-CONFIG
+ */
+export async function readFinished(folder: string, count: number): Promise<ChainSource> {
+  const path = join(folder, DEPLOYMENT_FILE);
+  const text = await readText(path, LAYOUT);
+  const startMs = startOf(parseYaml(text, path), path);
+  const given = await readNodes(folder, count);
+  const define = async (plan: NetworkPlan, binding: Binding, dialect: NodeDialect): Promise<ChainFiles> => {
+    const nodes = keyedNodes(plan, binding);
+    const deployment = patched(text, plan.chain?.deploymentPatch);
+    const filesOf = (name: string, patch?: Json) => {
+      const index = nodes.findIndex(({ bound }) => bound.name === name);
+      const { config, keystore } = must(given[index], `the file of ${name}`);
+      const place = placeConfig(dialect, must(nodes[index], name), nodes.toSpliced(index, 1));
+      const content = writeYaml(merge(merge(config, place), patch));
+      return [{ path: USER_FILE, content }, { path: DEPLOYMENT_FILE, content: deployment }, ...keystore];
+    };
+    return { genesisId: null, startMs, deployment, filesOf };
+  };
+  return {
+    label: `the files in ${folder}`,
+    definitions: NODE_DIALECTS.map((dialect) => ({ dialect, define: (plan, bound) => define(plan, bound, dialect) })),
+  };
+}
+
+async function readNodes(folder: string, count: number): Promise<FinishedNode[]> {
+  const all = (await readdir(folder)).sort((a, b) => a.localeCompare(b, "en", { numeric: true }));
+  const names = all.filter((name) => /^node-\d+\.yaml$/.test(name));
+  if (names.length !== count) {
+    const message = `${folder} has files for ${counted(names.length, "node")}, but the plan has ${count}`;
+    throw new CodedError("NR-NODE-CONFIG", message, { hint: LAYOUT });
+  }
+  const read = (name: string) => readText(join(folder, name), LAYOUT);
+  const readNode = async (name: string): Promise<FinishedNode> => {
+    const keys = name.replace("node", "keystore");
+    const config = parseYaml(await read(name), join(folder, name));
+    return {
+      config: REPLACED.reduce<Json>((rest, path) => without(rest, path.split(".")), config),
+      keystore: all.includes(keys) ? [{ path: "keystore.yaml", content: await read(keys) }] : [],
+    };
+  };
+  return await Promise.all(names.map(readNode));
+}
+
+function without(value: Json, [key = "", ...below]: readonly string[]): Json {
+  if (!isObject(value)) return value;
+  const { [key]: inner, ...rest } = value;
+  return inner === undefined || below.length === 0 ? rest : { ...value, [key]: without(inner, below) };
+}
+
+/** Reads the time of slot 0. It follows the chain's name in the inscription of the genesis. */
+function startOf(deployment: Json, path: string): number {
+  const hex = valueAt(deployment, "inscription");
+  const bytes = Buffer.from(typeof hex === "string" ? hex : "", "hex");
+  // The name's length has one byte or eight, and no name begins with a zero.
+  const at = (bytes[1] === 0 ? 8 : 1) + (bytes[0] ?? 0);
+  if (at + 4 <= bytes.length) return 1_000 * bytes.readUInt32LE(at);
+  throw new CodedError("NR-NODE-CONFIG", `${path} has no genesis block with a start time`, {
+    hint: "Use the file that the node's genesis tool wrote, not its template.",
+  });
+}

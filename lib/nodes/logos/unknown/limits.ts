@@ -1,0 +1,127 @@
+/** Refuses by name what needs more knowledge of a chain than its checkout or its finished files give. */
+
+import * as v from "valibot";
+import { hex32Schema } from "../../../chain/json.ts";
+import { epochSlots } from "../../../model/chain-definition.ts";
+import type { Json, Plan } from "../../../model/plan.ts";
+import type { Objection } from "../../../model/workload.ts";
+import { unsupported } from "../../real/restrictions.ts";
+import type { ChainFiles } from "../definition.ts";
+import { genesisRoots } from "../genesis.ts";
+import { nodeKeys } from "../keys.ts";
+import type { ReleaseLimits } from "../release-limits.ts";
+import { walletKeys } from "../wallets.ts";
+import { parseYaml, valueAt } from "./document.ts";
+
+const note = v.object({ value: v.number(), pk: hex32Schema });
+const op = <Payload extends v.ObjectEntries>(payload: Payload) => v.object({ payload: v.object(payload) });
+const opsSchema = v.tupleWithRest(
+  [op({ outputs: v.array(note) }), op({ inscription: v.pipe(v.string(), v.hexadecimal()) })],
+  op({
+    locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
+    provider_id: hex32Schema,
+    zk_id: hex32Schema,
+    locked_note_id: v.optional(hex32Schema),
+    service_note_id: v.optional(hex32Schema),
+  }),
+);
+
+/** Returns true if this program hashes transactions as the build does. The transaction of the genesis shows that. */
+function hashesAlike(deployment: string): boolean {
+  const ops = valueAt(parseYaml(deployment, "the deployment file"), "ops");
+  if (!v.is(opsSchema, ops)) return false;
+  const [transfer, message, ...declarations] = ops;
+  const declared = declarations.map(({ payload }) => ({
+    ...payload,
+    note: payload.locked_note_id ?? payload.service_note_id ?? payload.zk_id,
+  }));
+  const roots = genesisRoots(transfer.payload.outputs, message.payload.inscription, declared);
+  return Object.values(roots).some((root) => deployment.includes(root));
+}
+
+/** A part of the plan: its path, and its name in messages. */
+type Part = readonly [path: string, name: string];
+
+function piecesOf(plan: Plan, list: "workloads" | "expectations", wanted: string): Part[] {
+  return plan[list]
+    .filter(({ kind, custom }) => kind === wanted && !custom)
+    .map(({ name }) => [`${list}.${name}`, wanted]);
+}
+
+const partIf = (isUsed: unknown, ...part: Part): Part[] => (isUsed ? [part] : []);
+
+function refuse(parts: readonly Part[], reason: string, otherwise: string): Objection[] {
+  return parts.map(([path, name]) => unsupported(path, `${name} can't work ${reason}`, `Remove that, or ${otherwise}.`));
+}
+
+/** @param build names the program and its version */
+export function unknownBuildObjections(plan: Plan, { deployment }: ChainFiles, build: string): Objection[] {
+  const hashed = [
+    ...piecesOf(plan, "workloads", "inscriptions"),
+    ...partIf(plan.wallets.named, "wallets.named", "named wallets"),
+    ...partIf(plan.chain?.blend, "chain.blend", "Blend"),
+  ];
+  const known = "run a known release with --node-bin alone";
+  return [
+    ...refuse(hashesAlike(deployment) ? [] : hashed, `on ${build}, whose transactions have an unknown form`, known),
+    ...refuse(partIf(plan.snapshot, "snapshot", "a snapshot"), "with a genesis that nomos-run doesn't make", known),
+  ];
+}
+
+/** Compares a plan with finished files, whose genesis and parameters the run can't choose. */
+export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, nowMs: number): ReleaseLimits {
+  const { chain, seed, topology, wallets } = plan;
+  // Files from an earlier run with the same seed do have the run's keys.
+  const keys = [...walletKeys(plan), ...topology.nodes.map(({ name }) => nodeKeys(seed, name).fees)];
+  const funded = [
+    ...piecesOf(plan, "workloads", "transactions"),
+    ...piecesOf(plan, "workloads", "inscriptions"),
+    ...piecesOf(plan, "expectations", "fair-share"),
+    ...partIf(wallets.named, "wallets.named", "named wallets"),
+  ];
+  const fixed = [
+    ...partIf(chain?.blend, "chain.blend", "the option blend"),
+    ...partIf(chain?.epoch, "chain.epoch", "the option epoch"),
+    ...partIf(chain?.genesisInMs, "chain.genesisInMs", "the option genesisIn"),
+  ];
+  const unfunded = keys.every((key) => deployment.includes(key.public)) ? [] : funded;
+  const checkout = "let a checkout make the files with --node-source";
+  return {
+    objections: [
+      ...consensusObjections(plan, parseYaml(deployment, "the deployment file")),
+      ...refuse(unfunded, "with --node-files, because their genesis lacks the run's wallets and stakes", checkout),
+      ...refuse(fixed, "with --node-files, because they already define the chain", checkout),
+    ],
+    warnings: timeWarnings(plan, startMs ?? nowMs, nowMs),
+  };
+}
+
+function consensusObjections({ consensus }: Plan, file: Json): Objection[] {
+  const ratio = valueAt(file, "slot_activation_coeff") ?? null;
+  const slot = valueAt(file, "slot_duration_in_seconds") ?? valueAt(file, "slot_duration");
+  const stated = [
+    ["k", Number(valueAt(file, "security_param"))],
+    ["f", Number(valueAt(ratio, "numerator")) / Number(valueAt(ratio, "denominator"))],
+    ["slotMs", 1_000 * Number(typeof slot === "string" ? slot.replace(/s$/, "") : slot)],
+  ] as const;
+  // A ratio such as 1/30 has no exact decimal. A value that the file doesn't state is NaN, and passes.
+  const differing = stated.filter(([key, value]) => Math.abs(value - consensus[key]) >= 0.001);
+  return differing.map(([key, exact]) => {
+    const value = Number(exact.toFixed(3));
+    const message = `deployment.yaml of --node-files has ${key} = ${value}, but the run is judged by ${consensus[key]}`;
+    return unsupported(`consensus.${key}`, message, `Add --set consensus.${key}=${value}, or change the file.`);
+  });
+}
+
+/** The run waits at least this long for the first block. */
+const PATIENCE_MS = 30_000;
+
+function timeWarnings(plan: Plan, startMs: number, nowMs: number): Objection[] {
+  const warn = (effect: string) => {
+    const message = `the genesis of --node-files is at ${new Date(startMs).toISOString()}, so ${effect}`;
+    return [unsupported("nodeFiles", message, "Make the genesis just before the run, or use --node-source.")];
+  };
+  if (startMs > nowMs + PATIENCE_MS) return warn("the run may give up before the first block");
+  const isOld = nowMs - startMs > epochSlots(plan) * plan.consensus.slotMs;
+  return isOld ? warn("the nodes skip empty epochs, make blocks too often, and may split") : [];
+}

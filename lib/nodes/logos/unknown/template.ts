@@ -1,0 +1,46 @@
+import { CodedError } from "../../../core/errors.ts";
+import type { Json } from "../../../model/plan.ts";
+import { epochConfig, type NetworkPlan } from "../../real/network.ts";
+import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../deployment.ts";
+import { valueAt, withValues } from "./document.ts";
+
+/**
+ * Puts the plan's values into a checkout's template of the deployment file, and leaves all else as it is.
+ * @throws CodedError NR-NODE-VERSION if the template lacks a key whose value the run is judged by
+ */
+export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkPlan, path: string): Json {
+  const epoch = epochConfig(chain.epoch) as Record<string, Json>;
+  const needed = {
+    security_param: consensus.k,
+    slot_activation_coeff: fraction(consensus.f),
+    ...slotValue(template, consensus.slotMs / 1_000),
+    ...(chain.epoch && epoch),
+    ...(chain.blend && {
+      minimum_network_size: chain.blend.minProviders,
+      num_blend_layers: chain.blend.layers,
+      maximum_release_delay_in_rounds: chain.blend.maxDelaySlots,
+      inactivity_period: chain.blend.inactivityEpochs,
+    }),
+  };
+  const missing = Object.keys(needed).filter((key) => valueAt(template, key) === undefined);
+  if (missing.length > 0) {
+    throw new CodedError("NR-NODE-VERSION", `${path} has no ${missing.join(" and no ")}, which the plan must set`, {
+      hint: "This build may have renamed the key. Write its files yourself, and pass them with --node-files.",
+    });
+  }
+  return withValues(template, {
+    ...epoch,
+    minimum_network_size: NO_BLEND.minProviders,
+    uncle_reference_window_in_block: UNCLE_WINDOW,
+    min_stake: withValues(valueAt(template, "min_stake") ?? null, { threshold: 1 }),
+    ...(chain.blend && { base_difficulty: EASY_BLEND_WORK.base_difficulty }),
+    ...needed,
+  });
+}
+
+/** Spells the slot's length as the template does. */
+function slotValue(template: Json, seconds: number): Record<string, Json> {
+  if (valueAt(template, "slot_duration_in_seconds") !== undefined) return { slot_duration_in_seconds: seconds };
+  const old = valueAt(template, "slot_duration");
+  return { slot_duration: typeof old === "string" && old.endsWith("s") ? `${seconds}s` : `${seconds}.000000000` };
+}
