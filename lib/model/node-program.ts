@@ -199,8 +199,8 @@ export interface NodeAccess {
 /** The nodes of a plan at their addresses. */
 export interface BoundNodes extends NodeAccess {
   readonly binding: Binding;
-  /** The id of the first block, if it isn't that of the plan's genesis. */
-  readonly genesisId?: HeaderId;
+  /** The id of the first block, if it isn't that of the plan's genesis. Null if only the nodes can compute it. */
+  readonly genesisId?: HeaderId | null;
   /** Returns how a node finds a neighbour. Set if the nodes don't connect again by themselves, so that the run must. */
   contactOf?(node: string, neighbour: string): { readonly id: string; readonly address: string };
   /** Absent if the nodes are of a custom kind. */

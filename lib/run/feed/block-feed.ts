@@ -5,12 +5,15 @@ import type { RunningNode } from "../../model/cluster.ts";
 import type { BlockFeed, BlockOutline, HeadChange, NodeView, SeenBlock } from "../../model/feed.ts";
 import { hasCode } from "../coded.ts";
 import { BlockTree, contradictions } from "./block-tree.ts";
+import { findGenesis } from "./find-genesis.ts";
 import { NodePoller, type PollerOptions } from "./poller.ts";
 import { type ProposalOptions, Proposals } from "./proposals.ts";
 
 export interface FeedOptions extends Omit<PollerOptions, "request" | "onStopped">, ProposalOptions {
   /** Root of the tree of blocks: genesis, or a final block if the network was already up. */
   readonly root: SeenBlock;
+  /** True if the root's id is unknown. The first node that answers then supplies it, and the others must agree. */
+  readonly learnsRoot?: boolean;
   /** Blocks that needn't be fetched again. */
   readonly recent?: ReadonlyMap<HeaderId, BlockOutline> | undefined;
   /** Names of nodes by the leader key in their headers; empty if headers don't show the leader. */
@@ -27,7 +30,8 @@ const FINAL_BRANCH_NODES = 5;
 /** Follows the chain by polling every node. Each block enters the tree once, from whichever node reports it first. */
 export class ClusterFeed implements BlockFeed {
   readonly #options: FeedOptions;
-  readonly #tree: BlockTree;
+  #tree: BlockTree;
+  #knowsRoot: boolean;
   readonly #views = new Map<string, NodeView>();
   /** The distinct tips that nodes report, and how many nodes report each. Even a large network has only a few. */
   readonly #tips = new Map<HeaderId, { readonly height: number; nodes: number }>();
@@ -40,6 +44,7 @@ export class ClusterFeed implements BlockFeed {
   constructor(options: FeedOptions) {
     this.#options = options;
     this.#tree = new BlockTree(options.root);
+    this.#knowsRoot = !options.learnsRoot;
     this.#proposals = new Proposals(options);
     this.#poller = new NodePoller({
       ...options,
@@ -132,6 +137,12 @@ export class ClusterFeed implements BlockFeed {
     return () => this.#listeners.delete(listener);
   }
 
+  #setRoot(id: HeaderId): void {
+    // Another node may have answered in the meantime.
+    if (!this.#knowsRoot) this.#tree = new BlockTree({ ...this.#options.root, id });
+    this.#knowsRoot = true;
+  }
+
   #dropView(name: string): void {
     if (!this.#views.has(name)) return;
     this.#setView(name, undefined);
@@ -142,6 +153,7 @@ export class ClusterFeed implements BlockFeed {
     const name = node.planned.name;
     const info = await node.client.info({ signal, timeoutMs: REQUEST_TIMEOUT_MS });
     this.#poller.answered(node);
+    if (!this.#knowsRoot) this.#setRoot(await findGenesis(node.client, info, signal));
     const before = this.#views.get(name);
     if (before?.tip === info.tip && before.lib === info.lib && before.start === node.start) return;
     try {

@@ -27,7 +27,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
     if (!end.expected) dead.add(end.node);
   });
   const found = deployment.found?.();
-  const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found);
+  const followed = follow(run, cluster, reserved, found);
   teardown.background("the block feed", (over) => followed.health.follow(over));
   teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
   const ownWallets = () => (run.nodeKind.chain?.keptWallets ? [] : walletsOf(plan, genesis));
@@ -45,7 +45,7 @@ const MOST_SIMULATED_PAUSE_MS = 2_000;
 function follow(
   { act, clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
-  root: SeenBlock,
+  reserved: Reserved,
   found: FoundChain | undefined,
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
@@ -53,7 +53,8 @@ function follow(
   const isAwaited = !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
   const feed = new ClusterFeed({
     cluster,
-    root,
+    root: found?.root ?? firstBlock(reserved),
+    learnsRoot: reserved.nodes.genesisId === null,
     recent: found?.recent,
     clock,
     events: recorder,
