@@ -4,7 +4,7 @@ import { type SetField, type Settings } from "../plan/choose.ts";
 import { readEnvironment } from "../plan/environment.ts";
 import type { Arguments } from "./arguments.ts";
 import type { OptionSpec } from "./command.ts";
-import { filledProgramsOf, nodeBinaryOf, PROGRAM_OPTIONS } from "./program-flags.ts";
+import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
 import { invalidFlag, valueError } from "./refusals.ts";
 import type { World } from "./world.ts";
 
@@ -37,6 +37,7 @@ export function planSettings(args: Arguments, { env }: Pick<World, "env">): Sett
     nodeBinaryKind: nodeBinary === undefined ? undefined : kindOfFile(nodeBinary),
     programs: filledProgramsOf(args),
     kindOfFile,
+    ...nodeFoldersOf(args),
     snapshot: args.value("snapshot"),
     strict: args.has("strict"),
     durationMs: readDuration(args.value("duration")),

@@ -13,6 +13,12 @@ export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
   },
   { flags: "--node-image <name=image>", summary: "Image of a program that the scenario names", repeatable: true },
   { flags: "--node-release <name=version>", summary: "Release to install for a named program", repeatable: true },
+  {
+    flags: "--node-source <folder>",
+    summary: "Built checkout of the node, whose own tool makes the genesis; name=folder for a named program",
+    repeatable: true,
+  },
+  { flags: "--node-files <folder>", summary: "Finished files for real nodes: deployment.yaml, node-1.yaml and so on" },
 ];
 
 const NAMED = /^([\w-]+)=(.*)$/s;
@@ -24,18 +30,29 @@ function isPath(written: string): boolean {
 
 /** Returns the file of a `--node-bin` without a name. @throws CodedError NR-CLI-OPTION if there are several */
 export function nodeBinaryOf(args: Arguments): string | undefined {
-  const [file, second] = args.values("node-bin").filter(isPath);
-  if (second === undefined) return file;
-  const hint = "Give it once, or name the scenario's programs: --node-bin old=FILE --node-bin new=FILE.";
-  throw optionError("--node-bin is given twice", hint);
+  return unnamed(args, "node-bin", "FILE");
+}
+
+/** Returns the folders of `--node-files`, and of a `--node-source` without a name. */
+export function nodeFoldersOf(args: Arguments) {
+  return { nodeSource: unnamed(args, "node-source", "FOLDER"), nodeFiles: args.value("node-files") };
+}
+
+function unnamed(args: Arguments, flag: string, value: string): string | undefined {
+  const [path, second] = args.values(flag).filter(isPath);
+  if (second === undefined) return path;
+  const hint = `Give it once, or name the scenario's programs: --${flag} old=${value} --${flag} new=${value}.`;
+  throw optionError(`--${flag} is given twice`, hint);
 }
 
 /** Returns the sources that flags give named programs. @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
 export function filledProgramsOf(args: Arguments): readonly FilledProgram[] {
   const filled: FilledProgram[] = [];
-  for (const type of ["file", "image", "release"] as const) {
+  for (const type of ["file", "image", "release", "checkout"] as const) {
     const flag = SOURCE_FLAGS[type];
-    for (const written of args.values(flag).filter((value) => type !== "file" || !isPath(value))) {
+    for (const written of args
+      .values(flag)
+      .filter((value) => type === "image" || type === "release" || !isPath(value))) {
       const [, name, value] = NAMED.exec(written) ?? [];
       if (!name || !value) throw invalidFlag(`--${flag}`, written, `Write --${flag} NAME=${type.toUpperCase()}.`);
       const at = `--${flag} ${written}`;

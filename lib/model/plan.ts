@@ -43,8 +43,8 @@ export type PlannedNode = v.InferOutput<typeof plannedNode>;
 
 const plannedProgram = v.object({
   name: v.string(),
-  /** A file, an image, or a release that `setup-node` installs. Absent for the program that the run has anyway. */
-  source: v.optional(v.object({ type: v.picklist(["file", "image", "release"]), name: v.string() })),
+  /** A file, an image, a release for `setup-node`, or a checkout. Absent for the program that the run has anyway. */
+  source: v.optional(v.object({ type: v.picklist(["file", "image", "release", "checkout"]), name: v.string() })),
   /** Merged into the configuration of the nodes that run it, after their own patch. */
   configPatch: v.optional(json),
 });
@@ -149,6 +149,10 @@ export const PlanSchema = v.object({
    * no blockchain.
    */
   customNodeKind: v.optional(v.literal(true)),
+  /** The built checkout whose genesis tool and template define the chain. */
+  nodeSource: v.optional(v.string()),
+  /** The folder with a finished deployment file, and a file for each node. */
+  nodeFiles: v.optional(v.string()),
   /** The programs that the scenario names. All are of the plan's node kind. */
   programs: v.optional(v.array(plannedProgram)),
   /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */

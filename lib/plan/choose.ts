@@ -43,6 +43,10 @@ export interface Settings {
   readonly programs?: readonly FilledProgram[];
   /** Returns the kind of node that a program's file is; undefined if it doesn't show that. */
   kindOfFile?(path: string): string | undefined;
+  /** `--node-source`: path of a built checkout of the node. */
+  readonly nodeSource?: string | undefined;
+  /** `--node-files`: path of a folder with the nodes' finished files. */
+  readonly nodeFiles?: string | undefined;
   /** `--snapshot`: path of the snapshot to start from. */
   readonly snapshot?: string | undefined;
   /** `--duration`, in ms; not scaled by the profile. */
@@ -134,6 +138,10 @@ function kindOfProgram({ settings, environment, registry, sources }: Inputs, bac
   if (settings.nodeBinary !== undefined) {
     sources.override("nodeKind", "--node-bin");
     return settings.nodeBinaryKind ?? kindByName(settings.nodeBinary) ?? "logos";
+  }
+  if (settings.nodeSource !== undefined || settings.nodeFiles !== undefined) {
+    sources.override("nodeKind", settings.nodeFiles === undefined ? "--node-source" : "--node-files");
+    return "logos";
   }
   if (registry.deployers.get(backendName)?.nodeKinds) return DEFAULT_NODE_KIND;
   const usesImages = backendName !== DEFAULT_DEPLOYER;

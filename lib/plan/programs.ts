@@ -10,7 +10,12 @@ import type { JsonObject } from "./written.ts";
 type Source = NonNullable<PlannedProgram["source"]>;
 
 /** The flag that gives a program each type of source. */
-export const SOURCE_FLAGS = { file: "node-bin", image: "node-image", release: "node-release" } as const;
+export const SOURCE_FLAGS = {
+  file: "node-bin",
+  image: "node-image",
+  release: "node-release",
+  checkout: "node-source",
+} as const;
 
 export interface WrittenProgram {
   readonly name: string;

@@ -17,6 +17,7 @@ import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import { withNodeCounts } from "./node-counts.ts";
+import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
 import { planPrograms } from "./programs.ts";
@@ -175,6 +176,7 @@ function draftPlan(
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
   const named = planPrograms(inputs, nodeKind.name, roster(topology));
   const nodes = withNeighbours(layout, named.nodes);
+  const folders = planNodeFolders(inputs, nodeKind);
   const { restMs } = nodeKind.program;
   const plan: Plan = {
     v: 1,
@@ -184,6 +186,7 @@ function draftPlan(
     deployer: deployer.name,
     nodeKind: nodeKind.name,
     ...(nodeKind.service && { customNodeKind: true as const }),
+    ...folders.fields,
     ...(named.programs.length > 0 && { programs: named.programs }),
     durationMs: settings.durationMs ?? asWritten * (isLimit ? 1 : timeScale),
     timeScale,
@@ -205,7 +208,11 @@ function draftPlan(
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
     ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
   };
-  return { plan, objections: [...pieces.objections, ...named.objections], writtenMs: pieces.writtenMs };
+  return {
+    plan,
+    objections: [...pieces.objections, ...named.objections, ...folders.objections],
+    writtenMs: pieces.writtenMs,
+  };
 }
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */

@@ -46,7 +46,16 @@ export const attachCommand: CommandDetail = {
       flags: "--keys <file>",
       summary: "JSON file with the wallets to send from; their secrets are never shown or recorded",
     },
-    ...without(PLAN_OPTIONS, "deployer", "node-bin", "node-image", "node-release", "snapshot"),
+    ...without(
+      PLAN_OPTIONS,
+      "deployer",
+      "node-bin",
+      "node-image",
+      "node-release",
+      "node-source",
+      "node-files",
+      "snapshot",
+    ),
     ...without(RUN_OPTIONS, "keep"),
   ],
   examples: [

@@ -42,9 +42,17 @@ export const exportCommand: CommandDetail = {
     }
     const isTable = format === "csv" || format === "json";
     const conflict = isTable
-      ? ["--seed", "--profile", "--node-kind", "--node-bin", "--node-image", "--node-release", "--set"].find((flag) =>
-          args.has(flag.slice(2)),
-        )
+      ? [
+          "--seed",
+          "--profile",
+          "--node-kind",
+          "--node-bin",
+          "--node-image",
+          "--node-release",
+          "--node-source",
+          "--node-files",
+          "--set",
+        ].find((flag) => args.has(flag.slice(2)))
       : wanted;
     if (conflict !== undefined) throw optionError(`--${format} can't be used with ${conflict}`, "Leave it out.");
     if (!isTable) return await (await import("../export-network.ts")).exportNetwork(format, args, world);

@@ -1,19 +1,19 @@
+import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { BindContext, BoundNodes } from "../../model/node-program.ts";
 import type { Json, Plan } from "../../model/plan.ts";
+import { programOf } from "../../model/programs.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
 import { timeServerFor } from "../real/time.ts";
 import { type Tracing, tracingOfNode } from "../real/tracing.ts";
+import type { Build } from "./builds.ts";
 import { createLogosClient } from "./client.ts";
 import { machineConfig } from "./config.ts";
 import { START } from "./files.ts";
 import { nodeKeys } from "./keys.ts";
 import { addressOf, dialConfig, downloadConfig, isConfined, peeringConfig } from "./peering.ts";
-import type { Build } from "./builds.ts";
-import { must } from "../../core/errors.ts";
-import { programOf } from "../../model/programs.ts";
 
 /** A plan, and the programs that were found for it. */
 interface Prepared {

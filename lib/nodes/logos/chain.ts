@@ -1,11 +1,11 @@
-import type { Plan } from "../../model/plan.ts";
-import type { KeyRule } from "./dialect.ts";
 import { NO_GENESIS } from "../../chain/genesis.ts";
 import { must } from "../../core/errors.ts";
 import type { KeptWallets, NodeChain } from "../../model/node-chain.ts";
+import type { Plan } from "../../model/plan.ts";
 import { occupancy } from "../real/lottery.ts";
 import { proposalIn } from "../real/proposals.ts";
 import { createLogosServices } from "./client.ts";
+import type { KeyRule } from "./dialect.ts";
 import { nodeKeys, underRule } from "./keys.ts";
 import { feeNotes, INPUTS_PER_TRANSFER, namedKey, walletKeys } from "./wallets.ts";
 

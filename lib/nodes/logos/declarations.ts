@@ -39,7 +39,12 @@ export function encodeDeclaration(declared: Declared): Uint8Array {
 /** Returns the id of a node's declaration. The node needs it to prove its activity. */
 export function declarationId(node: KeyedNode): Hex32 {
   const { blend, blendSigning } = node.keys;
-  return domainHash(BLEND, hexToBytes(blendSigning.public), hexToBytes(blend.public), encodeLocators(declarationOf(node)));
+  return domainHash(
+    BLEND,
+    hexToBytes(blendSigning.public),
+    hexToBytes(blend.public),
+    encodeLocators(declarationOf(node)),
+  );
 }
 
 function encodeLocators({ locators: [locator] }: Provider): Uint8Array {

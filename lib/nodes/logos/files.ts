@@ -1,5 +1,3 @@
-import type { Definition } from "./definition.ts";
-import { underRule } from "./keys.ts";
 import { must } from "../../core/errors.ts";
 import type { Binding } from "../../model/binding.ts";
 import { providersOf } from "../../model/chain-definition.ts";
@@ -10,7 +8,9 @@ import type { NetworkPlan } from "../real/network.ts";
 import { toYaml } from "../real/yaml.ts";
 import { keysConfig, placeConfig } from "./config.ts";
 import { declarationId } from "./declarations.ts";
+import type { Definition } from "./definition.ts";
 import type { Dialect, NodeDialect } from "./dialect.ts";
+import { underRule } from "./keys.ts";
 import { type LogosNetwork, networkOf } from "./network.ts";
 import { walletKeys } from "./wallets.ts";
 

@@ -46,7 +46,11 @@ export function genesisBlock(
       payload: { ...declarationOf(node), [form.noteField]: note },
     })),
   ];
-  const roots = genesisRoots(notes, inscription, declared.map(({ node, note }) => ({ ...declarationOf(node), note })));
+  const roots = genesisRoots(
+    notes,
+    inscription,
+    declared.map(({ node, note }) => ({ ...declarationOf(node), note })),
+  );
   const isList = form.root === "body_root";
   const root = roots[form.root];
   return {

@@ -1,14 +1,14 @@
-import type { Plan } from "../../model/plan.ts";
-import type { KeyRule } from "./dialect.ts";
-import { logosSource } from "./source.ts";
 import type { ChainKind } from "../../model/node-kind.ts";
+import type { Plan } from "../../model/plan.ts";
 import type { Variables } from "../real/ask-program.ts";
 import { keptWallets, logosChain } from "./chain.ts";
 import { createLogosClient } from "./client.ts";
+import type { KeyRule } from "./dialect.ts";
 import { LOGOS_FAULTS } from "./faults.ts";
 import { plannedKeyObjections } from "./planned-keys.ts";
 import { logosTasks, prepareLogos } from "./prepare.ts";
 import { logosObjections, logosSuggestions } from "./restrictions.ts";
+import { logosSource } from "./source.ts";
 
 /**
  * Creates the node kind for `logos-blockchain-node`, the real node since 2026.

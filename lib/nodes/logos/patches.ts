@@ -2,11 +2,11 @@ import { boundNode } from "../../model/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
-import { type Build, labelOf } from "./builds.ts";
 import { defectOf, patchObjections, SAMPLE_METRICS_URL } from "../real/patches.ts";
 import { refusalOf } from "../real/program.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
+import { type Build, labelOf } from "./builds.ts";
 import { machineConfig } from "./config.ts";
 import { START } from "./files.ts";
 import { PROGRAM, SAMPLE } from "./program.ts";
@@ -35,10 +35,7 @@ export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tr
 }
 
 /** Asks `logos-blockchain-node` whether it accepts the plan's Blend providers and its deployment patch. */
-export async function logosChainObjections(
-  { chain = {} }: Plan,
-  build: Build,
-): Promise<readonly Objection[]> {
+export async function logosChainObjections({ chain = {} }: Plan, build: Build): Promise<readonly Objection[]> {
   const { deploymentPatch, blend } = chain;
   const { ask } = build;
   const files = async (patch: Json) => {
@@ -51,7 +48,8 @@ export async function logosChainObjections(
     const message = `${labelOf(build)} refuses the files for Blend: ${refusal}`;
     return [unsupported("chain.blend", message, "Remove blend from chainWith, or use another release.")];
   }
-  const defect = deploymentPatch && (await defectOf(deploymentPatch, { program: nameOf(build), ask, args: START, files }));
+  const defect =
+    deploymentPatch && (await defectOf(deploymentPatch, { program: nameOf(build), ask, args: START, files }));
   if (!defect) return [];
   const hint = "Correct the key or its value. The folder of each node in a run has the whole file, deployment.yaml.";
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];

@@ -46,7 +46,10 @@ async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<Rel
   const { objections, warnings } = releaseLimits(plan, build, tracing);
   const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
   const patches = await logosPatchObjections(plan, build, tracing);
-  return { objections: [...objections, ...unknown, ...patches, ...(await logosChainObjections(plan, build))], warnings };
+  return {
+    objections: [...objections, ...unknown, ...patches, ...(await logosChainObjections(plan, build))],
+    warnings,
+  };
 }
 
 /** Several programs often have the same objection. */

@@ -1,4 +1,3 @@
-import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
 import { statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
@@ -11,6 +10,7 @@ import { type AskProgram, askProgram, type NodeImage, type Variables } from "../
 import { sampleNetwork } from "../real/network.ts";
 import { buildOf, refusalOf } from "../real/program.ts";
 import { metricsConfig, type ProgramForms } from "./config.ts";
+import type { ChainFiles, ChainSource, Definition } from "./definition.ts";
 import { dialectsOf, METRICS_FORMS, type MetricsForm, VERSIONS } from "./dialect.ts";
 import { ownDefinition, START } from "./files.ts";
 

@@ -15,7 +15,11 @@ export interface ReleaseLimits {
 const NEWER = "use a release from 0.2.1 to 0.3.6";
 
 /** Finds the parts of a plan that this release of the program can't run, and warns of evidence that will be missing. */
-export function releaseLimits(plan: Plan, program: Pick<LogosProgram, "version" | "dialect" | "metricsForm">, { metricsUrl }: Tracing): ReleaseLimits {
+export function releaseLimits(
+  plan: Plan,
+  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm">,
+  { metricsUrl }: Tracing,
+): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
   const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
   if (program.metricsForm !== null) return { objections: unpaid, warnings: [] };

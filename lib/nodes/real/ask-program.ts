@@ -1,15 +1,15 @@
-import { CodedError } from "../../core/errors.ts";
-import { checkedDigest } from "../../host/files/file-digest.ts";
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
+import { CodedError } from "../../core/errors.ts";
 import { runOnce } from "../../host/docker/containers/run-once.ts";
 import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { neededImage } from "../../host/docker/images/image.ts";
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
+import { checkedDigest } from "../../host/files/file-digest.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
 import type { RenderedFile, RunInImage } from "../../model/node-program.ts";
@@ -49,7 +49,11 @@ export function askProgram(
 }
 
 /** Returns the SHA-256 of a program, or the id of its image. An image in a cluster has one only if it can compute it. */
-export async function checksumOf(path: string, image: NodeImage | undefined, env: Variables): Promise<{ sha256?: string }> {
+export async function checksumOf(
+  path: string,
+  image: NodeImage | undefined,
+  env: Variables,
+): Promise<{ sha256?: string }> {
   if (!image) return { sha256: await checkedDigest(path) };
   if (!image.run) {
     const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);

@@ -1,7 +1,7 @@
-import { unknownProgram } from "../../plan/programs.ts";
 import type { Duration } from "../../core/duration.ts";
 import type { NodeStarts } from "../../model/cluster.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
+import { unknownProgram } from "../../plan/programs.ts";
 import { readJsonObject, readName } from "../../plan/read.ts";
 import { shown } from "../../plan/shown.ts";
 import { argument, wrongUse } from "../failure.ts";

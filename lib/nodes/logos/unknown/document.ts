@@ -82,6 +82,7 @@ export function valueAt(value: Json, key: string): Json | undefined {
 export function withValues(value: Json, values: Readonly<Record<string, Json>>): Json {
   if (Array.isArray(value)) return value.map((item) => withValues(item, values));
   if (!isObject(value)) return value;
-  const change = (key: string, old: Json) => (Object.hasOwn(values, key) ? merge(old, values[key]) : withValues(old, values));
+  const change = (key: string, old: Json) =>
+    Object.hasOwn(values, key) ? merge(old, values[key]) : withValues(old, values);
   return Object.fromEntries(Object.entries(value).map(([key, old]) => [key, change(key, old)]));
 }

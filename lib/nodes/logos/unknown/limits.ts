@@ -51,7 +51,9 @@ function piecesOf(plan: Plan, list: "workloads" | "expectations", wanted: string
 const partIf = (isUsed: unknown, ...part: Part): Part[] => (isUsed ? [part] : []);
 
 function refuse(parts: readonly Part[], reason: string, otherwise: string): Objection[] {
-  return parts.map(([path, name]) => unsupported(path, `${name} can't work ${reason}`, `Remove that, or ${otherwise}.`));
+  return parts.map(([path, name]) =>
+    unsupported(path, `${name} can't work ${reason}`, `Remove that, or ${otherwise}.`),
+  );
 }
 
 /** @param build names the program and its version */
