@@ -1,6 +1,6 @@
 /** Resolves the programs that a scenario names: where each comes from, and which nodes start with it. */
 
-import type { PlannedProgram } from "../model/plan.ts";
+import type { PlannedProgram, PlannedTask } from "../model/plan.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { Inputs } from "./choose.ts";
 import { available } from "./nearest.ts";
@@ -75,6 +75,24 @@ export function planPrograms(inputs: Inputs, nodeKind: string, roster: readonly 
   });
   const objections = [...checkFilled(inputs), ...checkNodes(written, nodes), ...checkKinds(written, nodeKind, inputs)];
   return { programs, nodes, objections };
+}
+
+/** Returns the folder of a release, relative to the home folder. */
+export function releaseFolder(version: string): string {
+  return `.logos-blockchain-node-${version}`;
+}
+
+/** Returns the scenario's tasks, followed by those that install the programs' releases. */
+export function withInstalls(own: readonly PlannedTask[], programs: readonly PlannedProgram[], { sources }: Inputs) {
+  const tasks = [...own];
+  for (const { name, source } of programs) {
+    if (source?.type !== "release") continue;
+    const options = { version: source.name, dir: `~/${releaseFolder(source.name)}` };
+    if (tasks.some((task) => task.options["dir"] === options.dir)) continue;
+    sources.override(`setup.${tasks.length}`, sources.at(`programs.${name}`) ?? `the program ${name}`);
+    tasks.push({ task: "setup-node", options, custom: false });
+  }
+  return tasks;
 }
 
 /** Objects to a name that none of the programs has. Returns nothing if one has it. */

@@ -20,7 +20,7 @@ import { withNodeCounts } from "./node-counts.ts";
 import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
-import { planPrograms } from "./programs.ts";
+import { planPrograms, withInstalls } from "./programs.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
@@ -176,6 +176,7 @@ function draftPlan(
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
   const named = planPrograms(inputs, nodeKind.name, roster(topology));
   const nodes = withNeighbours(layout, named.nodes);
+  const setup = withInstalls(plannedSetup(document, customs), named.programs, inputs);
   const folders = planNodeFolders(inputs, nodeKind);
   const { restMs } = nodeKind.program;
   const plan: Plan = {
@@ -206,7 +207,7 @@ function draftPlan(
     ...(document.allowed && { allowed: [...document.allowed] }),
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
-    ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
+    ...(setup.length > 0 && { setup }),
   };
   return {
     plan,

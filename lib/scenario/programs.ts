@@ -6,7 +6,7 @@ import type { JsonObject } from "../plan/written.ts";
 import type { Draft } from "./draft.ts";
 import type { Site } from "./part.ts";
 
-/** A build or a configuration of the nodes. Without `file`, `image` or `release`, it is the run's usual program. */
+/** A build or a configuration of the nodes. Without a source such as `file`, it is the run's usual program. */
 export interface ProgramOptions {
   /** Its executable, relative to the working directory. `--node-bin NAME=FILE` overrides it. */
   readonly file?: string;
@@ -14,6 +14,8 @@ export interface ProgramOptions {
   readonly image?: string;
   /** The release that `setup-node` installs for it. `--node-release NAME=VERSION` overrides it. */
   readonly release?: string;
+  /** A built checkout of the node, whose own tool makes the genesis. `--node-source NAME=FOLDER` overrides it. */
+  readonly checkout?: string;
   /** Merged into the configuration of the nodes that run it, after their `nodeConfigPatch`. */
   readonly patch?: JsonObject;
   /** Replaces `patch` if this executable's embedded node stands in for the program, so that no build is needed. */

@@ -7,6 +7,7 @@ import type { ProgramBuild } from "../../model/events.ts";
 import type { Executable, PrepareRequest } from "../../model/node-program.ts";
 import type { PlannedProgram } from "../../model/plan.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import { releaseFolder } from "../../plan/programs.ts";
 import { checksumOf, type Variables } from "../real/ask-program.ts";
 import type { ChainSource } from "./definition.ts";
 import { findProgram, type LogosProgram, PROGRAM } from "./program.ts";
@@ -50,7 +51,7 @@ export async function findBuilds(request: PrepareRequest, env: Variables, usual:
 
 function pathOf(place: Place, env: Variables): string | undefined {
   if (place?.type === "checkout") return findCheckout(place.name, env).program;
-  if (place?.type === "release") return join(env["HOME"] ?? "/", `.${PROGRAM}-${place.name}`, PROGRAM);
+  if (place?.type === "release") return join(env["HOME"] ?? "/", releaseFolder(place.name), PROGRAM);
   return place?.type === "file" ? place.name : undefined;
 }
 

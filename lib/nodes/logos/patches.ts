@@ -2,6 +2,7 @@ import { boundNode } from "../../model/binding.ts";
 import type { Json, Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
 import { merge } from "../merge.ts";
+import { sampleNetwork } from "../real/network.ts";
 import { defectOf, patchObjections, SAMPLE_METRICS_URL } from "../real/patches.ts";
 import { refusalOf } from "../real/program.ts";
 import { unsupported } from "../real/restrictions.ts";
@@ -35,7 +36,8 @@ export async function logosPatchObjections(plan: Plan, build: Build, tracing: Tr
 }
 
 /** Asks `logos-blockchain-node` whether it accepts the plan's Blend providers and its deployment patch. */
-export async function logosChainObjections({ chain = {} }: Plan, build: Build): Promise<readonly Objection[]> {
+export async function logosChainObjections({ chain }: Plan, build: Build): Promise<readonly Objection[]> {
+  if (!chain) return [];
   const { deploymentPatch, blend } = chain;
   const { ask } = build;
   const files = async (patch: Json) => {
@@ -43,7 +45,9 @@ export async function logosChainObjections({ chain = {} }: Plan, build: Build): 
     const sample = { ...chain, ...(blend && { blend: { ...blend, providers: null } }), deploymentPatch: patch };
     return (await build.define({ ...SAMPLE.plan, chain: sample }, { ...SAMPLE.binding })).filesOf(NAME);
   };
-  const refusal = blend ? await refusalOf(ask, START, await files({})) : null;
+  // This also fails if a checkout's template lacks a key for one of the options.
+  const unpatched = await files({});
+  const refusal = blend ? await refusalOf(ask, START, unpatched) : null;
   if (refusal !== null) {
     const message = `${labelOf(build)} refuses the files for Blend: ${refusal}`;
     return [unsupported("chain.blend", message, "Remove blend from chainWith, or use another release.")];
@@ -53,4 +57,21 @@ export async function logosChainObjections({ chain = {} }: Plan, build: Build): 
   if (!defect) return [];
   const hint = "Correct the key or its value. The folder of each node in a run has the whole file, deployment.yaml.";
   return [{ code: "NR-PLAN-VALUE", path: "chain.deploymentPatch", message: `deploymentPatch: ${defect}`, hint }];
+}
+
+/** Asks a program whether it accepts the finished file of each node. The search for it has checked the first. */
+export async function finishedFileObjections(plan: Plan, build: Build): Promise<readonly Objection[]> {
+  if (plan.nodeFiles === undefined) return [];
+  const { nodes } = plan.topology;
+  const roles = Object.fromEntries(nodes.map(({ name, role }) => [name, role]));
+  const sample = sampleNetwork(roles, { ...plan.consensus, chainStartMs: 0 });
+  const chain = await build.define(sample.plan, sample.binding);
+  const objections: Objection[] = [];
+  for (const { name, index } of nodes.slice(1)) {
+    const refusal = await refusalOf(build.ask, START, chain.filesOf(name));
+    if (refusal === null) continue;
+    const message = `${labelOf(build)} rejects the file of node ${index + 1} (${name}) in ${plan.nodeFiles}: ${refusal}`;
+    objections.push({ code: "NR-NODE-CONFIG", path: "nodeFiles", message, hint: "Correct the file." });
+  }
+  return objections;
 }

@@ -9,7 +9,7 @@ import { bindLogos } from "./bind.ts";
 import { type Build, findBuilds, labelOf } from "./builds.ts";
 import type { KeyRule } from "./dialect.ts";
 import { chainObjections } from "./one-chain.ts";
-import { logosChainObjections, logosPatchObjections } from "./patches.ts";
+import { finishedFileObjections, logosChainObjections, logosPatchObjections } from "./patches.ts";
 import { findProgram } from "./program.ts";
 import { type ReleaseLimits, releaseLimits } from "./release-limits.ts";
 import { logosSource, usualPlace } from "./source.ts";
@@ -46,10 +46,9 @@ async function limitsOf(plan: Plan, build: Build, tracing: Tracing): Promise<Rel
   const { objections, warnings } = releaseLimits(plan, build, tracing);
   const unknown = build.sample.genesisId === null ? unknownBuildObjections(plan, build.sample, labelOf(build)) : [];
   const patches = await logosPatchObjections(plan, build, tracing);
-  return {
-    objections: [...objections, ...unknown, ...patches, ...(await logosChainObjections(plan, build))],
-    warnings,
-  };
+  const chain = await logosChainObjections(plan, build);
+  const files = await finishedFileObjections(plan, build);
+  return { objections: [...objections, ...unknown, ...patches, ...chain, ...files], warnings };
 }
 
 /** Several programs often have the same objection. */

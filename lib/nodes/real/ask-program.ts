@@ -9,9 +9,9 @@ import { connectEngine } from "../../host/docker/engine/engine.ts";
 import { neededImage } from "../../host/docker/images/image.ts";
 import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
-import { checkedDigest } from "../../host/files/file-digest.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
+import { programDigest } from "../../host/programs/running-program.ts";
 import type { RenderedFile, RunInImage } from "../../model/node-program.ts";
 
 /** The timeout for one call. It is long because the program loads its proving keys first. */
@@ -54,7 +54,7 @@ export async function checksumOf(
   image: NodeImage | undefined,
   env: Variables,
 ): Promise<{ sha256?: string }> {
-  if (!image) return { sha256: await checkedDigest(path) };
+  if (!image) return { sha256: await programDigest(path) };
   if (!image.run) {
     const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);
     return { sha256: Id.replace("sha256:", "") };

@@ -82,7 +82,7 @@ function distribution(samples: Inputs, plan: NetworkPlan, nodes: readonly KeyedN
   // The tool locks a note of each provider's Blend key, so that key gets the node's stake.
   const holders = notesOf(plan, nodes, rule).map(({ pk, value }, index) => ({
     zk_id: declared[index]?.keys.blend.public ?? pk,
-    stake: value,
+    stake: Number(value),
   }));
   const faucet = "faucet" in samples ? holders.pop() : undefined;
   const sample: Json = Array.isArray(samples["providers"]) ? samples["providers"][0] : null;

@@ -15,8 +15,8 @@ import { parseYaml, valueAt } from "./document.ts";
 
 const note = v.object({ value: v.number(), pk: hex32Schema });
 const op = <Payload extends v.ObjectEntries>(payload: Payload) => v.object({ payload: v.object(payload) });
-const opsSchema = v.tupleWithRest(
-  [op({ outputs: v.array(note) }), op({ inscription: v.pipe(v.string(), v.hexadecimal()) })],
+const startSchema = v.tuple([op({ outputs: v.array(note) }), op({ inscription: v.pipe(v.string(), v.hexadecimal()) })]);
+const declarationsSchema = v.array(
   op({
     locators: v.strictTuple([v.pipe(v.string(), v.regex(/^\/ip4\/[\d.]+\/udp\/\d+\/quic-v1$/))]),
     provider_id: hex32Schema,
@@ -29,8 +29,9 @@ const opsSchema = v.tupleWithRest(
 /** Returns true if this program hashes transactions as the build does. The transaction of the genesis shows that. */
 function hashesAlike(deployment: string): boolean {
   const ops = valueAt(parseYaml(deployment, "the deployment file"), "ops");
-  if (!v.is(opsSchema, ops)) return false;
-  const [transfer, message, ...declarations] = ops;
+  const declarations: unknown = Array.isArray(ops) && ops.slice(2);
+  if (!v.is(startSchema, ops) || !v.is(declarationsSchema, declarations)) return false;
+  const [transfer, message] = ops;
   const declared = declarations.map(({ payload }) => ({
     ...payload,
     note: payload.locked_note_id ?? payload.service_note_id ?? payload.zk_id,

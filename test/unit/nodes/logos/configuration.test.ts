@@ -95,7 +95,7 @@ for (const [release, written, metricsForm, answer] of FORMS) {
     const tracing = tracingOf(readEnvironment({ NOMOS_OTLP_ENDPOINT: url, NOMOS_OTLP_METRICS_ENDPOINT: url }), plan);
     const forms: ProgramForms = { dialect: dialectOf(written), metricsForm };
     const patch = machineConfig(node, null, tracing, forms);
-    for (const { path, content } of filesOf(plan, binding, forms.dialect, node.name, patch))
+    for (const { path, content } of filesOf(plan, binding, dialectOf(written), node.name, patch))
       writeFileSync(join(folder, path), content);
     assert.match((check(folder, release) as { output: string }).output, answer);
   });

@@ -4,11 +4,13 @@ import type { Plan } from "../../../../lib/model/plan.ts";
 import { createLogosKind } from "../../../../lib/nodes/logos/kind.ts";
 import { resolve } from "../../../../lib/plan/resolve.ts";
 import type { WrittenPlan } from "../../../../lib/plan/written.ts";
+import { setupNode } from "../../../../lib/tasks/node/setup-node.ts";
 import { registryOf } from "../../../support/simulate.ts";
 
 const kind = createLogosKind({});
 const builtIn = registryOf([createLocalDeployer({ openTransport: () => assert.fail("nothing is started") })]);
-const registry = { ...builtIn, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
+const tasks = new Map([[setupNode.name, setupNode]]);
+const registry = { ...builtIn, tasks, nodeKinds: new Map([...builtIn.nodeKinds, [kind.name, kind]]) };
 
 /** Returns `message | hint` of each warning about a run of real nodes. */
 export function warningsForRealNodes(written: WrittenPlan): string[] {

@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { standInCheckout } from "../../support/checkout.ts";
+import { latestRun, nomosRun, readReport, scratch } from "../../support/program.ts";
+
+const SCENARIO = `import { scenario } from "nomos-run";
+export default scenario("unknown")
+  .topologyWith((t) => t.networkFull().validators(1).activeSlotCoeff(0.9).securityParam(3))
+  .steps(async ({ nodes, expect }) => await expect(nodes).toReachHeight(2))
+  .build();
+`;
+
+test("an unknown version runs from its checkout, and then from the files of that run", async (t) => {
+  const [cwd, files, checkout] = [scratch(t), scratch(t), standInCheckout(t)];
+  writeFileSync(join(cwd, "unknown.scenario.ts"), SCENARIO);
+  const run = async (...flags: string[]) => {
+    const { stdout, stderr } = await nomosRun(t, ["unknown.scenario.ts", ...flags], { cwd });
+    assert.equal(readReport(latestRun(cwd)).verdict, "passed", stdout + stderr);
+    return JSON.parse(readFileSync(join(latestRun(cwd), "binding.json"), "utf8"));
+  };
+  const first = await run("--node-source", checkout);
+  const node = join(latestRun(cwd), "nodes/validator-0");
+  copyFileSync(join(node, "deployment.yaml"), join(files, "deployment.yaml"));
+  copyFileSync(join(node, "user.yaml"), join(files, "node-1.yaml"));
+  const second = await run("--node-files", files, "--node-bin", join(checkout, "target/debug/logos-blockchain-node"));
+  assert.notEqual(second.runId, first.runId);
+  assert.equal(second.chainStartMs, first.chainStartMs);
+});

@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { NO_GENESIS } from "../../../../../lib/chain/genesis.ts";
+import { must } from "../../../../../lib/core/errors.ts";
+import type { Plan } from "../../../../../lib/model/plan.ts";
+import { logosChain } from "../../../../../lib/nodes/logos/chain.ts";
+import { createLogosKind } from "../../../../../lib/nodes/logos/kind.ts";
+import { SAMPLE } from "../../../../../lib/nodes/logos/program.ts";
+import { scenario } from "../../../../../lib/scenario/scenario.ts";
+import { toLittleEndianHex } from "../../../../stand-in/crypto/keys.ts";
+import { standInCheckout } from "../../../../support/checkout.ts";
+import { STAND_IN } from "../../../../support/logos-node.ts";
+import { scratch } from "../../../../support/program.ts";
+import { plannedForRealNodes } from "../planned.ts";
+
+const network = () =>
+  scenario("builds")
+    .topologyWith((t) => t.networkFull().validators(2))
+    .wallets(1)
+    .withRunDuration("3m");
+
+/** Installs a release where `setup-node` would, and returns its program. */
+function release(home: string, version: string): string {
+  const folder = join(home, `.logos-blockchain-node-${version}`);
+  mkdirSync(folder);
+  const path = join(folder, "logos-blockchain-node");
+  writeFileSync(path, `#!/bin/sh\nSTAND_IN_VERSION=${version} exec ${STAND_IN} "$@"\n`, { mode: 0o755 });
+  return path;
+}
+
+async function prepare(plan: Plan, env = {}) {
+  const kind = createLogosKind(env);
+  const prepared = await kind.program.prepare({ plan, runId: "test" });
+  const render = async (program?: string) => {
+    const context = { genesis: NO_GENESIS, gateway: "127.0.0.1", timeServer: null, needs: [] };
+    const nodes = await prepared.bind(SAMPLE.binding, { ...context, receiveMetrics: async () => null });
+    const rendered = nodes.render(must(plan.topology.nodes[0], "a node"), undefined, program ? { program } : {});
+    const [own = "", deployment = ""] = rendered.files.map(({ content }) => String(content));
+    return { ...rendered, own, deployment };
+  };
+  return { kind, render, refusals: prepared.objections?.map(({ message }) => message) };
+}
+
+function fromCheckout(t: TestContext, changes: Parameters<typeof standInCheckout>[1]): Plan {
+  return { ...plannedForRealNodes(network().build()), nodeSource: standInCheckout(t, changes) };
+}
+
+test("each program gets one genesis in its own dialect, with its patch, version and checksum", async (t) => {
+  const HOME = scratch(t);
+  const [file, path] = [release(HOME, "0.3.1"), release(HOME, "0.3.6")];
+  const patch = { tracing: { level: "DEBUG" } };
+  const plan = plannedForRealNodes(
+    network().program("old", { file }).program("new", { release: "0.3.6", patch }).build(),
+  );
+  assert.deepEqual(plan.setup?.[0]?.options, { version: "0.3.6", dir: "~/.logos-blockchain-node-0.3.6" });
+  const { refusals, render } = await prepare(plan, { HOME });
+  const [before, after] = [await render(), await render("new")];
+  assert.deepEqual(refusals, []);
+  assert.match(after.deployment, /"slot_duration": "1s"/);
+  assert.equal(after.deployment.replace('"1s"', '"1.000000000"'), before.deployment);
+  assert.deepEqual([before.own.includes("DEBUG"), after.own.includes("DEBUG")], [false, true]);
+  const sha256 = createHash("sha256").update(readFileSync(path)).digest("hex");
+  assert.deepEqual([after.program, after.build], [{ path }, { name: "new", version: "0.3.6", sha256 }]);
+});
+
+test("releases of different chains are refused with both versions", async (t) => {
+  const file = (version: string) => ({ file: release(scratch(t), version) });
+  const plan = plannedForRealNodes(network().program("old", file("0.3.0")).program("new", file("0.3.2")).build());
+  assert.deepEqual((await prepare(plan)).refusals, [
+    "old (0.3.0) and new (0.3.2) can't share a chain: they make different genesis blocks from the same stakes",
+  ]);
+});
+
+test("a checkout with nullifier keys funds the wallets under their new public keys", async (t) => {
+  // The node's circuits fix this public key for the secret 0.
+  const publicKey = toLittleEndianHex(972202553888197888567329063379813321440011391652189983173398887118271398762n);
+  const plan = fromCheckout(t, { publicKey });
+  const { kind, render } = await prepare(plan);
+  const key = must(kind.chain.keptWallets?.(plan).keys[0], "a wallet");
+  assert.notEqual(key, logosChain.keptWallets?.(plan).keys[0]);
+  const { own, deployment } = await render();
+  assert.deepEqual([own.includes(key), deployment.includes(key)], [true, true]);
+});
+
+test("a checkout is refused if its keys are of an unknown kind, or if its tool fails", async (t) => {
+  await assert.rejects(prepare(fromCheckout(t, { publicKey: "ab".repeat(32) })), /writes no keys of a known kind/);
+  await assert.rejects(prepare(fromCheckout(t, { parameters: "{}" })), /ceremony failed: .*`entropy_sources`/);
+});

@@ -1,0 +1,99 @@
+import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test from "node:test";
+import { parse } from "yaml";
+import { must } from "../../../../lib/core/errors.ts";
+import { SAMPLE } from "../../../../lib/nodes/logos/program.ts";
+import { findCheckout } from "../../../../lib/nodes/logos/unknown/checkout.ts";
+import { parseYaml, writeYaml } from "../../../../lib/nodes/logos/unknown/document.ts";
+import { readFinished } from "../../../../lib/nodes/logos/unknown/finished.ts";
+import { finishedLimits, unknownBuildObjections } from "../../../../lib/nodes/logos/unknown/limits.ts";
+import { fillTemplate } from "../../../../lib/nodes/logos/unknown/template.ts";
+import { scenario } from "../../../../lib/scenario/scenario.ts";
+import { standInCheckout } from "../../../support/checkout.ts";
+import { scratch } from "../../../support/program.ts";
+import { plannedForRealNodes } from "./planned.ts";
+
+const RECORDED = readFileSync(join(import.meta.dirname, "recorded/deployment.yaml"), "utf8");
+const PLAN = plannedForRealNodes(
+  scenario("traffic")
+    .topologyWith((t) => t.networkFull().validators(2).securityParam(17).slotDuration("2s"))
+    .wallets(12)
+    .transactionsWith((txs) => txs.rate(1))
+    .inscriptionsWith((messages) => messages.rate(1))
+    .withRunDuration("20m")
+    .build(),
+);
+const TEMPLATE = `0: !V2
+  moved: { security_param: 30, slot_activation_coeff: { numerator: 1, denominator: 20 } }
+  time: { slot_duration_in_seconds: 4 }
+  supply: 18446744073709551615
+  root: ${"0".repeat(63)}7
+`;
+
+test("a template gets the plan's values wherever their keys are, and keeps tags, large numbers and hashes", () => {
+  const text = writeYaml(fillTemplate(parseYaml(TEMPLATE, "template"), PLAN, "template"));
+  assert.match(text, /^0: !V2\n/);
+  assert.deepEqual(parse(text, { intAsBigInt: true, logLevel: "silent" })[0], {
+    moved: { security_param: 17n, slot_activation_coeff: { numerator: 1n, denominator: 5n } },
+    time: { slot_duration_in_seconds: 2n },
+    supply: 2n ** 64n - 1n,
+    root: `${"0".repeat(63)}7`,
+  });
+});
+
+test("a template that lacks a key of the plan is refused with that key", () => {
+  const renamed = parseYaml(TEMPLATE.replace("security_param", "depth"), "template");
+  assert.throws(() => fillTemplate(renamed, PLAN, "a.yaml"), /a\.yaml has no security_param, which the plan must set/);
+});
+
+test("an error in a YAML file names the line without quoting it", () => {
+  assert.throws(() => parseYaml("key: 1\nkey: secret", "a.yaml"), { message: "a.yaml is not valid YAML at line 2" });
+});
+
+test("a folder that isn't a checkout is refused with what it lacks", (t) => {
+  assert.throws(() => findCheckout(scratch(t), {}), /has no deployment\/ceremony/);
+  assert.match(findCheckout(standInCheckout(t), {}).tool, /target\/debug\/logos-blockchain-tools-genesis$/);
+});
+
+test("inscriptions are refused only if the build hashes its genesis in an unknown way", () => {
+  const refusals = (deployment: string) =>
+    unknownBuildObjections(PLAN, { deployment, genesisId: null, filesOf: () => [] }, "0.9.0").map((one) => one.message);
+  assert.deepEqual(refusals(RECORDED), []);
+  assert.deepEqual(refusals(RECORDED.replace(/("body_root": ")\w{8}/, "$1ffffffff")), [
+    "inscriptions can't work on 0.9.0, whose transactions have an unknown form",
+  ]);
+});
+
+const OPERATORS_FILE = `
+network: { backend: { swarm: { nat: { type: traversal, autonat: {} } }, initial_peers: [/dns4/public.example] } }
+cryptarchia: { network: { bootstrap: { ibd: { peers: [public.example] } } } }
+time: { backend: { server: "public.example:123" } }
+tracing: { logger: { loki: public.example } }
+state: { base_folder: /var/lib/node }
+storage: { backend: { folder_name: /var/lib/node/db } }
+kms: { backend: { keys: { mine: !Zk abcd } } }
+`;
+
+test("finished files keep their keys, lose other hosts and folders, and must agree with the plan", async (t) => {
+  const folder = scratch(t);
+  writeFileSync(join(folder, "deployment.yaml"), RECORDED);
+  writeFileSync(join(folder, "node-10.yaml"), OPERATORS_FILE);
+  writeFileSync(join(folder, "keystore-10.yaml"), "keys");
+  await assert.rejects(readFinished(folder, 2), /has files for 1 node, but the plan has 2/);
+  writeFileSync(join(folder, "node-9.yaml"), "{}");
+  const chain = await must((await readFinished(folder, 2)).definitions[0], "a form").define(PLAN, SAMPLE.binding);
+  const [own, ...others] = chain.filesOf("validator-1").map(({ content }) => String(content));
+  assert.match(own ?? "", /"mine": !Zk "abcd"/);
+  assert.doesNotMatch(own ?? "", /public\.example|autonat|\/var\/lib/);
+  assert.deepEqual(others, [RECORDED, "keys"]);
+
+  const startMs = must(chain.startMs, "the start");
+  const { objections, warnings } = finishedLimits(PLAN, chain, startMs);
+  assert.deepEqual(
+    [...objections, ...warnings].map(({ path }) => path),
+    ["consensus.k", "consensus.f", "consensus.slotMs", "workloads.transactions", "workloads.inscriptions"],
+  );
+  assert.match(finishedLimits(PLAN, chain, startMs + 86_400_000).warnings[0]?.message ?? "", /skip empty epochs/);
+});
