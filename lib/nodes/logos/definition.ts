@@ -3,7 +3,7 @@ import type { Binding } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Json } from "../../model/plan.ts";
 import type { NetworkPlan } from "../real/network.ts";
-import type { NodeDialect } from "./dialect.ts";
+import type { Dialect, NodeDialect } from "./dialect.ts";
 
 /** The files of one chain, for one program. */
 export interface ChainFiles {
@@ -19,7 +19,7 @@ export interface ChainFiles {
 
 /** One way to write a program's files: by this program, by a checkout's genesis tool, or from finished files. */
 export interface Definition {
-  readonly dialect: NodeDialect;
+  readonly dialect: Dialect | NodeDialect;
   define(plan: NetworkPlan, binding: Binding): Promise<ChainFiles>;
 }
 

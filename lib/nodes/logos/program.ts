@@ -31,7 +31,7 @@ export interface ProgramSettings {
   readonly source?: ChainSource | undefined;
 }
 
-export interface LogosProgram extends ProgramForms, Definition {
+export interface LogosProgram extends Definition, Pick<ProgramForms, "metricsForm"> {
   readonly path: string;
   readonly version: string;
   /** The version with the commit, if the program names one. All builds from source have the same version. */

@@ -85,6 +85,7 @@ export function finishedLimits(plan: Plan, { deployment, startMs }: ChainFiles, 
   const fixed = [
     ...partIf(chain?.blend, "chain.blend", "the option blend"),
     ...partIf(chain?.epoch, "chain.epoch", "the option epoch"),
+    ...partIf(chain?.mining, "chain.mining", "the option mining"),
     ...partIf(chain?.genesisInMs, "chain.genesisInMs", "the option genesisIn"),
   ];
   const unfunded = keys.every((key) => deployment.includes(key.public)) ? [] : funded;

@@ -2,6 +2,7 @@ import { CodedError } from "../../../core/errors.ts";
 import type { Json } from "../../../model/plan.ts";
 import { epochConfig, type NetworkPlan } from "../../real/network.ts";
 import { EASY_BLEND_WORK, fraction, NO_BLEND, UNCLE_WINDOW } from "../deployment.ts";
+import { rewardSettings } from "../mining.ts";
 import { valueAt, withValues } from "./document.ts";
 
 /**
@@ -15,6 +16,7 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
     slot_activation_coeff: fraction(consensus.f),
     ...slotValue(template, consensus.slotMs / 1_000),
     ...(chain.epoch && epoch),
+    ...(chain.mining && rewardSettings(chain.mining)),
     ...(chain.blend && {
       minimum_network_size: chain.blend.minProviders,
       num_blend_layers: chain.blend.layers,
@@ -24,8 +26,8 @@ export function fillTemplate(template: Json, { consensus, chain = {} }: NetworkP
   };
   const missing = Object.keys(needed).filter((key) => valueAt(template, key) === undefined);
   if (missing.length > 0) {
-    throw new CodedError("NR-NODE-VERSION", `${path} has no ${missing.join(" and no ")}, which the plan must set`, {
-      hint: "This build may have renamed the key. Write its files yourself, and pass them with --node-files.",
+    throw new CodedError("NR-NODE-VERSION", `${path} has no ${missing.join(", no ")}, which the plan must set`, {
+      hint: "If an option of chainWith sets the key, remove that option. Or pass finished files with --node-files.",
     });
   }
   return withValues(template, {
