@@ -202,6 +202,7 @@ function draftPlan(
     },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,
+    ...(document.services && { services: document.services }),
     workloads,
     expectations,
     ...(document.allowed && { allowed: [...document.allowed] }),

@@ -2,12 +2,14 @@ import { access, rm } from "node:fs/promises";
 import { CodedError } from "../../core/errors.ts";
 import { processUsage } from "../../host/processes/process-usage.ts";
 import { lookAt, processesOf } from "../../host/processes/processes.ts";
+import { runningProgram } from "../../host/programs/running-program.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import { copyState } from "../../host/snapshots/state-files.ts";
 import type { ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";
 import { type DeployContext } from "../../model/deployer.ts";
 import { cutWarning } from "../../model/log-limit.ts";
+import { isService } from "../../model/service.ts";
 import type { Exit, SpawnedProcess, SpawnSpec } from "../../model/spawner.ts";
 import type { StartSettings } from "../../model/start-settings.ts";
 import { observationOf } from "../cluster.ts";
@@ -95,7 +97,9 @@ export class ProcessDriver implements NodeDriver {
     const all = processesOf(this.#context.runId);
     const guardian = all.find(({ role }) => role === "guardian");
     const found = all.find(({ role, node, parent }) => role === "node" && node === name && parent === guardian?.pid);
-    return observationOf(found ? { paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` } : null);
+    if (!found) return observationOf(null);
+    const seen = observationOf({ paused: found.paused, identity: `pid ${found.pid} @ ${found.startTicks}` });
+    return { ...seen, ...(await runningProgram(found.pid, this.#node.rendered)) };
   }
 
   async usage(): Promise<ProcessUsage | null> {
@@ -120,7 +124,7 @@ export class ProcessDriver implements NodeDriver {
 
   async #explained({ code, signal }: Exit): Promise<NodeExit> {
     if (code === null || code === 0) return { code, signal };
-    const ours = code === EXIT_PORT_TAKEN;
+    const ours = code === EXIT_PORT_TAKEN && !isService(this.#node.planned);
     const taken = await firstTaken(listenAddresses(this.#node.bound));
     if (!taken && !ours) return { code, signal };
     const what = taken ? describeTaken(taken) : "a port was in use but is free again";
