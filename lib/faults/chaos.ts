@@ -35,10 +35,10 @@ export const chaos: WorkloadKind<ChaosOptions> = {
 
   usesChain: (options) => leaderTargets(options).map((path) => ({ path, message: "leaders() needs" })),
 
-  checkWritten: (options, { nodes }) => checkChaos(options, nodes),
+  checkWritten: (options, { nodes, services }) => checkChaos(options, nodes, services),
 
   check(options, plan, nodeKind) {
-    const found = checkChaos(options, plan.topology.nodes);
+    const found = checkChaos(options, plan.topology.nodes, plan.services);
     const ofKind = checkStopsAll(options, plan, nodeKind);
     if (found.length + ofKind.length > 0) return [...found, ...ofKind];
     const figures = checkFaultFigures(chaosIn(plan, options), plan, nodeKind);
@@ -164,8 +164,8 @@ function plannedText(fault: ForeseenFault, schedule: readonly ForeseenFault[], p
 }
 
 function faultText(fault: PlannedFault, plan: Plan): string {
-  const { at, kind, options, follows } = fault;
-  const whom = targetsText(fault, plan);
+  const { at, kind, options, follows, program } = fault;
+  const whom = targetsText(fault, plan) + (program === undefined ? "" : ` to ${program}`);
   if (follows) return `then of ${whom}, ${formatDuration(follows.pauseMs)} after that has recovered`;
   const held = heldMs(options);
   return `${kind}${detailsText(fault)} of ${whom} at ${formatDuration(at)}${held > 0 ? ` for ${formatDuration(held)}` : ""}`;

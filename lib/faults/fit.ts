@@ -1,9 +1,11 @@
 import type { PlannedNode } from "../model/plan.ts";
+import type { NodePrograms } from "../model/programs.ts";
 import { stakeOf } from "../plan/topology.ts";
 import { sidesLeft } from "./checks/cuts.ts";
 import { stopsAll } from "./checks/faults.ts";
 import { kindOf } from "./kinds.ts";
 import type { PlannedFault } from "./schedule.ts";
+import { hitsServices } from "./services.ts";
 import { keepsQuorum } from "./targets.ts";
 
 /** The state of the network when a fault is due. */
@@ -46,11 +48,16 @@ export function whyUnfit(
   nodes: readonly PlannedNode[],
   maxUnavailable: number,
 ): string | null {
+  if (hitsServices(planned, nodes)) {
+    const busy = planned.targets.find((name) => open.some(({ targets }) => targets.includes(name)));
+    return busy === undefined ? null : `${busy} is down or still recovering`;
+  }
   const cutting = open.find((fault) => sidesLeft(fault, nodes));
   if (cutting && sidesLeft(planned, nodes)) return `${cutting.fault} has already split the network`;
   if (!kindOf(planned).takesDown) return null;
   const down = new Set(open.filter((fault) => kindOf(fault).takesDown).flatMap(({ targets }) => targets));
   for (const name of stopped) down.add(name);
+  for (const fault of open) if (hitsServices(fault, nodes)) for (const name of fault.targets) down.delete(name);
   const sides = cutting && sidesLeft(cutting, nodes);
   if (sides) {
     // Nodes cut off from the largest side count as down.
@@ -66,4 +73,13 @@ export function whyUnfit(
   const alive = stakeOf(nodes.filter(({ name }) => !missing.has(name)));
   if (keepsQuorum(alive, total)) return null;
   return `only ${alive} of ${total} stake would stay up, but more than half must`;
+}
+
+/** Returns why an upgrade would not change a target's program; null if it would, and for other faults. */
+export function whyNoChange(
+  { program, targets }: Pick<PlannedFault, "program" | "targets">,
+  programs: NodePrograms,
+): string | null {
+  const same = targets.find((name) => program !== undefined && programs.get(name) === program);
+  return same === undefined ? null : `${same} already runs the program ${program}`;
 }

@@ -93,13 +93,16 @@ export class Narrator {
   /** Leaves out what happens as planned, so that a restart is one line. */
   #calmLine(event: RunEvent): EventLine | null {
     switch (event.type) {
+      case "service.ready":
+        return event.start === 1 && this.steps.size === 0 ? eventLine(event) : null;
       case "node.ended":
+      case "service.ended":
         return event.expected ? null : eventLine(event);
       case "node.started":
         if (event.by !== "fault") return eventLine(event);
         return this.steps.size > 0 || this.#faultOn(event.node) ? null : plain(`${event.node} started again`);
       case "fault.started":
-        return event.kind === "restart" || this.steps.size > 0 ? null : eventLine(event);
+        return event.kind === "restart" || event.program || this.steps.size > 0 ? null : eventLine(event);
       case "fault.effective":
         return null;
       case "fault.healed":
@@ -121,7 +124,7 @@ export class Narrator {
   ): EventLine | null {
     const started = this.faults.get(event.fault);
     if (!started) return eventLine(event);
-    const fault = `${event.fault}: ${started.kind} ${started.target}`;
+    const fault = `${event.fault}: ${started.kind} ${started.target}${started.program ? ` to ${started.program}` : ""}`;
     if (event.type !== "fault.healed") return eventLine({ ...event, fault: `${fault},` });
     return this.steps.size > 0 ? null : plain(`fault ${fault}, healed after ${seconds(event.t - started.t)}`);
   }
@@ -155,6 +158,11 @@ function eventLine(event: RunEvent): EventLine | null {
     case "node.ended":
       if (event.expected) return plain(`${event.node} ended: ${event.why}`);
       return bad(`${event.node} ended unexpectedly: ${event.why}`);
+    case "service.ready":
+      return plain(`the service ${event.service} is ready`);
+    case "service.ended":
+      if (event.expected) return plain(`${event.service} ended: ${event.why}`);
+      return bad(`${event.service} ended unexpectedly: ${event.why}`);
     case "node.reachable":
       if (event.reachable) return plain(`${event.node} answers again`);
       return warning(`${event.node} doesn't answer: ${event.why}`);

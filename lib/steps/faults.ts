@@ -5,7 +5,7 @@ import { NO_LEADER } from "../evidence/folds/leaders.ts";
 import { checkCuts, checkSilence } from "../faults/checks/cuts.ts";
 import { checkNames } from "../faults/checks/faults.ts";
 import type { LastingFault, NodeFault } from "../faults/fields.ts";
-import { missingFor } from "../faults/fit.ts";
+import { missingFor, whyNoChange } from "../faults/fit.ts";
 import type { FaultTimes, Field } from "../faults/kind.ts";
 import type { Bandwidth } from "../faults/kinds/bandwidth.ts";
 import type { ClockOffset } from "../faults/kinds/clock-offset.ts";
@@ -15,28 +15,34 @@ import type { Join } from "../faults/kinds/join.ts";
 import type { Loss } from "../faults/kinds/loss.ts";
 import type { Partition } from "../faults/kinds/partition.ts";
 import type { RollingRestart } from "../faults/kinds/rolling-restart.ts";
+import type { Upgrade } from "../faults/kinds/upgrade.ts";
 import { FAULT_KINDS, type FaultMethod, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
 import { type FaultOptions, FaultSchema } from "../faults/options.ts";
 import { FaultRun, type Meanwhile } from "../faults/run/fault-run.ts";
 import { linkBookOf } from "../faults/run/links.ts";
 import { newestLeader } from "../faults/run/workload.ts";
 import { occurrence, type PlannedFault } from "../faults/schedule.ts";
+import { checkServiceTargets } from "../faults/services.ts";
+import { programsIn } from "../model/programs.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Objection } from "../model/workload.ts";
 import { checkKeys } from "./check.ts";
 import { argument, StepFailure, wrongUse } from "./failure.ts";
+import { Launch } from "./nodes/launch.ts";
 import { isStepNode, type StepNode } from "./nodes/node.ts";
+import { type StartOptions, settingsWith, startsOf } from "./nodes/start-options.ts";
 import { nodesText, runningNode } from "./nodes/views.ts";
+import { isStepService, type StepService } from "./service.ts";
 import type { StepTools } from "./tools.ts";
 
 /** Allows nodes wherever a fault's options have their names. */
 type WithNodes<T> = T extends string
-  ? T | StepNode
+  ? T | StepNode | StepService
   : T extends readonly unknown[]
     ? { [I in keyof T]: WithNodes<T[I]> }
     : T;
 type InStep<Options> = {
-  [Name in keyof Options as Exclude<Name, keyof FaultTimes>]: Name extends "targets" | "groups" | "links"
+  [Name in keyof Options as Exclude<Name, keyof FaultTimes>]: Name extends "targets" | "groups" | "links" | "rollback"
     ? WithNodes<Options[Name]> | StepNode
     : Options[Name];
 };
@@ -50,7 +56,8 @@ type Hold<Options> = (options?: InStep<Options>, meanwhile?: () => Promise<unkno
 export interface StepFaults extends Record<FaultMethod, unknown> {
   readonly restart: Inject<NodeFault>;
   readonly rollingRestart: Inject<RollingRestart>;
-  readonly join: Inject<Join>;
+  readonly join: Inject<Join & Pick<StartOptions, "peers">>;
+  readonly upgrade: Inject<Upgrade>;
   readonly stop: Hold<LastingFault>;
   readonly kill: Hold<LastingFault>;
   readonly pause: Hold<LastingFault>;
@@ -74,12 +81,13 @@ export function stepFaults(tools: StepTools): StepFaults {
       // Without `for`, only the steps decide how long the fault lasts.
       const isOpen = meanwhile !== undefined && !("for" in written) && kind !== "flap";
       if (!isOpen) refuse(tooLong(tools, faults));
-      const nodes = faults.flatMap(({ targets }) => targets);
+      const nodes = [...new Set(faults.flatMap(({ targets }) => targets))];
       const time = !isOpen && "forMs" in options ? ` for ${formatDuration(options.forMs)}` : "";
       const title = `inject ${kind} of ${nodes.length > 0 ? nodesText(nodes) : "the newest leader"}${time}`;
       return tools.step({ title, nodes, isGroup: meanwhile !== undefined }, async () => {
         for (const [i, fault] of faults.entries()) {
           if (i > 0 && "pauseMs" in options) await tools.ctx.clock.sleep(options.pauseMs, tools.ctx.signal);
+          if (kindOf(fault).joins) admit(tools, fault.targets, written);
           await inject(tools, fault, meanwhile && { run: meanwhile, isOpen });
         }
       });
@@ -91,7 +99,7 @@ export function stepFaults(tools: StepTools): StepFaults {
 function readFault(tools: StepTools, kind: FaultName, written: object): FaultOptions {
   const { nodeKind, plan } = tools.ctx;
   const call = `faults.${faultMethod(kind)}`;
-  const { needs, fields, checkWritten, check } = kindOf({ kind });
+  const { needs, fields, joins, checkWritten, check } = kindOf({ kind });
   if (!needs.every((need) => nodeKind.program.capabilities.includes(need))) {
     throw wrongUse(`${nodeKind.name} nodes can't take the fault ${kind}`, "Remove it, or use another node kind.");
   }
@@ -102,7 +110,7 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
       `Add .allowFaults("${faultMethod(kind)}") to the scenario.`,
     );
   }
-  checkKeys(call, written, Object.keys(fields));
+  checkKeys(call, written, [...Object.keys(fields), ...(joins ? ["peers"] : [])]);
   const entries = Object.entries<Field>(fields).flatMap(([name, { key, read, schema }]) => {
     const given = (written as Readonly<Record<string, unknown>>)[name];
     if (given !== undefined) return [[key, argument(read(`${call} ${name}`, withNames(given)))]];
@@ -110,14 +118,14 @@ function readFault(tools: StepTools, kind: FaultName, written: object): FaultOpt
     throw wrongUse(`${call}: ${name} is missing`, `Add the option ${name}.`);
   });
   const options = v.parse(FaultSchema, { kind, ...Object.fromEntries(entries) });
-  refuse(checkNames(options, plan.topology.nodes));
+  refuse(checkServiceTargets(options, plan.services) ?? checkNames(options, plan.topology.nodes, plan.services));
   refuse([...(checkWritten?.(options, plan.topology.nodes) ?? []), ...(check?.(options, plan) ?? [])]);
   return options;
 }
 
 function withNames(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withNames);
-  return isStepNode(value) ? value.name : value;
+  return isStepNode(value) || isStepService(value) ? value.name : value;
 }
 
 function refuse([first]: readonly Objection[]): void {
@@ -129,15 +137,24 @@ function drawFaults({ ctx }: StepTools, id: string, options: FaultOptions): read
   const { nodes } = ctx.plan.topology;
   const stopped = ctx.cluster.nodes().filter(({ state }) => state === "stopped");
   const absent = new Set(stopped.map(({ planned }) => planned.name));
-  const drawn = occurrence(options, id, 0, { nodes, absent }, ctx.random(id));
-  return drawn.map(({ kind, targets, at }, i) => {
-    return { kind, targets, at, options, fault: drawn.length === 1 ? id : `${id}.${i + 1}` };
+  const drawn = occurrence(options, id, 0, { nodes, absent, programs: programsIn(ctx.cluster) }, ctx.random(id));
+  return drawn.map(({ sequence: _sequence, ...fault }, i) => {
+    return { ...fault, fault: drawn.length === 1 ? id : `${id}.${i + 1}` };
   });
 }
 
 function tooLong({ ctx: { nodeKind, plan } }: StepTools, faults: readonly PlannedFault[]): readonly Objection[] {
   if (plan.expectations.some(({ kind }) => kind === "divergence")) return [];
   return [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
+}
+
+/** Gives the nodes that are about to join the same peers as `node.start` would. */
+function admit(tools: StepTools, targets: readonly string[], options: Pick<StartOptions, "peers">): void {
+  for (const name of targets.filter((target) => tools.ctx.cluster.node(target).state === "stopped")) {
+    const settings = settingsWith(tools, "faults.join", name, options);
+    startsOf(tools, "faults.join").choose(name, settings);
+    new Launch(tools, name, settings).join();
+  }
 }
 
 async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhile | undefined): Promise<void> {
@@ -150,13 +167,17 @@ async function inject(tools: StepTools, drawn: PlannedFault, meanwhile: Meanwhil
   const missing = joins ? null : missingFor(planned, { stopped, toJoin: new Set() }, ctx.plan.topology.nodes);
   for (const name of missing ?? []) runningNode(tools, name);
   if (missing) throw wrongUse(`no link of this ${kind} has a running node at both ends`, "Start the nodes first.");
+  const same = whyNoChange(planned, programsIn(ctx.cluster));
+  if (same !== null) throw wrongUse(`faults.${kind}: ${same}`, "Choose other nodes or another program.");
   ctx.events.emit("fault.planned", { fault, kind, target: targets.join(", "), at: ctx.clock.now() });
-  const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster));
-  if (joins) for (const name of targets) leftDown.delete(name);
+  const act = kindOf(planned).act(options, targets, linkBookOf(ctx.cluster), planned.program);
   // A node that the steps have stopped can't recover.
   const affected: typeof act.affected = (now) => act.affected(now).filter((name) => !leftDown.has(name));
   await new FaultRun(planned, { ...act, affected }, () => new Set(), meanwhile).run(ctx);
   const life = foldFaults(tools.recorded).find((one) => one.fault === fault);
+  if (life?.state === "ineffective" && planned.program !== undefined) {
+    throw new StepFailure({ nodes: [...targets], expected: `the nodes to run ${planned.program}`, seen: life.seen });
+  }
   if (life?.state !== "unhealed") return;
   throw new StepFailure({ nodes: [...targets], expected: `the nodes to recover from the ${kind}`, seen: life.seen });
 }

@@ -23,7 +23,8 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
   fields,
   needs: ["node.restart"],
   takesDown: "stopped",
-  inTurn: "restart",
+  inTurn: () => true,
+  turns: (_options, targets) => targets.map((target) => ({ kind: "restart", targets: [target] })),
   links: null,
 
   checkWritten({ targets }) {
@@ -33,5 +34,9 @@ export const rollingRestart: FaultKind<OptionsOf<typeof fields>> = {
     return [{ code: "NR-PLAN-NO-TARGET", path: "", message, hint: "Use restart, or choose other nodes." }];
   },
 
+  draw: ({ random, plan }) => ({
+    targets: random.shuffle(plan.topology.nodes.map(({ name }) => name)).slice(0, random.int(2, 3)),
+    pauseMs: plan.consensus.slotMs,
+  }),
   act: restartAct,
 };

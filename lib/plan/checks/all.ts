@@ -7,12 +7,14 @@ import {
   ingestWithoutEffect,
   limitsWithoutEffect,
 } from "./capabilities.ts";
-import { blendWithoutEffect, checkChain } from "./chain.ts";
+import { blendAroundRelays, blendWithoutEffect, checkChain } from "./chain.ts";
 import type { CheckContext } from "./context.ts";
 import { checkExpectations, checkNoChain, planWarnings } from "./expectations.ts";
 import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
+import { checkPrograms } from "./programs.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
+import { checkServices } from "./services.ts";
 import { checkSetup } from "./setup.ts";
 import { tooShortToJudge } from "./window.ts";
 
@@ -44,7 +46,9 @@ export function checkAll(
   find(checkPlan(context));
   find(checkChain(context));
   find(checkNoChain(context));
+  if (wrong.sound("deployer", "nodeKind", "programs")) find(checkPrograms(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  if (wrong.sound("deployer", "topology", "services")) find(checkServices(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));
   find(checkUnicode(context));
@@ -59,6 +63,7 @@ export function checkAll(
     ...planWarnings(context, forecast, writtenMs),
     ...tooManyHops(context, forecast),
     ...blendWithoutEffect(context),
+    ...blendAroundRelays(context, capabilities),
     ...ingestWithoutEffect(context),
     ...limitsWithoutEffect(context),
   ];

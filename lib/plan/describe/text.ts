@@ -3,6 +3,7 @@ import { counted } from "../../evidence/text.ts";
 import type { FoundProgram } from "../../model/node-program.ts";
 import type { Plan, PlannedNode, PlannedPiece } from "../../model/plan.ts";
 import type { Registry } from "../../model/registry.ts";
+import { startsWithRun } from "../../model/service.ts";
 import { FALSE_ALARM, hasLoad, hasSteps, STEPS } from "../../model/steps.ts";
 import { type CapabilityRow, limitsText } from "../checks/capabilities.ts";
 import { fieldLabel, fittedTexts } from "../fit.ts";
@@ -14,6 +15,7 @@ import { bytesText, NOTABLE_BYTES, runnerBytes } from "../runner-memory.ts";
 import { chance, figure, wrapped } from "../shown.ts";
 import { stakeOf } from "../topology.ts";
 import { chainEntries } from "./chain.ts";
+import { programEntries } from "./programs.ts";
 
 /** Longest line of a described plan, in characters. */
 const COLUMNS = 110;
@@ -29,7 +31,7 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
   const lines = [
     `${plan.name} on ${plan.deployer}${by("deployer")}, node kind ${plan.nodeKind}${by("nodeKind")}`,
     `seed ${plan.seed}${by("seed")}, digest ${digest}`,
-    ...(found ? [`program ${found.program}, version ${found.version}`] : []),
+    ...(found && !plan.programs ? [`program ${found.program}, version ${found.version}`] : []),
     ...(plan.snapshot ? [`starts from the snapshot ${plan.snapshot.path}${by("snapshot")}`] : []),
     ...section(`fitted to ${plan.nodeKind} nodes (--strict refuses instead)`, fittedEntries(plan)),
     ...section("network", [
@@ -37,6 +39,8 @@ export function describePlan(resolved: ResolvedPlan, registry: Registry, found?:
       ...forecastEntries(resolved),
       ...memoryEntries(resolved, registry),
     ]),
+    ...section("services", serviceEntries(plan)),
+    ...section("programs", programEntries(plan)),
     ...section("setup, before the network is deployed", setupEntries(plan)),
     ...section("workloads", workloadEntries(resolved, registry)),
     ...section("expectations", expectationEntries(resolved, registry)),
@@ -65,6 +69,20 @@ function overrides({ sources }: ResolvedPlan): (path: string) => string {
     const override = sources.overrideOf(path);
     return override === undefined ? "" : ` (${override})`;
   };
+}
+
+function serviceEntries(plan: Plan): Entry[] {
+  return (plan.services ?? []).map((service) => {
+    const { name, program, image, ports, state, after, mayExit } = service;
+    const lists = Object.entries({ image: image === undefined ? [] : [image], ports, state, after });
+    const facts = [
+      typeof program === "string" ? program : `the program of ${program.of}`,
+      ...lists.flatMap(([label, items]) => (items.length > 0 ? [`${label} ${items.join(", ")}`] : [])),
+      ...(startsWithRun(plan, service) ? [] : ["started by the steps"]),
+      ...(mayExit ? ["may exit"] : []),
+    ];
+    return [name, [facts.join("; ")]];
+  });
 }
 
 function fittedEntries({ fitted }: Plan): Entry[] {

@@ -15,7 +15,7 @@ type Words = Omit<RunData["description"][number], "name">;
 export function descriptionOf(record: RunRecord, history: History): RunData["description"] {
   const parts = {
     Nodes: nodesOf(record.plan),
-    Software: softwareOf(record),
+    Software: softwareOf(record, history),
     Load: loadOf(record.plan, history),
     Faults: faultsOf(history),
     When: timeOf(record),
@@ -23,13 +23,19 @@ export function descriptionOf(record: RunRecord, history: History): RunData["des
   return Object.entries(parts).map(([name, words]) => ({ name, ...words }));
 }
 
-function nodesOf({ topology, deployer, customNodeKind }: Plan): Words {
+function nodesOf({ topology, deployer, customNodeKind, services }: Plan): Words {
   const byRole = Map.groupBy(topology.nodes, ({ role }) => (customNodeKind ? "node" : role));
-  const text = [...byRole].map(([role, { length }]) => counted(length, role)).join(", ");
+  const text = [...byRole, ...(services ? [["service", services] as const] : [])]
+    .map(([role, { length }]) => counted(length, role))
+    .join(", ");
   return { text, detail: `${topology.layout} layout, on ${deployer}` };
 }
 
-function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "program">): Words {
+function softwareOf({ plan, report, program }: RunRecord & Pick<RunHeader, "program">, { nodes }: History): Words {
+  const named = new Set(
+    nodes.flatMap(({ programs = [] }) => programs.map(({ name, version }) => `${name} ${version}`)),
+  );
+  if (named.size > 0) return { text: `${plan.nodeKind} nodes`, detail: [...named].join(", ") };
   const found = (report && "nodeProgram" in report ? report.nodeProgram : undefined) ?? program;
   const detail = found ? `${found.program.split("/").at(-1)} ${found.version}` : "version not recorded";
   return { text: `${plan.nodeKind} nodes`, detail };
