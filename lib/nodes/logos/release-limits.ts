@@ -16,10 +16,16 @@ export interface ReleaseLimits {
 const NEWER = "use a release from 0.2.1 to 0.3.6";
 
 /** Finds the parts of a plan that this release of the program can't run, and warns of evidence that will be missing. */
-export function releaseLimits(plan: Plan, program: LogosProgram, { metricsUrl }: Tracing): ReleaseLimits {
+export function releaseLimits(
+  plan: Plan,
+  program: Pick<LogosProgram, "version" | "dialect" | "metricsForm">,
+  { metricsUrl }: Tracing,
+): ReleaseLimits {
   const release = `${PROGRAM} ${program.version}`;
   const unpaid = program.dialect.funds ? [] : inscriptionObjections(plan, release);
-  const lacking = [...unpaid, ...miningObjections(plan, program.dialect, release)];
+  // For a build from a checkout, its template shows whether it can mine.
+  const unmined = "deployment" in program.dialect ? miningObjections(plan, program.dialect, release) : [];
+  const lacking = [...unpaid, ...unmined];
   if (program.metricsForm !== null) return { objections: lacking, warnings: [] };
   const lack = `${release} accepts no known setting for pushing metrics over HTTP`;
   const needs = [...thresholdObjections(plan, lack), ...urlObjections(plan, metricsUrl, lack)];

@@ -2,6 +2,7 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
+import { CodedError } from "../../core/errors.ts";
 import { runOnce } from "../../host/docker/containers/run-once.ts";
 import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
@@ -10,6 +11,7 @@ import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
 import { projectOf, runLabels } from "../../host/docker/runs/labels.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { askTool, type ToolAnswer } from "../../host/programs/ask-tool.ts";
+import { programDigest } from "../../host/programs/running-program.ts";
 import type { RenderedFile, RunInImage } from "../../model/node-program.ts";
 
 /** The timeout for one call. It is long because the program loads its proving keys first. */
@@ -44,6 +46,25 @@ export function askProgram(
     const { code, said } = await run(image.name, path, args, files);
     return { code, stdout: said, stderr: "" };
   };
+}
+
+/** Returns the SHA-256 of a program, or the id of its image. An image in a cluster has one only if it can compute it. */
+export async function checksumOf(
+  path: string,
+  image: NodeImage | undefined,
+  env: Variables,
+): Promise<{ sha256?: string }> {
+  if (!image) return { sha256: await programDigest(path) };
+  if (!image.run) {
+    const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);
+    return { sha256: Id.replace("sha256:", "") };
+  }
+  const answer = await image.run(image.name, "/usr/bin/sha256sum", [path], []).catch((thrown: unknown) => {
+    if (thrown instanceof CodedError) return null;
+    throw thrown;
+  });
+  const sha256 = answer?.said.match(/^[\da-f]{64}/)?.[0];
+  return sha256 === undefined ? {} : { sha256 };
 }
 
 async function runLocally(path: string, args: readonly string[], files: readonly RenderedFile[], clock: Clock) {
