@@ -60,7 +60,7 @@ interface Dropper {
  * for it and no block contains it yet.
  *
  * A due transaction counts as dropped only if two observations confirm it: the node's block doesn't contain it, and
- * later another node accepts it as new, or no block ever contains it. No fault may have affected the node in that
+ * later another node accepts it as new, or no block ever contains it. No fault may have affected either node in that
  * time, and no other block may contain the transaction. A node is reported if its drop rate is significantly above the
  * allowed percentage.
  */
@@ -92,6 +92,8 @@ export function droppersOf(
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
+      // A node that was down or cut off couldn't have heard of the transaction, so it is no witness.
+      if (again && !undisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
       getOrMake(dropped, node, () => []).push(explainDrop(life, node, block, again?.node));

@@ -36,3 +36,18 @@ for (const [name, [withTraffic, sent]] of Object.entries(TRAFFIC)) {
     assert.ok(Math.min(...sends) < 20_000, `the first was resent ${Math.min(...sends)} ms after the drive`);
   });
 }
+
+test("a node isn't blamed for transactions that are new to another node while the hub between them is down", async () => {
+  const written = scenario("hub")
+    .topologyWith((t) => t.networkStar().validators(3).securityParam(30))
+    .wallets(20)
+    .transactionsWith((txs) => txs.rate(8).users(10))
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.kill({ at: "6s", for: "40s", targets: "validator-0" }))
+    .withRunDuration("70s")
+    .build();
+  const { report } = await simulate(written, { seed: "2" });
+  const inclusion = report.expectations.find(({ kind }) => kind === "transaction-inclusion");
+  assert.notEqual(inclusion?.outcome, "failed", inclusion?.summary ?? "");
+  assert.match(inclusion?.summary ?? "", /(\d+) of \1 accepted transactions included/);
+});
