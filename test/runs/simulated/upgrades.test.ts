@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { must } from "../../../lib/core/errors.ts";
+import type { SimulationOptions } from "../../../lib/deployers/simulation/simulation.ts";
+import type { Upgrade } from "../../../lib/faults/kinds/upgrade.ts";
+import type { JsonObject } from "../../../lib/plan/written.ts";
+import { type SimulatedRun, simulate } from "../../support/simulate.ts";
+import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../support/steps.ts";
+
+const two = (patch: JsonObject = { mempoolCapacity: 100 }) => mesh().program("old").program("new", { patch });
+/** Only the node finds out that it has no such peer, and exits. */
+const CRASHES = { peers: { neighbours: ["nobody"] } };
+
+function upgraded(options: Partial<Upgrade>, network = two(), simulation: SimulationOptions = {}) {
+  const written = network
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.maxUnavailable(3).upgrade({ at: "30s", to: "new", ...options }))
+    .withRunDuration("100s");
+  return simulate(written.build(), { seed: "upgrade", ...simulation });
+}
+
+const compatibilityOf = ({ report }: SimulatedRun) =>
+  must(
+    report.expectations.find(({ kind }) => kind === "compatibility"),
+    "the judgement",
+  );
+
+const laterStarts = ({ events }: SimulatedRun) =>
+  events.flatMap((one) => (one.type === "node.started" && one.start > 1 ? [`${one.node} ${one.program?.name}`] : []));
+
+test("a rolling upgrade changes one node after another, and rolls one back", async () => {
+  const run = await upgraded({ rollback: "validator-1" });
+  assertPassed(run);
+  assert.deepEqual(laterStarts(run), ["validator-0 new", "validator-1 new", "validator-2 new", "validator-1 old"]);
+  assert.match(compatibilityOf(run).summary, /new accepted \d+ blocks of old, old accepted \d+ blocks of new/);
+});
+
+test("an upgrade at once never runs both programs, and neither does its rollback", async () => {
+  const run = await upgraded({ atOnce: true, rollback: true });
+  assertPassed(run);
+  assert.match(compatibilityOf(run).summary, /in 6 changes of program; no two programs ran side by side/);
+});
+
+test("a program that exits ends the rollout, and the failure names each node's version", async () => {
+  const run = await upgraded({}, two(CRASHES));
+  const { summary, findings } = compatibilityOf(run);
+  assert.equal(run.report.verdict, "failed");
+  assert.deepEqual(laterStarts(run), ["validator-0 new"]);
+  assert.match(summary, /^validator-0 ended 600ms after its change from old \S+ to new \S+ at/);
+  assert.match(findings.join("\n"), /validator-0 logged: .*no entry for nobody/);
+  assert.match(run.report.why, /old \S+ on validator-1 and validator-2; new \S+ on validator-0/);
+});
+
+test("nodes that drop their state in an upgrade have lost final blocks", async () => {
+  const run = await upgraded({ atOnce: true }, two(), {
+    begin: (cluster) => cluster.onEnd(({ node }) => cluster.network.wipe(node)),
+  });
+  assert.match(compatibilityOf(run).summary, /^validator-0 lost its final block at height \d+ in its change from old/);
+  assert.equal(compatibilityOf(run).outcome, "failed");
+});
+
+test("an upgrade doesn't count if the backend sees another executable", async () => {
+  const run = await upgraded({ targets: "validator-1" }, two(), {
+    begin(cluster) {
+      const { observe } = cluster;
+      const executable = { seen: "/bin/old", isRendered: false };
+      Object.assign(cluster, { observe: async (name: string) => ({ ...(await observe(name)), executable }) });
+    },
+  });
+  assert.equal(run.report.verdict, "inconclusive");
+  const missed = run.events.find((event) => event.type === "fault.ineffective");
+  assert.match(missed?.seen ?? "", /validator-1 runs \/bin\/old, which is not the program new/);
+});
+
+test("blocks that a partition keeps from a program don't count as missed", async () => {
+  const written = mesh()
+    .topologyWith((t) => t.securityParam(40))
+    .program("old")
+    .program("new", { patch: { logLevel: "WARN" }, nodes: "validator-2" })
+    .expect("compatibility", { maxMissed: 0 })
+    .enableNodeControl()
+    .chaosWith((chaos) => chaos.partition({ at: "4s", for: "30s", targets: "validator-2" }));
+  assertPassed(await simulate(written.build(), { seed: "apart" }));
+});
+
+test("a node keeps the program that a step gave it, and a later fault leaves it out", async () => {
+  const run = await simulateSteps(async ({ nodes: [a, b], faults }) => {
+    await a.upgrade("new");
+    await a.restart();
+    await faults.upgrade({ to: "new", pause: "1s", rollback: [b] });
+  }, two());
+  assertPassed(run);
+  assert.deepEqual(
+    laterStarts(run),
+    ["0 new", "0 new", "1 new", "2 new", "1 old"].map((end) => `validator-${end}`),
+  );
+});
+
+test("a step fails if the new program exits, unless it expects that", async () => {
+  const failure = failureIn(await simulateSteps(({ nodes: [a] }) => a.upgrade("new"), two(CRASHES)));
+  assert.match(failure.seen, /no entry for nobody/);
+  const injected = failureIn(await simulateSteps(({ faults }) => faults.upgrade({ to: "new" }), two(CRASHES)));
+  assert.match(injected.seen, /validator-0 ended with the program new/);
+  const expected = await simulateSteps(async ({ nodes: [a], expect }) => {
+    await a.stop();
+    await expect(a).toRefuseToStart({ program: "new", saying: /nobody/ });
+    await a.start({ program: "old" });
+  }, two(CRASHES));
+  assertPassed(expected);
+});
+
+for (const [program, says] of [
+  ["old", /validator-0 already runs the program old/],
+  ["nwe", /has no program "nwe"/],
+] as const) {
+  test(`the step refuses an upgrade from old to ${program}`, async () => {
+    assert.match(wrongUseIn(await simulateSteps(({ nodes: [a] }) => a.upgrade(program), two())).message, says);
+  });
+}
