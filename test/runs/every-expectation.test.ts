@@ -65,6 +65,12 @@ const ROWS: Readonly<Record<string, Row>> = {
     },
     tighter: { set: "rules.0.forMs", value: "1", to: "failed" },
   },
+  compatibility: {
+    passes: { run: runs.mixed, says: /new accepted \d+ blocks of old, old accepted \d+ blocks of new/ },
+    fails: { run: runs.incompatible, says: /^new \S+ doesn't accept the blocks of old .* first (validator-2) missed/ },
+    inconclusive: { run: runs.quiet, says: /no second program was seen running/ },
+    tighter: { set: "minAccepted", value: "1000", to: "inconclusive" },
+  },
   conservation: {
     passes: { run: runs.healthy, says: /balances/ },
     fails: { run: runs.spentTwice, says: /transaction ([0-9a-f]{64}) in block ([0-9a-f]{64})/ },

@@ -59,6 +59,17 @@ export const healthy = simulated("healthy", (written) =>
     .withRunDuration("5m"),
 );
 
+/** Two programs side by side. The second has this patch, and runs on one node. */
+const mixedWith = (patch: { readonly [key: string]: Json }) =>
+  simulated("mixed", (written) =>
+    written
+      .topologyWith((t) => t.networkFull().validators(3))
+      .program("old")
+      .program("new", { patch, nodes: "validator-2" }),
+  );
+export const mixed = mixedWith({ logLevel: "WARN" });
+export const incompatible = mixedWith({ misbehave: { kind: "stall", fromSlot: 8 } });
+
 /** A network without traffic and faults. */
 export const quiet = simulated("quiet", (written) =>
   written.topologyWith((t) => t.networkFull().validators(3)).withRunDuration("20s"),

@@ -1,11 +1,12 @@
+import { BLOCK_FORMAT } from "../command/formats.ts";
 import { fromHex, hash, text, u64 } from "../crypto/bytes.ts";
 import type { Entry } from "./chain.ts";
 import { bodyRoot, headerId } from "./hashes.ts";
 import type { Block, Transaction } from "./types.ts";
 
 /**
- * Builds the block for a note that won the slot. The proof is all zeros; the other leadership fields depend on the
- * note.
+ * Builds the block for a note that won the slot. The proof is all zeros by default; the other leadership fields
+ * depend on the note.
  */
 export function buildBlock(parent: Entry, slot: number, note: string, transactions: Transaction[]): Block {
   const part = (name: string) => hash(text(name), fromHex(note), u64(slot));
@@ -14,7 +15,7 @@ export function buildBlock(parent: Entry, slot: number, note: string, transactio
     slot,
     body_root: bodyRoot(transactions),
     proof_of_leadership: {
-      proof: "00".repeat(128),
+      proof: BLOCK_FORMAT.repeat(256),
       entropy_contribution: part("entropy"),
       leader_key: part("leader"),
       voucher_cm: part("voucher"),

@@ -1,6 +1,7 @@
 import type { Chain } from "../chain/chain.ts";
 import { Mempool } from "../chain/mempool.ts";
 import type { Transaction } from "../chain/types.ts";
+import { BLOCK_FORMAT } from "../command/formats.ts";
 import type { Deployment } from "../config/deployment.ts";
 import type { UserConfig } from "../config/user.ts";
 import type { Content } from "../network/messages.ts";
@@ -72,6 +73,9 @@ export class Node {
   }
 
   receive(content: Content, peer: Peer): void {
+    const blocks = content.type === "blocks" ? content.blocks : content.type === "block" ? [content.block] : [];
+    const foreign = blocks.find(({ header }) => !header.proof_of_leadership.proof.startsWith(BLOCK_FORMAT));
+    if (foreign) return this.log.error("chain::service", `block ${foreign.header.id} has an unknown format`);
     if (content.type === "transaction") this.submit(content.transaction, peer);
     else this.sync.receive(content, peer);
   }

@@ -14,6 +14,7 @@ import { join } from "node:path";
 import { Chain } from "../chain/chain.ts";
 import type { Rules } from "../chain/rules.ts";
 import type { Block } from "../chain/types.ts";
+import { STATE_FORMAT } from "../command/formats.ts";
 import type { UserConfig } from "../config/user.ts";
 
 /** Thrown if the node can't use its state folder. */
@@ -38,6 +39,10 @@ export class Storage {
       throw new StorageError(`Failed to create RocksDB directory: ${reason}.`);
     }
     mkdirSync(this.folder, { recursive: true });
+    const mark = join(this.folder, "FORMAT");
+    const format = existsSync(mark) && readFileSync(mark, "utf8");
+    if (!format) writeFileSync(mark, STATE_FORMAT);
+    else if (format !== STATE_FORMAT) throw new StorageError(`the state has format ${format}, not ${STATE_FORMAT}`);
     this.lastWrite = existsSync(this.file) ? statSync(this.file).mtimeMs : 0;
   }
 

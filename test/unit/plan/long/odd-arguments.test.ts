@@ -72,6 +72,7 @@ const CALLS: Record<string, readonly (readonly [method: string, ...args: unknown
     ),
     ["expect", "convergence", { within: "10s" }],
     ["without", "agreement"],
+    ["program", "old", { patch: { logLevel: "WARN" }, nodes: ["validator-1"] }],
   ],
   topology: [
     ["validators", 3],
