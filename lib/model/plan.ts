@@ -43,13 +43,31 @@ export type PlannedNode = v.InferOutput<typeof plannedNode>;
 
 const plannedProgram = v.object({
   name: v.string(),
-  /** A file, an image, or a release that `setup-node` installs. Absent for the program that the run has anyway. */
-  source: v.optional(v.object({ type: v.picklist(["file", "image", "release"]), name: v.string() })),
+  /** A file, an image, a release for `setup-node`, or a checkout. Absent for the program that the run has anyway. */
+  source: v.optional(v.object({ type: v.picklist(["file", "image", "release", "checkout"]), name: v.string() })),
   /** Merged into the configuration of the nodes that run it, after their own patch. */
   configPatch: v.optional(json),
 });
 /** A build or a configuration that nodes can run. */
 export type PlannedProgram = v.InferOutput<typeof plannedProgram>;
+
+const plannedService = v.object({
+  name: v.string(),
+  /** A name on the PATH, a path, or the node whose program it runs. */
+  program: v.union([v.string(), v.object({ of: v.string() })]),
+  image: v.optional(v.string()),
+  /** The names of its ports. */
+  ports: v.array(v.string()),
+  /** The paths of its state, relative to its folder. */
+  state: v.array(v.string()),
+  /** The services and nodes that must be ready before it starts. */
+  after: v.array(v.string()),
+  readyWithinMs: ms,
+  mayExit: v.optional(v.literal(true)),
+  startedBySteps: v.optional(v.literal(true)),
+});
+/** A program that runs beside the nodes. Its arguments, files and check for readiness stay in the scenario file. */
+export type PlannedService = v.InferOutput<typeof plannedService>;
 
 /** Minimum memory of a container, in MiB. Docker refuses less. */
 export const LEAST_MEMORY_MIB = 6;
@@ -149,6 +167,10 @@ export const PlanSchema = v.object({
    * no blockchain.
    */
   customNodeKind: v.optional(v.literal(true)),
+  /** The built checkout whose genesis tool and template define the chain. */
+  nodeSource: v.optional(v.string()),
+  /** The folder with a finished deployment file, and a file for each node. */
+  nodeFiles: v.optional(v.string()),
   /** The programs that the scenario names. All are of the plan's node kind. */
   programs: v.optional(v.array(plannedProgram)),
   /** Length of the drive, scaled by the profile. For steps, it is the limit on their time. */
@@ -172,10 +194,14 @@ export const PlanSchema = v.object({
     count,
     totalFunds: count,
     /** Further wallets, for steps, with the value of each note in the chain's smallest units. */
-    named: v.optional(v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne) }))),
+    named: v.optional(
+      v.array(v.object({ name: v.string(), notes: v.array(wholeFromOne), copyOf: v.optional(v.string()) })),
+    ),
   }),
   /** The erasure code for blobs, and which nodes hold each share. Null if the node kind decides this itself. */
   da: v.nullable(da),
+  /** The programs that run beside the nodes. */
+  services: v.optional(v.array(plannedService)),
   workloads: v.array(piece),
   expectations: v.array(piece),
   /** The capabilities that the faults of `allowFaults` need. */

@@ -4,12 +4,14 @@ import type { RunContext } from "../model/run-context.ts";
 import { readDuration } from "../plan/read.ts";
 import { type ByHand, byHand } from "./by-hand.ts";
 import { createExpect, type Expect } from "./expect.ts";
-import { argument } from "./failure.ts";
+import { argument, wrongUse } from "./failure.ts";
 import { type StepFaults, stepFaults } from "./faults.ts";
 import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
+import { type StepService, stepService } from "./service.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
 import type { StepHost, StepTools } from "./tools.ts";
+import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
 type Four = readonly [StepNode, StepNode, StepNode, StepNode];
@@ -20,6 +22,8 @@ export interface Steps<Wallets extends object = object> {
   readonly nodes: readonly [...Four, ...Four, ...Four, ...Four, ...StepNode[]];
   /** The wallets that `.wallet` named. */
   readonly wallets: Wallets;
+  /** Returns a service that `.service` declared. */
+  readonly service: (name: string) => StepService;
   readonly expect: Expect;
   /** Injects the faults of `chaosWith`, one call at a time. */
   readonly faults: StepFaults;
@@ -29,6 +33,8 @@ export interface Steps<Wallets extends object = object> {
   readonly step: <T>(title: string, steps: () => Promise<T>) => Promise<T>;
   /** Lets time pass, also in a simulation. A wait for a condition is quicker and safer. */
   readonly sleep: (time: Duration) => Promise<void>;
+  /** Shows a value as a step in the terminal and the report, without judging it. */
+  readonly record: (label: string, value: unknown) => void;
   /** Keeps the network up while a person appends commands to a file, until a line `end`. */
   readonly byHand: ByHand;
   /** The context that custom workloads get: the plan, the clock, random numbers and commands. */
@@ -63,6 +69,7 @@ export class StepRunner {
     this.#steps = {
       nodes: nodes as unknown as Steps["nodes"],
       wallets: namedWallets(tools),
+      service: (name) => stepService(tools, name),
       expect: createExpect(tools),
       faults: stepFaults(tools),
       snapshots: stepSnapshots(tools),
@@ -72,6 +79,13 @@ export class StepRunner {
         return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>
           ctx.clock.sleep(ms, ctx.signal),
         );
+      },
+      record(label, value) {
+        if (value instanceof Promise) {
+          value.catch(() => undefined); // The mistake ends the steps, which may reject this promise too.
+          throw wrongUse("record was given a promise", "Await it first.");
+        }
+        tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);
       },
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
       ctx,
