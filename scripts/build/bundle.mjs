@@ -59,6 +59,7 @@ const LAZY_MODULES = {
   vrf: "lib/chain/vrf.ts",
   wallet: "lib/chain/wallet.ts",
   "node-config": "lib/nodes/reference/render.ts",
+  "reference-programs": "lib/nodes/reference/programs.ts",
   "logos-client": "lib/nodes/logos/client.ts",
   "logos-keys": "lib/nodes/logos/keys.ts",
   "logos-prepare": "lib/nodes/logos/prepare.ts",
