@@ -7,6 +7,7 @@ import { within } from "../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
+import { briefUpgrades } from "./checks/mixed-time.ts";
 import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
 import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
@@ -52,7 +53,8 @@ export const chaos: WorkloadKind<ChaosOptions> = {
     );
     const restarts = unheardRestarts(planned.schedule, plan, nodeKind);
     const late = delaysOverHops(planned, plan, nodeKind);
-    return [...specific, ...restarts, ...late, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
+    const brief = briefUpgrades(planned, plan, nodeKind);
+    return [...specific, ...brief, ...restarts, ...late, ...lostBlobs(planned, plan), ...skippedFaults(planned, plan)];
   },
 
   describe(options, plan) {

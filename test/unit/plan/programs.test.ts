@@ -64,6 +64,14 @@ test("a rollback returns each node to its own earlier program, in whatever order
   assert.deepEqual(turnsOf(written), ["1 new", "0 next", "1 next", "2 next", "2 old", "1 new", "0 old"]);
 });
 
+test("the default pause grows on a chain that is too slow to exchange blocks in it", () => {
+  const pauses = (options: Partial<Upgrade>, flags: string) =>
+    (planOf(upgrading(options), flags).fitted ?? []).filter(({ path }) => path.endsWith("pauseMs"));
+  assert.ok(Number(pauses({}, "--node-kind logos")[0]?.to) > 30_000);
+  assert.deepEqual(pauses({ pause: "10s" }, "--node-kind logos"), []);
+  assert.deepEqual(pauses({}, ""), []);
+});
+
 const REFUSED: readonly (readonly [says: string, written: () => ScenarioBuilder, flags?: string])[] = [
   ["two programs have the name new", () => two().program("new")],
   ["has both file and image", () => two({ file: "a", image: "b" })],
