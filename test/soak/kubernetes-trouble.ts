@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { Agent, request } from "node:https";
 import type { AddressInfo } from "node:net";
@@ -35,6 +35,8 @@ const OUTAGE_MS = 15_000;
 
 interface Trial {
   readonly calls?: string;
+  /** Runs in the runner when it loads the scenario. */
+  readonly code?: string;
   readonly flags?: readonly string[];
   readonly env?: Record<string, string>;
   /** Called when the window opens. */
@@ -42,9 +44,11 @@ interface Trial {
 }
 
 /** Runs three nodes, and checks that nothing is left. */
-async function run(t: TestContext, { calls = LOAD, flags = [], env = {}, plant }: Trial) {
+async function run(t: TestContext, { calls = LOAD, code = "", flags = [], env = {}, plant }: Trial) {
   const cwd = scratch(t);
-  const running = withKubeconfig(t, cwd, [threeNodes(cwd, PLACED + calls), ...ON_K8S, ...flags], env);
+  const file = threeNodes(cwd, PLACED + calls);
+  appendFileSync(file, code);
+  const running = withKubeconfig(t, cwd, [file, ...ON_K8S, ...flags], env);
   if (plant) {
     await awaitEvent(cwd, "the window", ({ type }) => type === "window.opened", 180_000);
     await plant(latestRun(cwd));
@@ -114,9 +118,7 @@ async function firewall(t: TestContext): Promise<void> {
 
 const TRIALS: Record<string, (t: TestContext) => Promise<void>> = {
   async "a runner whose clock is 20 s behind is refused"(t) {
-    const shift = join(scratch(t), "shift.cjs");
-    writeFileSync(shift, "const { now } = Date; Date.now = () => now() - 20_000;");
-    const { stdout } = await run(t, { env: { NODE_OPTIONS: `--require ${shift}` } });
+    const { stdout } = await run(t, { code: "const { now } = Date; Date.now = () => now() - 20_000;" });
     assert.match(stdout, /NR-K8S-CLOCK.*machine-9 is (19|20)\S* ahead/);
   },
 

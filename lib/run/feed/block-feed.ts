@@ -44,6 +44,8 @@ export class ClusterFeed implements BlockFeed {
   readonly #proposals: Proposals;
   readonly #listeners = new Set<(change: HeadChange) => void>();
   readonly #fetches = new Map<HeaderId, Promise<unknown>>();
+  /** Blocks of watched nodes that wait for their ancestors. A long walk over a bad path must not start again. */
+  readonly #detached = new Map<HeaderId, BlockOutline>();
   #hasUnreadable = false;
   #foreignChain: CodedError | undefined;
 
@@ -214,6 +216,7 @@ export class ClusterFeed implements BlockFeed {
     for (const block of await this.#walkBack(node, tip, signal, tipHeight)) {
       const parent = this.#tree.get(block.parent);
       if (!parent) throw new CodedError("NR-RUN-FEED", `block ${block.id} has no known parent`);
+      this.#detached.delete(block.id);
       if (this.#tree.has(block.id)) continue;
       const { leaderKey, unreadable, ...shown } = block;
       if (unreadable !== undefined) this.#warnOfUnreadable(block.id);
@@ -239,9 +242,11 @@ export class ClusterFeed implements BlockFeed {
   async #walkBack(node: RunningNode, tip: HeaderId, signal: AbortSignal, tipHeight = Number.POSITIVE_INFINITY) {
     const blocks: BlockOutline[] = [];
     for (let id = tip; !this.#tree.has(id); ) {
-      const block = this.#options.recent?.get(id) ?? (await node.client.outline(id, { signal }));
+      const known = this.#options.recent?.get(id) ?? this.#detached.get(id);
+      const block = known ?? (await node.client.outline(id, { signal }));
       if (!block && blocks.length >= tipHeight) throw foreignChain(node, tipHeight);
       if (!block) throw new CodedError("NR-RUN-FEED", `the node has no block ${id}, which its own chain needs`);
+      if (node.client.transport.changed) this.#detached.set(id, block);
       blocks.push(block);
       id = block.parent;
     }
