@@ -20,6 +20,8 @@ interface NamedProgram {
   objections?(plan: Plan): readonly Objection[];
   /** Finds settings that suit these nodes badly. Each is fitted if that is allowed, and otherwise left alone. */
   suggestions?(plan: Plan): readonly Objection[];
+  /** Returns the secrets in files that the user gives the nodes. They are hidden like variables with these names. */
+  secretsOf?(plan: Plan): Promise<Readonly<Record<string, string>>>;
 }
 
 /** A kind of node that makes a blockchain. */

@@ -109,7 +109,8 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     ? options.resolved
     : withinMemory(options.resolved, parts.registry, () => memoryLimit(parts.env));
   const { plan, customs } = resolved;
-  const hidden = new Secrets(parts.env);
+  const inFiles = await parts.registry.nodeKinds.get(plan.nodeKind)?.secretsOf?.(plan);
+  const hidden = new Secrets({ ...parts.env, ...inFiles });
   const { hide } = hidden;
   const { plan: recordedPlan, digest } = withoutSecretsIn(resolved, hidden);
   const { setup } = plan;
