@@ -24,6 +24,9 @@ export function createLogosKind(env: Variables, path?: string): ChainKind {
     chainSettings: ["blend", "epoch", "mining", "deploymentPatch"],
     objections: (plan) => [...logosObjections(plan), ...plannedKeyObjections(plan)],
     suggestions: logosSuggestions,
+    // Imported on demand, because the YAML parser is slow to load.
+    secretsOf: async ({ nodeFiles }) =>
+      nodeFiles === undefined ? {} : await (await import("./unknown/secrets.ts")).secretsIn(nodeFiles),
     program: {
       ...LOGOS_FAULTS,
       snapshots: { holdsWallet: true, infersStake: true },

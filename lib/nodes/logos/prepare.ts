@@ -31,8 +31,10 @@ export async function prepareLogos(
   const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, Date.now())];
   for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
   const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
+  // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
+  const version = first.sample.genesisId === null ? first.fullVersion : first.version;
   return {
-    found: { program: first.executable.image ?? first.path, version: first.version },
+    found: { program: first.executable.image ?? first.path, version },
     ...(plan.programs && { programs }),
     keyRule: first.dialect.keyRule,
     objections: distinct([...chainObjections(builds), ...limits.flatMap(({ objections }) => objections)]),

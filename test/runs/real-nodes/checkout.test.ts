@@ -27,4 +27,7 @@ test("an unknown version runs from its checkout, and then from the files of that
   const second = await run("--node-files", files, "--node-bin", join(checkout, "target/debug/logos-blockchain-node"));
   assert.notEqual(second.runId, first.runId);
   assert.equal(second.chainStartMs, first.chainStartMs);
+  const left = readFileSync(join(latestRun(cwd), "nodes/validator-0/user.yaml"), "utf8");
+  assert.match(left, /!Zk "\[secret:/);
+  assert.doesNotMatch(left, /!(Zk|Ed25519) "\w/);
 });

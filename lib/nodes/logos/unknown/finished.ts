@@ -65,13 +65,13 @@ async function readNodes(folder: string, count: number): Promise<FinishedNode[]>
     const message = `${folder} has files for ${counted(names.length, "node")}, but the plan has ${count}`;
     throw new CodedError("NR-NODE-CONFIG", message, { hint: LAYOUT });
   }
-  const read = (name: string) => readText(join(folder, name), LAYOUT);
+  const read = async (name: string) => parseYaml(await readText(join(folder, name), LAYOUT), join(folder, name));
   const readNode = async (name: string): Promise<FinishedNode> => {
     const keys = name.replace("node", "keystore");
-    const config = parseYaml(await read(name), join(folder, name));
+    const config = await read(name);
     return {
       config: REPLACED.reduce<Json>((rest, path) => without(rest, path.split(".")), config),
-      keystore: all.includes(keys) ? [{ path: "keystore.yaml", content: await read(keys) }] : [],
+      keystore: all.includes(keys) ? [{ path: "keystore.yaml", content: writeYaml(await read(keys)) }] : [],
     };
   };
   return await Promise.all(names.map(readNode));

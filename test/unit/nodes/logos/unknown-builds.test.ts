@@ -80,14 +80,14 @@ test("finished files keep their keys, lose other hosts and folders, and must agr
   const folder = scratch(t);
   writeFileSync(join(folder, "deployment.yaml"), RECORDED);
   writeFileSync(join(folder, "node-10.yaml"), OPERATORS_FILE);
-  writeFileSync(join(folder, "keystore-10.yaml"), "keys");
+  writeFileSync(join(folder, "keystore-10.yaml"), "Stake: !Zk abcd");
   await assert.rejects(readFinished(folder, 2), /has files for 1 node, but the plan has 2/);
   writeFileSync(join(folder, "node-9.yaml"), "{}");
   const chain = await must((await readFinished(folder, 2)).definitions[0], "a form").define(PLAN, SAMPLE.binding);
   const [own, ...others] = chain.filesOf("validator-1").map(({ content }) => String(content));
   assert.match(own ?? "", /"mine": !Zk "abcd"/);
   assert.doesNotMatch(own ?? "", /public\.example|autonat|\/var\/lib/);
-  assert.deepEqual(others, [RECORDED, "keys"]);
+  assert.deepEqual(others, [RECORDED, '"Stake": !Zk "abcd"\n']);
 
   const startMs = must(chain.startMs, "the start");
   const { objections, warnings } = finishedLimits(PLAN, chain, startMs);
