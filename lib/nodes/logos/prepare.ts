@@ -1,4 +1,5 @@
 import { CodedError, must } from "../../core/errors.ts";
+import { wallNow } from "../../host/machine/system-clock.ts";
 import type { PreparedNodes, PrepareRequest } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
 import type { Objection } from "../../model/workload.ts";
@@ -28,7 +29,7 @@ export async function prepareLogos(
   const tracing = tracingOf(readEnvironment(env), plan, env["OTEL_EXPORTER_OTLP_PROTOCOL"]);
   const builds = await findBuilds(request, env, usualPlace(plan, env, path));
   const first = must(builds[0], "the first program");
-  const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, Date.now())];
+  const limits = plan.nodeFiles === undefined ? [] : [finishedLimits(plan, first.sample, wallNow())];
   for (const build of builds) limits.push(await limitsOf(plan, build, tracing));
   const programs = builds.flatMap(({ named, executable }) => (named ? { build: named, executable } : []));
   // Snapshots compare the plain version, but no run with an unknown genesis starts from one.
