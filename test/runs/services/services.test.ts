@@ -1,0 +1,84 @@
+import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { foldServices } from "../../../lib/diagnosis/fold-services.ts";
+import { latestRun, nomosRun, readEvents, readReport, scratch } from "../../support/program.ts";
+import { undisturbed } from "../../support/undisturbed.ts";
+import { markedProcesses } from "../../support/world.ts";
+
+async function run(t: TestContext, cwd: string, file: string) {
+  const { stdout, stderr } = await nomosRun(t, [file, "--profile", "fast", "--set", "consensus.k=2"], { cwd });
+  const report = readReport(latestRun(cwd));
+  assert.deepEqual(markedProcesses(report.runId), []);
+  return { report, events: readEvents(latestRun(cwd)), said: (stdout + stderr).replaceAll(/\s+/g, " ") };
+}
+
+/** Runs one node with the service `app`, which is declared in line 3. */
+function runWith(t: TestContext, options: string, steps = "") {
+  const cwd = scratch(t);
+  writeFileSync(
+    join(cwd, "own.scenario.ts"),
+    `import { scenario } from "nomos-run";
+export default scenario("own").topologyWith((t) => t.validators(1))
+  .service("app", { ${options} })
+  .steps(async ({ service, expect }) => { const app = service("app"); ${steps} }).build();`,
+  );
+  return run(t, cwd, "own.scenario.ts");
+}
+
+test("steps feed, pause, wipe and restore a service, and its history shows that", (t) =>
+  undisturbed(t, async (cwd) => {
+    const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "verbs.scenario.ts"));
+    assert.equal(report.verdict, "passed", said);
+    assert.ok(!events.some((event) => "node" in event && event.node === "notebook"));
+    const [history] = foldServices(events, ["notebook"], Number.MAX_VALUE);
+    assert.equal(
+      history?.absences.map(({ cause }) => cause).join(" "),
+      "ended silent paused ended silent ended silent ended",
+    );
+  }));
+
+test("services start in order, recover from faults, and answer an expectation at the end", (t) =>
+  undisturbed(t, async (cwd) => {
+    const { report, events, said } = await run(t, cwd, join(import.meta.dirname, "chaos.scenario.ts"));
+    assert.equal(report.verdict, "passed", said);
+    const order = events.flatMap((event) => ("service" in event ? [`${event.type} ${event.service}`] : []));
+    assert.deepEqual(order.slice(0, 3), ["service.started killed", "service.ready killed", "service.started wiped"]);
+    assert.equal(events.filter(({ type }) => type === "fault.healed").length, 2);
+  }));
+
+test("a service that exits by itself fails the run", async (t) => {
+  const { report, said } = await runWith(
+    t,
+    'program: "sh", input: true',
+    'await app.write("exit 3\\n"); await expect(app).toExit();',
+  );
+  assert.equal(report.verdict, "failed", said);
+  assert.match(said, /app ended unexpectedly: exit code 3/);
+});
+
+test("the log of an earlier start doesn't make a service ready", async (t) => {
+  const options = 'program: "sh", args: ["-c", "mkdir once && echo up; exec sleep 99"], ready: { log: /^up/ }';
+  const { report, said } = await runWith(t, options, 'await app.restart({ within: "300ms" });');
+  assert.equal(report.verdict, "failed", said);
+  assert.match(said, /it has not logged \/\^up\/ since its start/);
+});
+
+const ERRORS = {
+  "whose program is missing": ['program: "no-such-program"', /needs no-such-program, which is not on the PATH/],
+  "that names an unknown node": ['program: "sh", args: ({ node }) => [node("v-0").url]', /the plan has no node "v-0"/],
+  "that ends before it is ready": [
+    'program: "sh", args: ["-c", "echo no disk; exit 1"], ports: ["db"]',
+    /it has ended: exit code 1.*no disk/,
+  ],
+} as const;
+
+for (const [which, [options, message]] of Object.entries(ERRORS)) {
+  test(`a service ${which} is an error that names its line`, async (t) => {
+    const { report, said } = await runWith(t, options);
+    assert.equal(report.verdict, "error", said);
+    assert.match(said, message);
+    assert.match(said, /own\.scenario\.ts:3/);
+  });
+}

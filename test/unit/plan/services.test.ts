@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { CAPABILITIES } from "../../../lib/model/capability.ts";
+import { describePlan } from "../../../lib/plan/describe/text.ts";
+import { RefusedPlan } from "../../../lib/plan/problem.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import type { ChaosBuilder } from "../../../lib/scenario/chaos.ts";
+import { type ScenarioBuilder, scenario } from "../../../lib/scenario/scenario.ts";
+import { registry as limited } from "./registry.ts";
+
+const local = { name: "local", capabilities: () => CAPABILITIES, needsNodes: [] };
+const sim = { ...local, name: "sim", nodeKinds: ["reference"] };
+const registry = { ...limited, deployers: new Map([local, sim].map((one) => [one.name, one])) };
+
+const network = () =>
+  scenario("own")
+    .topologyWith((t) => t.networkFull().validators(3))
+    .enableNodeControl();
+const withApp = (options: object = {}) => network().service("app", { program: "app", ...options });
+const withFaults = (faults: (chaos: ChaosBuilder) => ChaosBuilder) => withApp().chaosWith(faults);
+const planned = (written: ScenarioBuilder, deployer = "local") =>
+  resolve(written.build(), { drawnSeed: "1", deployer }, registry);
+
+function assertRefused(written: ScenarioBuilder, message: RegExp, deployer?: string): void {
+  assert.throws(
+    () => planned(written, deployer),
+    (thrown) => {
+      assert.ok(thrown instanceof RefusedPlan, String(thrown));
+      assert.match(thrown.problems[0]?.message ?? "", message);
+      assert.match(thrown.problems[0]?.at ?? "", /services\.test\.ts:\d+/);
+      return true;
+    },
+  );
+}
+
+test("a service changes nothing else in a plan", () => {
+  const { services, ...rest } = planned(withApp()).plan;
+  assert.deepEqual(rest, planned(network()).plan);
+  assert.deepEqual(services, [{ name: "app", program: "app", ports: [], state: [], after: [], readyWithinMs: 60_000 }]);
+});
+
+test("refuses a wrong declaration with its line", () => {
+  const wrong: [object, RegExp][] = [
+    [{ program: undefined, image: "redis:7" }, /has no program/],
+    [{ program: { of: "validator-9" } }, /no such node/],
+    [{ port: 80 }, /has no option "port"/],
+    [{ ports: [6379] }, /the run chooses the numbers/],
+    [{ ports: ["a", "b", "c", "d"] }, /at most 3/],
+    [{ state: ["../logs"] }, /not a path inside/],
+    [{ files: { "/app.conf": "" } }, /not a path inside/],
+    [{ args: ["--port", undefined] }, /args\[1\]: undefined is not text or a number/],
+    [{ ready: { http: "/health" } }, /needs a port/],
+    [{ ready: "listening" }, /not a check for readiness/],
+    [{ after: ["db"] }, /which is no service or node/],
+  ];
+  for (const [options, message] of wrong) assertRefused(withApp(options), message);
+  assertRefused(withApp().service("app", { program: "app" }), /two services have the name app/);
+  assertRefused(network().service("validator-0", { program: "app" }), /needs the name/);
+  assertRefused(network().service("My_App", { program: "app" }), /not a name/);
+});
+
+test("refuses services that could never start", () => {
+  const waiting = () => withApp({ after: ["db"] });
+  assertRefused(waiting().service("db", { program: "db", after: ["app"] }), /app waits for itself, through db/);
+  assertRefused(waiting().service("db", { program: "db", startedBySteps: true }), /db, which starts later/);
+  assertRefused(withApp(), /the backend sim starts no programs/, "sim");
+});
+
+test("refuses faults that a service can't take", () => {
+  const at = "5s";
+  assertRefused(
+    withFaults((chaos) => chaos.partition({ at, targets: "app" })),
+    /works only on nodes/,
+  );
+  assertRefused(
+    withFaults((chaos) => chaos.wipe({ at, targets: "app" })),
+    /no state to wipe/,
+  );
+  assertRefused(
+    withFaults((chaos) => chaos.kill({ at, targets: ["app", "validator-0"] })),
+    /which is no service/,
+  );
+});
+
+test("a service that is down leaves room for a fault of a node, but not for a second of its own", () => {
+  const schedule = (targets: string) => {
+    const written = withFaults((chaos) =>
+      chaos.kill({ at: "5s", for: "9s", targets: "app" }).pause({ at: "6s", targets }),
+    );
+    return describePlan(planned(written), registry);
+  };
+  assert.doesNotMatch(schedule("validator-0"), /\(skipped/);
+  assert.match(schedule("app"), /\(skipped:\s+app\s+is\s+down/);
+});
