@@ -29,7 +29,7 @@ export async function deploy(run: Run, reserved: Reserved): Promise<Network> {
     if (!end.expected) dead.add(end.node);
   });
   const found = deployment.found?.();
-  const followed = follow(run, cluster, found?.root ?? firstBlock(reserved), found);
+  const followed = follow(run, cluster, reserved, found);
   const health = withServices(followed.health, run, cluster);
   teardown.background("the block feed", (over) => health.follow(over));
   teardown.background("the dialling of lost peers", (over) => keepConnected(cluster, nodes, run.clock, over));
@@ -48,7 +48,7 @@ const MOST_SIMULATED_PAUSE_MS = 2_000;
 function follow(
   { act, clock, deployer, nodeKind, plan, recorder, wallAtStart }: Run,
   cluster: Cluster,
-  root: SeenBlock,
+  reserved: Reserved,
   found: FoundChain | undefined,
 ): Pick<Network, "feed" | "health"> {
   const nodes = plan.topology.nodes.length;
@@ -56,7 +56,8 @@ function follow(
   const isAwaited = !deployer.simulate && !deployer.attaches && (hasSteps(plan) || act !== undefined);
   const feed = new ClusterFeed({
     cluster,
-    root,
+    root: found?.root ?? firstBlock(reserved),
+    learnsRoot: reserved.nodes.genesisId === null,
     recent: found?.recent,
     clock,
     events: recorder,
