@@ -46,8 +46,8 @@ test("complete scenarios in README and docs can be planned, and simulated where 
       const plan = await ask(["plan", "shown.scenario.ts", "--json", "--seed", "docs"], { cwd });
       assert.equal(plan.code, 0, plan.stderr);
       const { digest } = JSON.parse(plan.stdout) as { digest: string };
-      // Several pages show one scenario, and nodes of its own kind can't be simulated.
-      if (seen.has(digest) || text.includes("withNodeKind")) return;
+      // Several pages show one scenario, and a user's own programs can't be simulated.
+      if (seen.has(digest) || /withNodeKind|\.service\(/.test(text)) return;
       seen.add(digest);
       const run = await nomosRun(t, ["shown.scenario.ts", "--deployer", "sim", "--seed", "docs"], { cwd });
       assert.equal(run.code, 0, run.stdout + run.stderr);
