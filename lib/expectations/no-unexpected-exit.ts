@@ -74,7 +74,11 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
     }
     if (trouble.length > 0) return result("inconclusive", `the machine may have caused this: ${facts.join("; ")}`);
     if (facts.length > 0) return result("failed", facts.join("; "));
-    return result("passed", `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused by the run`);
+    const allowed = evidence.plan.services?.some(({ mayExit }) => mayExit) ? " or allowed" : "";
+    return result(
+      "passed",
+      `${counted(starts, "start")}, ${counted(ends.length, "exit")}, all caused${allowed} by the run`,
+    );
   },
 };
 

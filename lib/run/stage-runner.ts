@@ -131,12 +131,14 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
   // An attached run first reads the k blocks that aren't final.
   const recentMs = plan.deployer === ATTACHED ? plan.consensus.k * FAR_BLOCK_MS : 0;
+  // Each service may need an image that is built first.
+  const imagesMs = 60_000 * (plan.services?.length ?? 0);
   const nextBlockMs = Math.max(60 * slot, 1_000 * Math.floor((LONGEST_GAP * forecast.blockIntervalMs) / 1_000));
   return {
     preflight: 30_000,
     // Each task has its own deadline; a build can take an hour.
     tasks: 6 * 3_600_000,
-    reserve: 30_000 + 20 * slot + 2 * podsMs + recentMs,
+    reserve: 30_000 + 20 * slot + 2 * podsMs + recentMs + imagesMs,
     deploy: podsMs + 60_000 + nodes * 500 + genesisMs,
     ready: 60_000 + nodes * 500 + genesisMs,
     baseline: 30_000 + genesisDelayMs(plan) + nextBlockMs,

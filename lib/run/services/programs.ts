@@ -5,6 +5,7 @@ import { findTool } from "../../host/programs/find-tool.ts";
 import type { Executable } from "../../model/node-program.ts";
 import type { PlannedService } from "../../model/plan.ts";
 import type { Run } from "../run.ts";
+import { titleOf } from "./render.ts";
 
 /** A service's own program, or the node whose program it runs. */
 export type ServiceProgram = Executable | { readonly of: string };
@@ -14,19 +15,21 @@ export async function findProgram(run: Run, { name, program, image }: PlannedSer
   if (typeof program !== "string") return program;
   const needsImage = run.deployer.name !== "local";
   if (needsImage && image !== undefined) return { path: program, image };
-  const at = run.sources.at(`services.${name}.program`);
   const { folder = "", env = {} } = run.place?.() ?? {};
   const isPath = program.includes("/");
   const wanted = isPath ? resolve(folder, program) : program;
   const path = findTool(wanted, env);
   if (path === null) {
-    const message = `the service ${name} needs ${wanted}, which is ${isPath ? "no executable file" : "not on the PATH"}`;
+    const message = `${titleOf(run, name)} needs ${wanted}, which is ${isPath ? "no executable file" : "not on the PATH"}`;
     const other = image === undefined ? `name it with --set services.${name}.program=FILE` : "use --deployer compose";
-    throw new CodedError("NR-SERVICE-PROGRAM", message, { hint: `Install it, or ${other}.`, at });
+    throw new CodedError("NR-SERVICE-PROGRAM", message, { hint: `Install it, or ${other}.` });
   }
   if (!needsImage || (await linuxProgram(path))) return { path: resolve(path) };
-  throw new CodedError("NR-SERVICE-PROGRAM", `no image can be built for ${name}: ${path} is not a Linux binary`, {
-    hint: "Give the service an image. For a script, make its interpreter the program, and put the script into files.",
-    at,
-  });
+  throw new CodedError(
+    "NR-SERVICE-PROGRAM",
+    `no image can be built for ${titleOf(run, name)}: ${path} is not a Linux binary`,
+    {
+      hint: "Give the service an image. For a script, make its interpreter the program, and put the script into files.",
+    },
+  );
 }

@@ -1,4 +1,5 @@
 import { readFile } from "node:fs/promises";
+import { basename } from "node:path";
 import { CodedError, errorText, must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { RenderedNode } from "../../model/node-program.ts";
@@ -45,13 +46,17 @@ export async function renderService(
     return { program, args, env, files, state, input, ...(input !== null && { takesInput: true as const }) };
   } catch (cause) {
     const hint = (cause instanceof CodedError && cause.hint) || "Correct its args, env, files or input.";
-    const at = run.sources.at(`services.${name}`);
-    throw new CodedError("NR-SERVICE-USE", `the service ${name} can't be set up: ${errorText(cause)}`, {
+    throw new CodedError("NR-SERVICE-USE", `${titleOf(run, name)} can't be set up: ${errorText(cause)}`, {
       hint,
-      at,
       cause,
     });
   }
+}
+
+/** Names a service in an error, with the line of its declaration. */
+export function titleOf({ sources }: Run, name: string): string {
+  const at = sources.at(`services.${name}`);
+  return `the service ${name}${at === undefined ? "" : ` (${basename(at)})`}`;
 }
 
 function contextOf({ plan, nodeKind }: Run, service: PlannedService, binding: Binding): ServiceContext {

@@ -6,6 +6,7 @@ import type { Cluster } from "../../model/cluster.ts";
 import type { PlannedService } from "../../model/plan.ts";
 import { serviceNames, startsWithRun, untilReady } from "../../model/service.ts";
 import type { Network, Run } from "../run.ts";
+import { titleOf } from "./render.ts";
 
 /**
  * Starts each service as soon as those that it waits for are ready.
@@ -31,19 +32,18 @@ export async function startServices(run: Run, { cluster }: Network): Promise<voi
 }
 
 async function checkReady(
-  { clock, sources }: Run,
+  run: Run,
   cluster: Cluster,
   { name, readyWithinMs }: PlannedService,
   signal: AbortSignal,
 ): Promise<void> {
   const service = cluster.service(name);
-  const lacking = await untilReady(service, readyWithinMs, clock, signal);
+  const lacking = await untilReady(service, readyWithinMs, run.clock, signal);
   if (lacking === null) return;
   const limit = service.isRunning ? ` within ${formatDuration(readyWithinMs)}` : "";
   const lines = quoteLog(cluster, name, "; its log ends with");
-  throw new CodedError("NR-SERVICE-START", `the service ${name} didn't become ready${limit}: ${lacking}${lines}`, {
+  throw new CodedError("NR-SERVICE-START", `${titleOf(run, name)} didn't become ready${limit}: ${lacking}${lines}`, {
     hint: `${service.isRunning ? "Check its option ready, or raise readyWithin. " : ""}Its log is logs/${name}.log in the run folder.`,
-    at: sources.at(`services.${name}`),
   });
 }
 

@@ -166,12 +166,7 @@ export class NodeContainer {
   /** Appends text to the standard input. Returns false if the container isn't running. */
   async write(text: string): Promise<boolean> {
     if (!(await this.look())) return false;
-    this.#input ??= this.#engine.does(`open the input of ${this.name}`, async () => {
-      // Without an empty `_body`, the library sends the options as the body, and the program would read them.
-      const options = { hijack: true, stdin: true, _query: { stream: true, stdin: true }, _body: {} };
-      const input = (await this.#container.attach(options)) as Duplex;
-      return input.on("error", () => undefined).resume(); // `exited` reports why the connection broke.
-    });
+    this.#input ??= this.#engine.does(`open the input of ${this.name}`, (docker) => openInput(docker, this.name));
     (await this.#input).write(text);
     return true;
   }
@@ -326,4 +321,17 @@ export class NodeContainer {
     const tar = homeArchive(this.#files, this.#spec.user.uid);
     await this.#engine.does(`copy files into ${this.name}`, () => this.#container.putArchive(tar, { path: "/" }));
   }
+}
+
+/** Connects to a container's standard input. The library's `attach` sends a body, which the program would read. */
+function openInput({ modem }: Docker, name: string): Promise<Duplex> {
+  const path = `/containers/${name}/attach?`;
+  const request = { path, method: "POST", options: { stream: true, stdin: true }, file: Buffer.alloc(0) };
+  return new Promise((resolve, reject) => {
+    modem.dial({ ...request, hijack: true, isStream: true, statusCodes: {} }, (error, input) => {
+      if (error) return reject(error);
+      // The container's exit says why the connection broke.
+      resolve((input as Duplex).on("error", () => undefined).resume());
+    });
+  });
 }
