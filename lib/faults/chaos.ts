@@ -8,6 +8,7 @@ import { delaysOverHops } from "./checks/delays.ts";
 import { heldMs, stopsAll } from "./checks/faults.ts";
 import { checkFaultFigures, healAllowanceMs } from "./checks/figures.ts";
 import { briefUpgrades } from "./checks/mixed-time.ts";
+import { missedShares } from "./checks/missed-shares.ts";
 import { checkChaos } from "./checks/restarts.ts";
 import { unheardRestarts } from "./checks/unheard.ts";
 import { chaosIn, type ForeseenFault, type PlannedChaos } from "./foresee.ts";
@@ -136,14 +137,13 @@ function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
   if (!da || !judged || !workloads.some(({ kind }) => kind === "data-availability")) return [];
   if (Number(judged.options["minReadPercent"]) < 100) return [];
   const wipes = schedule.filter((fault) => kindOf(fault).needs.includes("disk.wipe"));
-  const [first] = wipes;
   // A blob loses a share if it was sent before the last holder of that share lost its disk.
   const lastWipe = (node: string) =>
     wipes.reduce((last, { targets, at }) => (targets.includes(node) ? Math.max(last, at) : last), 0);
   const lostBefore = da.members.map((names) => Math.min(...names.map(lastWipe))).toSorted((a, b) => b - a);
   const copiesLost = lostBefore.filter((at) => at > 0).length;
   const blobsLostBefore = lostBefore[da.shares - da.needed] ?? 0;
-  if (!first || blobsLostBefore === 0) return [];
+  if (blobsLostBefore === 0) return missedShares(schedule, wipes, plan);
   const wiped = [...new Set(wipes.flatMap(({ targets }) => targets))].toSorted().join(", ");
   const message =
     `wipes of ${wiped} destroy every copy of ${copiesLost} of the ${da.shares} shares of early blobs, but each blob needs ${da.needed}: ` +

@@ -429,6 +429,23 @@ test("disk wipes cause a warning only if they destroy too many shares to recover
   assert.deepEqual(warnings(4, 50), []);
 });
 
+test("warns of wipes that destroy the only copies of shares that were sent during an earlier fault", () => {
+  const warnings = (at: "5s" | "60s") => {
+    const faults = (c: ChaosBuilder) =>
+      c
+        .restart({ at, targets: "validator-0" })
+        .wipe({ at: "20s", for: "2s", targets: "validator-1" })
+        .wipe({ at: "40s", for: "2s", targets: "executor-0" });
+    const also = (written: ScenarioBuilder) =>
+      written.topologyWith((t) => t.networkFull().validators(2).executors(1)).daWith((d) => d.channelRate(2));
+    return planned(faults, { also }).warnings.map(({ message }) => message);
+  };
+  assert.deepEqual(warnings("5s"), [
+    "blobs may be lost: the restart at 5s keeps shares from some holders, and wiping executor-0 and validator-1 may then leave 0 of 3 shares, but each blob needs 2",
+  ]);
+  assert.deepEqual(warnings("60s"), []);
+});
+
 test("warns if most faults of a plan can't happen, unless the plan allows it", () => {
   const warnings = (allowed: number) => {
     const written = scenario("late")
