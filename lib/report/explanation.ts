@@ -5,6 +5,7 @@ import { stepText } from "../diagnosis/failed-step.ts";
 import type { History } from "../diagnosis/history.ts";
 import type { Life } from "../diagnosis/lives.ts";
 import { marginText, tight } from "../diagnosis/margin.ts";
+import { versionsIn } from "../diagnosis/versions.ts";
 import type { Warning } from "../diagnosis/warnings.ts";
 import { few, shortIds } from "../diagnosis/words.ts";
 import type { RunReport } from "../run/run-report.ts";
@@ -35,6 +36,7 @@ export function reasonsFor(
   const judged = ["failed", "inconclusive", ...(hasFailed ? [] : ["passed"])]
     .flatMap((wanted) => report.expectations.filter(({ outcome }) => outcome === wanted))
     .filter(({ kind }) => step === null || kind !== "steps");
+  const versions = hasFailed || report.errors.length > 0 ? versionsIn(history) : [];
   const reasons = [
     ...(step ? [{ title: step.title, culprits: step.lines }] : []),
     ...report.errors.map(({ code, stage, message, hint }) => ({
@@ -43,6 +45,7 @@ export function reasonsFor(
     })),
     ...(trouble.length > 0 ? [{ title: "the host machine had problems", culprits: trouble }] : []),
     ...judged.flatMap((one) => reasonOf(one, trouble, history)),
+    ...(versions.length > 0 ? [{ title: "the nodes' versions at the end", culprits: versions }] : []),
   ];
   const mentioned = new Set(reasons.flatMap(({ culprits }) => culprits));
   const extremes = hasFailed

@@ -37,15 +37,3 @@ export type ProgramChange = ProgramStart & { readonly earlier: ProgramStart };
 export function isChange(start: ProgramStart): start is ProgramChange {
   return start.earlier !== undefined && start.earlier.program.name !== start.program.name;
 }
-
-/** Returns every program that ran, with the nodes whose last start had it. */
-export function lastPrograms(events: readonly RunEvent[]): readonly { program: ProgramBuild; nodes: string[] }[] {
-  const starts = foldProgramStarts(events);
-  const last = [...new Map(starts.map(({ node, program }) => [node, program.name]))];
-  return [...new Map(starts.map(({ program }) => [program.name, program])).values()].map((program) => ({
-    program,
-    nodes: last
-      .flatMap(([node, name]) => (name === program.name ? [node] : []))
-      .sort((a, b) => a.localeCompare(b, "en", { numeric: true })),
-  }));
-}
