@@ -5,6 +5,7 @@ import { foldWipes } from "../evidence/folds/faults.ts";
 import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
 import { excused, foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { foldProgramStarts, isChange, type ProgramChange, type ProgramStart } from "../evidence/folds/programs.ts";
+import { unexplainedMs } from "../evidence/folds/silence.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { lastLines } from "../evidence/log-quote.ts";
 import { atTime, counted, names, seconds } from "../evidence/text.ts";
@@ -24,6 +25,9 @@ const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const REJOIN_MS = 3_000;
 /** A node gets this long to show its stored chain. */
 const LOAD_MS = 30_000;
+
+/** A busy node can miss messages for this long. */
+const BUSY_MS = 30_000;
 
 /** Limits on the exchange of blocks between programs. */
 const schema = v.strictObject({
@@ -72,7 +76,7 @@ interface Defect {
   readonly nodes: readonly string[];
   readonly text: string;
   /** Set if a busy machine can't have caused it. */
-  readonly isCertain?: true;
+  readonly isCertain?: boolean;
 }
 
 function judge(evidence: Evidence, window: Window, options: Options): Judgement {
@@ -85,7 +89,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
   const defects = [
     ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
-    ...(diverges ? [] : exchanges.flatMap((exchange) => refusal(exchange, maxMissed) ?? [])),
+    ...(diverges ? [] : exchanges.flatMap((exchange) => refusal(exchange, maxMissed, events) ?? [])),
   ].sort((a, b) => a.t - b.t);
   const result = resultWith({
     figures: {
@@ -151,7 +155,11 @@ function lostFinalBlock(
   return { ...lost(`it has ${now.block.slice(0, 8)} in place of ${final.block.slice(0, 8)}`), isCertain: true };
 }
 
-function refusal({ maker, taker, streaks }: Exchange, maxMissed: number): Defect | null {
+function refusal(
+  { maker, taker, accepted, streaks }: Exchange,
+  maxMissed: number,
+  events: readonly RunEvent[],
+): Defect | null {
   const streak = streaks.find(({ length }) => length > maxMissed);
   if (!streak?.[0]) return null;
   const { block, leader, nodes } = streak[0];
@@ -159,7 +167,9 @@ function refusal({ maker, taker, streaks }: Exchange, maxMissed: number): Defect
   const text =
     `${buildText(taker)} doesn't accept the blocks of ${buildText(maker)}: it missed ${streak.length} in a row, at most ${maxMissed} allowed; ` +
     `first ${who} missed block ${block.block.slice(0, 8)} of ${leader} ${atTime(block.t)}`;
-  return { t: block.t, nodes, text };
+  // A busy machine can split the chain for good, but hardly before the programs have exchanged a single block.
+  const span = { from: block.t, to: streak.at(-1)?.block.t ?? block.t };
+  return { t: block.t, nodes, text, isCertain: accepted === 0 && unexplainedMs(events, span) > BUSY_MS };
 }
 
 function acceptedText({ maker, taker, accepted }: Exchange): string {

@@ -8,10 +8,14 @@ import type { CheckContext } from "./context.ts";
 
 /** Checks that the backend and the node kind can run the plan's programs, and that these differ. */
 export function checkPrograms(context: CheckContext): Objection[] {
-  const { plan, nodeKind } = context;
+  const { plan, deployer, nodeKind } = context;
   const { programs = [], topology } = plan;
   const [first] = programs;
   if (!first) return [];
+  if (deployer.attaches) {
+    const hint = "Remove program(), or run the scenario on a network of its own.";
+    return [objection(first, "attached nodes are already up, so the run can't give them programs", hint)];
+  }
   if (!nodeKind.program.programSources) {
     const hint = "Use embedded or logos nodes, or remove program().";
     return [objection(first, `${nodeKind.name} nodes can't run programs by name`, hint)];

@@ -2,8 +2,13 @@ import assert from "node:assert/strict";
 import test from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import type { SimulationOptions } from "../../../lib/deployers/simulation/simulation.ts";
+import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { compatibility } from "../../../lib/expectations/compatibility.ts";
 import type { Upgrade } from "../../../lib/faults/kinds/upgrade.ts";
+import { lotteryOf } from "../../../lib/model/node-kind.ts";
+import { referenceKind } from "../../../lib/nodes/reference/kind.ts";
 import type { JsonObject } from "../../../lib/plan/written.ts";
+import { reasonsFor } from "../../../lib/report/explanation.ts";
 import { type SimulatedRun, simulate } from "../../support/simulate.ts";
 import { assertPassed, failureIn, mesh, simulateSteps, wrongUseIn } from "../../support/steps.ts";
 
@@ -24,6 +29,13 @@ const compatibilityOf = ({ report }: SimulatedRun) =>
     report.expectations.find(({ kind }) => kind === "compatibility"),
     "the judgement",
   );
+
+const evidenceOf = ({ plan, events }: SimulatedRun) => ({
+  plan,
+  events,
+  occupancy: lotteryOf(referenceKind, plan),
+  judgementOf: () => undefined,
+});
 
 const laterStarts = ({ events }: SimulatedRun) =>
   events.flatMap((one) => (one.type === "node.started" && one.start > 1 ? [`${one.node} ${one.program?.name}`] : []));
@@ -49,6 +61,21 @@ test("a program that exits ends the rollout, and the failure names each node's v
   assert.match(summary, /^validator-0 ended 600ms after its change from old \S+ to new \S+ at/);
   assert.match(findings.join("\n"), /validator-0 logged: .*no entry for nobody/);
   assert.match(run.report.why, /old \S+ on validator-1 and validator-2; new \S+ on validator-0/);
+  const reasons = reasonsFor(run.report, [], foldHistory(evidenceOf(run)));
+  assert.match(reasons.at(-1)?.culprits.at(-1) ?? "", /^new \S+ on validator-0$/);
+});
+
+test("a stalled machine excuses refused blocks only if it stalled at their time", async () => {
+  const run = await upgraded({ targets: "validator-1" }, two({ misbehave: { kind: "stall" } }));
+  const outcomeWith = (ms: number) => {
+    const events = [
+      ...run.events,
+      { v: 1, seq: run.events.findIndex(({ type }) => type === "window.opened"), t: ms, type: "machine.stalled", ms, asleep: false } as const,
+    ];
+    return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 })
+      .outcome;
+  };
+  assert.deepEqual([20_000, 600_000].map(outcomeWith), ["failed", "inconclusive"]);
 });
 
 test("nodes that drop their state in an upgrade have lost final blocks", async () => {
