@@ -25,7 +25,8 @@ export interface Coverage {
 
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 export function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
-  return kind === "sometimes" || customs.expectations.get(expectation)?.isState === true;
+  // Only the trials that draw an upgrade can show that programs are compatible.
+  return kind === "sometimes" || kind === "compatibility" || customs.expectations.get(expectation)?.isState === true;
 }
 
 export function coverageOf(

@@ -84,7 +84,7 @@ function withSize(topology: WrittenDocument["topology"], size: number): WrittenD
   const nodes = roster(topology);
   const validators = nodes.slice(0, topology.validators);
   const executors = nodes.slice(topology.validators).map(({ index }) => index);
-  const sorts = Map.groupBy(validators, ({ name: _, index: __, ...settings }) => JSON.stringify(settings));
+  const sorts = Map.groupBy(validators, ({ stake, configPatch }) => JSON.stringify([stake, configPatch]));
   const [common = []] = [...sorts.values()].sort((a, b) => b.length - a.length);
   const removed = common.slice(Math.max(1, common.length - Math.max(0, nodes.length - size)));
   const kept = validators.filter((node) => !removed.includes(node)).map(({ index }) => index);

@@ -1,12 +1,12 @@
 import { randomStream } from "../core/random.ts";
-import { FAULT_KINDS, type FaultName, faultMethod } from "../faults/kinds.ts";
+import { FAULT_KINDS, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
 import { LAYOUTS } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { chance } from "../plan/shown.ts";
 import type { SearchBounds, WrittenDocument } from "../plan/written.ts";
-import { reliesOnNodes } from "./document.ts";
+import { isChaos, reliesOnNodes } from "./document.ts";
 import { SEARCH_FALSE_ALARM, withRareFalseAlarms } from "./false-alarms.ts";
 
 /** The plans that `explore` can draw. */
@@ -42,19 +42,9 @@ export function spaceOf(
   const base = plan.fitted?.some(({ path }) => path === "consensus.k")
     ? { ...document, consensus: unfitted }
     : document;
-  if (
-    plan.expectations.some(({ kind }) => kind === "agreement") &&
-    resolved.forecast.naturalConflict > SEARCH_FALSE_ALARM / 10
-  ) {
-    const message = `healthy nodes disagree about a final block in ${chance(resolved.forecast.naturalConflict)} of these runs, so a search would find just that`;
-    const objection = {
-      code: "NR-PLAN-FORKS",
-      path: "consensus.k",
-      message,
-      hint: "Use a larger securityParam.",
-    } as const;
-    throw new RefusedPlan("the search", [sources.locate(objection)]);
-  }
+  checkAgreement(resolved);
+  const isCalm = !bounds.faults && !plan.workloads.some(isChaos) && controlsNodes(resolved);
+  const faultCount = bounds.faultCount ?? (isCalm ? [0, 0] : [1, isSimulated ? 12 : 4]);
   return {
     // Few trials fit into real time, and stricter tests would make each of them longer.
     base: isSimulated ? withRareFalseAlarms(base, plan) : base,
@@ -62,11 +52,24 @@ export function spaceOf(
     layouts: keepsLayout ? [layout] : LAYOUTS,
     stakes: keepsStakes ? null : [500, 2_000],
     load: [0.25, 1.5],
-    faultCount: [1, isSimulated ? 12 : 4],
+    faultCount,
     ...bounds,
-    faults: faultKinds(resolved, bounds),
+    faults: faultCount[1] === 0 ? [] : faultKinds(resolved, bounds),
     lengthens: sources.overrideOf("durationMs") === undefined,
   };
+}
+
+/** Returns true if the scenario's own code may stop or start nodes. Drawn faults would get in its way. */
+function controlsNodes({ plan, customs }: ResolvedPlan): boolean {
+  return hasSteps(plan) || [...customs.workloads.values()].some(({ needs = [] }) => needs.length > 0);
+}
+
+/** @throws RefusedPlan if a few trials would use up the probability of a false alarm */
+function checkAgreement({ plan, sources, forecast: { naturalConflict } }: ResolvedPlan): void {
+  if (naturalConflict <= SEARCH_FALSE_ALARM / 10 || !plan.expectations.some(({ kind }) => kind === "agreement")) return;
+  const message = `healthy nodes disagree about a final block in ${chance(naturalConflict)} of these runs, so a search would find just that`;
+  const hint = "Use a larger securityParam.";
+  throw new RefusedPlan("the search", [sources.locate({ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint })]);
 }
 
 function faultKinds({ plan, capabilities, sources }: ResolvedPlan, { faults }: SearchBounds): readonly FaultName[] {
@@ -85,5 +88,6 @@ function faultKinds({ plan, capabilities, sources }: ResolvedPlan, { faults }: S
       return sources.locate({ code: "NR-PLAN-CAPABILITY", path: "explore.faults", message, hint });
     });
   if (problems.length > 0) throw new RefusedPlan("the search", problems);
-  return possible.filter((kind) => faults?.includes(faultMethod(kind)) ?? true);
+  // Steps expect their nodes to be there.
+  return possible.filter((kind) => faults?.includes(faultMethod(kind)) ?? !(hasSteps(plan) && kindOf({ kind }).joins));
 }

@@ -6,7 +6,7 @@ import { childSeconds, writeBuggy } from "../support/search.ts";
 
 async function shrinkLatest(t: TestContext, cwd: string) {
   const before = childSeconds();
-  const { code, stdout, stderr } = await nomosRun(t, ["shrink", "latest", "--json", "--budget", "40m"], { cwd });
+  const { code, stdout, stderr } = await nomosRun(t, ["shrink", "latest", "--json", "--budget", "30m"], { cwd });
   assert.equal(code, 0, stdout + stderr);
   const shrunk = JSON.parse(stdout) as Shrunk & { file: string; expectation: string };
   const seconds = Math.round(childSeconds() - before);

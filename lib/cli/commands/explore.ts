@@ -19,7 +19,7 @@ import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
 import { nodeBinaryOf } from "../program-flags.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { OUT_OPTION } from "../run-places.ts";
+import { OUT_OPTION, outFolder } from "../run-places.ts";
 import { Exploration } from "../search/exploring.ts";
 import { exploreResult, exploreText } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
@@ -82,10 +82,13 @@ export const exploreCommand: CommandDetail = {
       trials,
       shard,
       saved,
+      out: outFolder(args, world),
       seed: plan.seed,
       budgetMs: budgetMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated)),
       untilFailure: args.has("until-failure"),
     });
+    if (space.faults.length === 0)
+      session.note("no faults are drawn; .exploreWith({ faultCount: [1, 3] }) asks for some");
     const lengthens = { lengthens: space.lengthens };
     for (const warning of setting.planner.resolve(withFaults(space.base, []), lengthens).warnings)
       session.note(`warning: ${problemLine(warning)}`);

@@ -35,6 +35,8 @@ export interface ExploreOptions extends Means {
   readonly untilFailure: boolean;
   /** The folder of the saved scenarios. */
   readonly saved: string;
+  /** The folder that stores runs. */
+  readonly out: string;
 }
 
 /** After this many errors in a row, the machine or the nodes can't run any plan. */
@@ -48,7 +50,7 @@ export class Exploration {
   readonly groups = new Map<string, Group>();
   /** The verdict of each saved scenario, by its path. */
   readonly saved = new Map<string, Verdict>();
-  firstError: string | null = null;
+  firstError: { readonly why: string; readonly command?: string } | null = null;
   /** True if further trials would make a false alarm too likely. */
   isOutOfChance = false;
   #errorsInARow = 0;
@@ -77,7 +79,7 @@ export class Exploration {
           .run({ type: "file", file, round: 1 }, session.interrupts.first, () => true)
           .catch(asError);
         this.saved.set(file, trial.verdict);
-        if (trial.verdict === "error") this.firstError ??= `${file}: ${trial.why}`;
+        if (trial.verdict === "error") this.firstError ??= { why: `${file}: ${trial.why}` };
         this.#group(trial, { path });
       }
     });
@@ -114,12 +116,23 @@ export class Exploration {
     const { jobs, shard } = this.options;
     count(this.verdicts, trial.verdict);
     this.#errorsInARow = trial.verdict === "error" ? this.#errorsInARow + 1 : 0;
-    if (trial.verdict === "error") this.firstError ??= `trial ${number}: ${trial.why}`;
+    if (trial.verdict === "error") this.firstError ??= this.#saveError(trial, number);
     if (trial.run) this.coverage.add(trial.run.coverage);
     this.#group(trial, { number });
     const ahead = jobs * (trial.run?.coverage.falseAlarm ?? 0);
     this.isOutOfChance ||= this.coverage.falseAlarm + ahead > SEARCH_FALSE_ALARM / shard.count;
     if (this.isOutOfChance || this.#errorsInARow === MOST_ERRORS) this.#enough.abort();
+  }
+
+  /** An error says nothing about the nodes, so its scenario doesn't join the saved ones. */
+  #saveError({ why: summary, run }: Trial, number: number): Exploration["firstError"] {
+    const { out, setting, session } = this.options;
+    const why = `trial ${number}: ${summary}`;
+    if (!run) return { why };
+    const failure = { expectation: "with an error", finding: "", summary };
+    const file = new FailureFile(freePath(out, `trial-${number}`), failure, setting, session);
+    file.write(run.document);
+    return { why, command: file.command };
   }
 
   #group({ failures: [failure], run }: Trial, origin: { path: string } | { number: number }): void {

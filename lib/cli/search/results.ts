@@ -123,7 +123,8 @@ export function exploreText(result: ExploreResult, screen: Screen): string {
         : null,
     ],
     ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
-    ["first error", result.firstError],
+    ["first error", result.firstError?.why],
+    ["repeat", result.firstError?.command, "whole"],
   ];
   const blocks = [
     `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,

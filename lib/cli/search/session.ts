@@ -1,6 +1,7 @@
 import { availableParallelism } from "node:os";
 import { relative } from "node:path";
 import { formatDuration, parseDuration } from "../../core/duration.ts";
+import { pause } from "../../core/wait.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Plan } from "../../model/plan.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
@@ -28,6 +29,7 @@ export class Session implements AsyncDisposable {
   /** Says what the command is doing now. */
   status: () => string = () => "starting";
   readonly #begunAt = systemClock.now();
+  readonly #closed = new AbortController();
   readonly #isLive: boolean;
   readonly #stopProgress: () => void;
 
@@ -51,7 +53,7 @@ export class Session implements AsyncDisposable {
   /** Returns a signal that aborts after this time, or when the user interrupts the command. */
   within(ms: number): AbortSignal {
     const over = new AbortController();
-    if (Number.isFinite(ms)) setTimeout(() => over.abort(), ms).unref();
+    if (Number.isFinite(ms)) void pause(systemClock, ms, this.#closed.signal).then(() => over.abort());
     return AbortSignal.any([over.signal, this.interrupts.first]);
   }
 
@@ -75,6 +77,7 @@ export class Session implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.finish("");
+    this.#closed.abort();
     await this.workers[Symbol.asyncDispose]();
     this.interrupts.release();
   }

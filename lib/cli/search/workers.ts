@@ -7,6 +7,7 @@ import { errorText } from "../../core/errors.ts";
 import { linkAtomically } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import type { Trial } from "../../search/trial.ts";
@@ -93,7 +94,7 @@ class Worker {
   #onReply: (reply: Reply) => void = () => undefined;
   /** The reply to every request once the process has ended. */
   #last: Reply | undefined;
-  #deadline: NodeJS.Timeout | undefined;
+  #deadline = new AbortController();
 
   constructor({ folder, env }: World) {
     const { command, args } = selfCommand(["search-worker"]);
@@ -110,7 +111,7 @@ class Worker {
       child.on("error", (error) => resolve(errorText(error)));
       child.on("exit", (code, signal) => resolve(signal ?? `exit code ${code}`));
     }).then((how) => {
-      clearTimeout(this.#deadline);
+      this.#deadline.abort();
       const why = `the process of a run ended without a verdict: ${how}`;
       this.#last = { trial: { verdict: "error", why, failures: [] }, isSpent: true };
       this.#onReply(this.#last);
@@ -129,7 +130,7 @@ class Worker {
       this.#child.stdin.write(`${asLine(request)}\n`);
     });
     signal.removeEventListener("abort", cancel);
-    clearTimeout(this.#deadline);
+    this.#deadline.abort();
     return reply;
   }
 
@@ -143,7 +144,12 @@ class Worker {
   }
 
   #killLater(): void {
-    clearTimeout(this.#deadline);
-    this.#deadline = setTimeout(() => this.kill(), GRACE_MS).unref();
+    this.#deadline.abort();
+    this.#deadline = new AbortController();
+    if (!this.#last)
+      systemClock.sleep(GRACE_MS, this.#deadline.signal).then(
+        () => this.kill(),
+        () => undefined,
+      );
   }
 }

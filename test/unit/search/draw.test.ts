@@ -88,3 +88,12 @@ test("impossible bounds are refused with their reason", () => {
     /would find just that/,
   );
 });
+
+test("a scenario with steps gets faults only if it asks for them", () => {
+  const count = (bounds: ExploreOptions) =>
+    draws(
+      five(bounds).steps(async () => undefined),
+      1,
+    )[0]?.faults.length;
+  assert.deepEqual([count({}), count({ faultCount: 2 })], [0, 2]);
+});
