@@ -11,7 +11,7 @@ import type { PlannedNode } from "../../model/plan.ts";
 import { BackendCluster, type NodeAct } from "../cluster.ts";
 import type { NodeDriver } from "./driver.ts";
 import { ManagedNode } from "./managed-node.ts";
-import { nodeLog } from "./node-files.ts";
+import { makeFolder, nodeLog } from "./node-files.ts";
 import type { Relays } from "./relays.ts";
 
 export interface DrivenNode {
@@ -38,7 +38,11 @@ export class ManagedCluster extends BackendCluster<ManagedNode> {
   readonly isRelayed?: true;
   readonly starts = this.startsOf((name) => this.member(name));
   readonly states: NodeStates = {
-    save: (name, folder) => this.#onDisk(name, "save", (driver) => driver.saveState(folder)),
+    save: (name, folder) =>
+      this.#onDisk(name, "save", async (driver) => {
+        await makeFolder(folder);
+        await driver.saveState(folder);
+      }),
     restore: (name, folder) => this.#onDisk(name, "restore", (driver) => driver.restoreState(folder)),
   };
   readonly #firstStates: DeployContext["states"];

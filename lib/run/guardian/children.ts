@@ -65,6 +65,8 @@ export class Children {
 
   /** Returns whether the process still existed. */
   signal(pid: number, signal: ProcessSignal): boolean {
+    // Freeze the workers too, as in a container: those of a database would go on answering.
+    if ((signal === "SIGSTOP" || signal === "SIGCONT") && this.#living.has(pid)) signalGroup(pid, signal);
     return this.#living.get(pid)?.process.kill(signal) ?? false;
   }
 

@@ -22,7 +22,7 @@ function runWith(t: TestContext, options: string, steps = "") {
     `import { scenario } from "nomos-run";
 export default scenario("own").topologyWith((t) => t.validators(1))
   .service("app", { ${options} })
-  .steps(async ({ service, expect }) => { const app = service("app"); ${steps} }).build();`,
+  .steps(async ({ service, expect, faults, sleep }) => { const app = service("app"); ${steps} }).build();`,
   );
   return run(t, cwd, "own.scenario.ts");
 }
@@ -63,6 +63,15 @@ test("the log of an earlier start doesn't make a service ready", async (t) => {
   const { report, said } = await runWith(t, options, 'await app.restart({ within: "300ms" });');
   assert.equal(report.verdict, "failed", said);
   assert.match(said, /it has not logged \/\^up\/ since its start/);
+});
+
+test("a pause also freezes the workers of a service", async (t) => {
+  const options = 'program: "sh", args: ["-c", "cat; exit"], input: "up\\n", ready: { log: "up" }';
+  const steps = `await faults.pause({ targets: app }, async () => {
+    await app.write("later\\n"); await sleep("200ms"); expect(app.log()).toEqual(["up"]); });
+    await expect(app).toLog("later");`;
+  const { report, said } = await runWith(t, options, steps);
+  assert.equal(report.verdict, "passed", said);
 });
 
 const ERRORS = {
