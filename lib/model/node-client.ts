@@ -27,6 +27,8 @@ export interface NodeRequest {
   readonly body?: string | Uint8Array | undefined;
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
+  /** See {@link CallOptions.watchMs}. */
+  readonly watchMs?: number | undefined;
 }
 
 export interface NodeResponse {
@@ -49,6 +51,11 @@ export interface Transport {
   requestValue?<Q, A>(request: NodeRequest, route: Route<Q, A>): Promise<NodeResponse | { readonly value: A }>;
   /** Like `request`, but resolves once the response begins, and only that has a time limit. */
   open?(request: NodeRequest): Promise<OpenResponse>;
+  /**
+   * Resolves when a watched answer may have changed since it last resolved. Returns null while nothing is watched.
+   * Absent if the backend can't watch nodes.
+   */
+  changed?(): Promise<void> | null;
   close(): Promise<void>;
 }
 
@@ -56,6 +63,8 @@ export interface Transport {
 export interface CallOptions {
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
+  /** Lets the backend repeat this request next to the node at this interval, and return the latest answer. */
+  readonly watchMs?: number | undefined;
 }
 
 /** A node's refusal of a transaction. */

@@ -148,6 +148,7 @@ export class Caller {
       body: body ?? undefined,
       timeoutMs: options.timeoutMs ?? DEFAULT_TIMEOUT_MS,
       signal: options.signal,
+      watchMs: options.watchMs,
     };
     const response = await (this.transport.requestValue?.(sent, route) ?? this.transport.request(sent));
     if ("value" in response) return response;
