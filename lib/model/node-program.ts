@@ -38,7 +38,7 @@ export type RunInImage = (
   path: string,
   args: readonly string[],
   files: readonly RenderedFile[],
-) => Promise<{ readonly code: number | null; readonly said: string }>;
+) => Promise<{ readonly code: number | null; readonly said: string; readonly imageId?: string | undefined }>;
 
 /** Returns the URL to which a node pushes its metrics. */
 export type MetricsUrlOf = (node: string) => string;

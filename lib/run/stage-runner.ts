@@ -135,7 +135,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const imagesMs = 60_000 * (plan.services?.length ?? 0);
   const nextBlockMs = Math.max(60 * slot, 1_000 * Math.floor((LONGEST_GAP * forecast.blockIntervalMs) / 1_000));
   return {
-    preflight: 30_000,
+    preflight: 30_000 * (plan.programs?.length ?? 1),
     // Each task has its own deadline; a build can take an hour.
     tasks: 6 * 3_600_000,
     reserve: 30_000 + 20 * slot + 2 * podsMs + recentMs + imagesMs,
