@@ -162,7 +162,11 @@ export function withoutWorkload(document: WrittenDocument, name: string): Writte
 export function reliesOnNodes(document: WrittenDocument): boolean {
   const { workloads, expectations, snapshot } = document;
   const namesNode = /\b(validator|executor)-\d/.test(JSON.stringify([expectations, borrowedSettings(document)]));
-  return namesNode || snapshot !== undefined || [...workloads, ...expectations].some(({ custom }) => custom);
+  return (
+    namesNode ||
+    (snapshot ?? document.services) !== undefined ||
+    [...workloads, ...expectations].some(({ custom }) => custom)
+  );
 }
 
 /** Returns a topology with other nodes. Each has the settings of the node whose former index is given. */

@@ -33,7 +33,7 @@ export function spaceOf(
   const { plan, sources } = resolved;
   const { nodes, layout, startedBySteps } = plan.topology;
   const size = nodes.length;
-  const isFixed = plan.snapshot !== undefined || plan.customNodeKind || hasSteps(plan);
+  const isFixed = plan.snapshot || plan.nodeFiles || plan.customNodeKind || hasSteps(plan);
   const keepsSize = isFixed || reliesOnNodes(document) || sources.overrideOf("topology") !== undefined;
   const keepsStakes = isFixed || Object.keys(document.topology.stakes).length > 0;
   const keepsLayout = isFixed || startedBySteps || sources.overrideOf("topology.layout") !== undefined;

@@ -11,7 +11,7 @@ import { flagWords } from "../again.ts";
 import { type Arguments, readArguments } from "../arguments.ts";
 import { loadPlan } from "../load-plans.ts";
 import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { filledProgramsOf, nodeBinaryOf } from "../program-flags.ts";
+import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../program-flags.ts";
 import { builtIn } from "../registry.ts";
 import type { World } from "../world.ts";
 import type { Setting } from "./protocol.ts";
@@ -53,9 +53,16 @@ export async function openSetting(setting: Setting, world: World) {
 }
 
 /** Returns the flags with which a written scenario runs where this plan did. */
-export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary = nodeBinaryOf(args)): string[] {
+export function flagsFor(
+  plan: Plan,
+  args: Arguments,
+  { env }: Pick<World, "env">,
+  nodeBinary = nodeBinaryOf(args),
+): string[] {
   const { values } = readEnvironment(env);
   const namesRealNodes = values.nodeBinary ?? values.validatorBinary ?? values.nodeImage ?? values.binariesTar;
+  const { nodeSource = plan.nodeSource, nodeFiles = plan.nodeFiles } = nodeFoldersOf(args);
+  const paths = Object.entries({ "node-bin": nodeBinary, "node-source": nodeSource, "node-files": nodeFiles });
   const isKindClear = plan.customNodeKind || (plan.nodeKind === DEFAULT_NODE_KIND && !namesRealNodes);
   const sets = args.values("set").filter((set) => BORROWED.includes(set.replace(/^plan\./, "").split(".")[0] ?? ""));
   return [
@@ -63,7 +70,7 @@ export function flagsFor(plan: Plan, args: Arguments, { env }: World, nodeBinary
     // The written durations are already scaled.
     ...(values.profile === undefined ? [] : ["--profile", "default"]),
     ...(isKindClear ? [] : ["--node-kind", plan.nodeKind]),
-    ...(nodeBinary === undefined ? [] : flagWords("node-bin", nodeBinary)),
+    ...paths.flatMap(([flag, path]) => (path === undefined ? [] : flagWords(flag, path))),
     ...programFlags(plan, args),
     ...sets.flatMap((set) => flagWords("set", set)),
   ];

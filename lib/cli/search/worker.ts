@@ -118,7 +118,9 @@ async function runJob(
   };
   // A scenario file is evaluated once in a process, so its variables would carry over to the next run.
   const hasCode =
-    plan.workloads.some(({ custom }) => custom) || [...customs.expectations.values()].some(({ isState }) => !isState);
+    plan.services !== undefined ||
+    plan.workloads.some(({ custom }) => custom) ||
+    [...customs.expectations.values()].some(({ isState }) => !isState);
   return {
     trial: { verdict, why, failures: failuresOf(report, { plan, events }), run },
     isSpent: hasCode || verdict === "error",

@@ -47,6 +47,7 @@ function assertSurvives(written: WrittenPlan, settings: Partial<Settings>): void
 
 for (const file of [
   ...globSync("scenarios/*.scenario.ts"),
+  "scenarios/services/indexer.scenario.ts",
   "scenarios/steps/faults.scenario.ts",
   "scenarios/steps/late-joiner.scenario.ts",
 ]) {

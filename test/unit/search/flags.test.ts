@@ -1,0 +1,29 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readArguments } from "../../../lib/cli/arguments.ts";
+import { shrinkCommand } from "../../../lib/cli/commands/shrink.ts";
+import { flagsFor } from "../../../lib/cli/search/setting.ts";
+import { scenario } from "../../../lib/index.ts";
+import { plannerOf } from "./support.ts";
+
+test("a shrunk scenario runs with the folders and programs of its run, unless a flag names others", () => {
+  const written = scenario("real")
+    .topologyWith((t) => t.validators(3))
+    .build();
+  const programs = [{ name: "new", source: { type: "file", name: "/new" } } as const];
+  const plan = {
+    ...plannerOf(written, "local").resolve(written.document).plan,
+    nodeKind: "logos",
+    nodeSource: "/source",
+    nodeFiles: "/files",
+    programs,
+  };
+  const args = readArguments({ ...shrinkCommand, name: "shrink", parameters: "", summary: "" }, [
+    "--node-files",
+    "/copy",
+  ]);
+  assert.equal(
+    flagsFor(plan, args, { env: {} }).join(" "),
+    "--node-kind logos --node-source /source --node-files /copy --node-bin new=/new",
+  );
+});
