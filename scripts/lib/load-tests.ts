@@ -3,7 +3,6 @@
  * a file that throws after it has declared a test.
  */
 import { pathToFileURL } from "node:url";
-import "./untracked-promises.ts";
 
 // Static imports load all files before the first test starts, and keep their order.
 const imports = process.argv.slice(2).map((file) => `import ${JSON.stringify(pathToFileURL(file))};`);
