@@ -90,7 +90,6 @@ const LAZY_MODULES = {
   "data-availability-workload": "lib/traffic/data-availability/workload.ts",
   "faults-workload": "lib/faults/run/workload.ts",
   "local-reserve": "lib/deployers/local/reserve.ts",
-  "reference-programs": "lib/nodes/reference/programs.ts",
   "managed-deliver": "lib/deployers/managed/deliver.ts",
   "local-driver": "lib/deployers/local/process-driver.ts",
   "relay-process": "lib/deployers/managed/relay-process.ts",
