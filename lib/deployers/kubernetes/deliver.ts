@@ -85,7 +85,13 @@ export async function deliverPods(
     // The runner starts a node whose state or large files it must bring first. It sends all files with each start.
     const autostart = joinsLate || context.states || isLarge(boot.launch) ? "never" : "once";
     const mayChange = rendered.build !== undefined && images.length > 1;
-    const shape: PodShape = { name, role: podRole(node), image: program.image, autostart, ...(mayChange && { images }) };
+    const shape: PodShape = {
+      name,
+      role: podRole(node),
+      image: program.image,
+      autostart,
+      ...(mayChange && { images }),
+    };
     const hasPod = !joinsLate || release.settings.outages === "process";
     const withRelay = (launch: Launch) => relays?.addTo(launch, node, binding) ?? launch;
     const objects = [

@@ -1,4 +1,3 @@
-import { isService } from "../../model/service.ts";
 import { isIP } from "node:net";
 import { gzipSync } from "node:zlib";
 import type {
@@ -17,6 +16,7 @@ import { rulesFor } from "../../host/kubernetes/rights.ts";
 import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import type { PodImage } from "./node-images.ts";
