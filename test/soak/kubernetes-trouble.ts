@@ -105,14 +105,14 @@ async function tenant(t: TestContext): Promise<string> {
   return namespace;
 }
 
-/** Drops the control plane's packets to the machine's pods. */
+/** Drops the control plane's packets to the pods' ports. The pods still reach the API server. */
 async function firewall(t: TestContext): Promise<void> {
   const [pods] = (await clusterScript("inside", "ip", "route", "show", "dev", MACHINE, "scope", "global")).split(" ");
   t.after(() => clusterScript("inside", "nft", "delete table trouble"));
   await clusterScript(
     "inside",
     "nft",
-    `table trouble { chain out { type filter hook output priority 0; ip daddr ${pods} drop; }; }`,
+    `table trouble { chain out { type filter hook output priority 0; ip daddr ${pods} tcp dport 18080-18083 drop; }; }`,
   );
 }
 
