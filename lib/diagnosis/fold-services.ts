@@ -28,6 +28,7 @@ function absencesOf(events: readonly ServiceEvent[], end: number): readonly Abse
   const absences: Absence[] = [];
   let open: Omit<Absence, "to"> | null = { cause: "ended", from: 0 };
   for (const event of events) {
+    if (event.type === "service.started") continue;
     const isResumed = event.type === "service.paused" && !event.paused;
     // A pause also ends when the service is stopped, which is recorded first.
     if (isResumed && open?.cause !== "paused") continue;
@@ -37,7 +38,7 @@ function absencesOf(events: readonly ServiceEvent[], end: number): readonly Abse
   return open ? [...absences, { ...open, to: end }] : absences;
 }
 
-const CAUSES = { "service.started": "silent", "service.ended": "ended", "service.paused": "paused" } as const;
+const CAUSES = { "service.ended": "ended", "service.paused": "paused" } as const;
 
 function textOf(event: ServiceEvent): string {
   switch (event.type) {

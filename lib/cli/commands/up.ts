@@ -1,6 +1,7 @@
 import { relative } from "node:path";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import type { Node } from "../../model/cluster.ts";
+import { isService } from "../../model/service.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { createReporter } from "../../report/create.ts";
 import type { Reporter } from "../../report/reporter.ts";
@@ -97,10 +98,10 @@ function addresses(node: Node, hasTestingApi = true) {
   const host = place.host.includes(":") ? `[${place.host}]` : place.host;
   return {
     name: planned.name,
-    role: planned.role,
+    role: isService(planned) ? "service" : planned.role,
     api: `http://${host}:${place.apiPort}`,
     /** Null if the node kind has no testing API. */
-    testing: hasTestingApi ? `http://${host}:${place.testingPort}` : null,
+    testing: hasTestingApi && !isService(planned) ? `http://${host}:${place.testingPort}` : null,
     /** The backend's handle, such as `pid 4711` or `container 3f2a9c...`; null if the node isn't running. */
     handle: node.state === "running" ? node.handle : null,
     pid: node.state === "running" && node.process?.kind === "pid" ? Number(node.process.id) : null,
@@ -112,7 +113,7 @@ function text(
   folder: string,
 ): string {
   const columns = ["NODE", "API", ...(up.nodes[0]?.testing ? ["TESTING"] : []), "PROCESS"];
-  const rows = up.nodes.map(({ name, api, testing, handle }) => [name, api, testing ?? [], handle ?? "stopped"].flat());
+  const rows = up.nodes.map(({ name, api, testing, handle }) => [name, api, testing ?? (columns.includes("TESTING") ? "" : []), handle ?? "stopped"].flat());
   return [
     `UP  ${up.name}, run ${up.run}, seed ${up.seed}`,
     tableText([columns, ...rows]).trimEnd(),

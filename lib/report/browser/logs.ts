@@ -77,7 +77,7 @@ export function logsView(): View & { select(t: number): void; focus(): void } {
     element,
     show(next) {
       run = next;
-      const names = run.history.nodes.map(({ name }) => name);
+      const names = [...run.history.nodes, ...(run.history.services ?? [])].map(({ name }) => name);
       if (node.length !== names.length + 1)
         node.replaceChildren(new Option("all", ""), ...names.map((name) => new Option(name)));
       filter();

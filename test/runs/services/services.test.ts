@@ -35,7 +35,7 @@ test("steps feed, pause, wipe and restore a service, and its history shows that"
     const [history] = foldServices(events, ["notebook"], Number.MAX_VALUE);
     assert.equal(
       history?.absences.map(({ cause }) => cause).join(" "),
-      "ended silent paused ended silent ended silent ended",
+      "ended paused ended ended ended",
     );
   }));
 
