@@ -113,7 +113,9 @@ function text(
   folder: string,
 ): string {
   const columns = ["NODE", "API", ...(up.nodes[0]?.testing ? ["TESTING"] : []), "PROCESS"];
-  const rows = up.nodes.map(({ name, api, testing, handle }) => [name, api, testing ?? (columns.includes("TESTING") ? "" : []), handle ?? "stopped"].flat());
+  const rows = up.nodes.map(({ name, api, testing, handle }) =>
+    [name, api, testing ?? (columns.includes("TESTING") ? "" : []), handle ?? "stopped"].flat(),
+  );
   return [
     `UP  ${up.name}, run ${up.run}, seed ${up.seed}`,
     tableText([columns, ...rows]).trimEnd(),

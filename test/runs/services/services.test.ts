@@ -33,10 +33,7 @@ test("steps feed, pause, wipe and restore a service, and its history shows that"
     assert.equal(report.verdict, "passed", said);
     assert.ok(!events.some((event) => "node" in event && event.node === "notebook"));
     const [history] = foldServices(events, ["notebook"], Number.MAX_VALUE);
-    assert.equal(
-      history?.absences.map(({ cause }) => cause).join(" "),
-      "ended paused ended ended ended",
-    );
+    assert.equal(history?.absences.map(({ cause }) => cause).join(" "), "ended paused ended ended ended");
   }));
 
 test("services start in order, recover from faults, and answer an expectation at the end", (t) =>
