@@ -14,7 +14,9 @@ import { blocksToInclude, NotYet } from "../wallets/reading.ts";
 import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
 import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
 import { checkKnownOn, nodeWallet, type Recipient, recipientOf } from "../wallets/wallet.ts";
+import { whyNoClaim } from "./claim-time.ts";
 import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
+import { viewOf } from "./views.ts";
 
 export interface FundingOptions {
   /** The wallets or public keys whose notes the node takes; by default `node.wallet`. The first gets the change. */
@@ -58,7 +60,8 @@ export function ownTransactions(tools: StepTools, name: string): OwnTransactions
       const withinMs = readWithin(options.within) ?? timeForReward(tools, name);
       const verb = "claim a leader's reward";
       return tools.step({ title: `let ${name} ${verb}`, nodes: [name], withinMs }, async () => {
-        const hash = await onceAble(tools, { node: name, verb, withinMs }, () => at(name).claimReward());
+        const claim = async () => badTimeToClaim(tools, name) ?? (await at(name).claimReward());
+        const hash = await onceAble(tools, { node: name, verb, withinMs }, claim);
         return new KnownTransaction(tools, hash, `${name}'s claim of a reward`);
       });
     },
@@ -76,12 +79,26 @@ export function ownTransactions(tools: StepTools, name: string): OwnTransactions
   };
 }
 
-/** The node must make a block, whose reward it can claim at most two epochs later. */
+function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
+  const { chainStart, clock, feed, plan } = tools.ctx;
+  const { slotMs } = plan.consensus;
+  const view = viewOf(tools, name);
+  if ("holds" in view) return new NotYet(view.seen);
+  const why = whyNoClaim({
+    slot: Math.max(0, Math.floor((clock.now() - chainStart) / slotMs)),
+    tipSlot: feed.block(view.tip)?.slot ?? 0,
+    epochSlots: epochSlots(plan),
+    slotsToInclude: timeForBlocks(tools, [name], blocksToInclude(tools)) / slotMs,
+  });
+  return why === null ? null : new NotYet(why);
+}
+
+/** The node must make a block, whose reward it can claim at most two epochs later. That epoch may be too far gone. */
 function timeForReward(tools: StepTools, name: string): number {
   const { cluster, nodeKind, plan } = tools.ctx;
   // Half of its blocks may be lost to forks.
   const toLead = slotsForBlocks(1, occupancyOf([cluster.node(name).planned], plan, nodeKind) / 2);
-  return (toLead + 2 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
+  return (toLead + 3 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
 }
 
 function fund(
