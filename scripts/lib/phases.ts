@@ -28,23 +28,23 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
-  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
+  /^test\/(unit\/docs\/|runs\/(released\/|search\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
 /** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
 const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 /** Tests of whole runs that must keep up with short slots in real time. */
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
-  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps)\.))/;
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps|services)\.))/;
 /** Tests that end their runs in containers before any verdict, so that a busy machine doesn't disturb them. */
 const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|whole-logs)\./;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
 const BROWSER = /^test\/needs\/browser\//;
 const IN_CLUSTER = /^test\/needs\/k8s\//;
 /** Tests on Kubernetes that make one run at a time, and neither change the cluster nor measure time. */
-const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|rights|steps)\.test\.ts$/;
+const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|port-forward|rights|steps)\.test\.ts$/;
 /** Tests on Kubernetes that start many pods or send many requests, but judge no chain. */
-const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy)\.test\.ts$/;
+const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy|programs)\.test\.ts$/;
 /** Tests on Kubernetes whose runs are refused before a node starts. */
 const REFUSED_BY_CLUSTER = /\/refused\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */

@@ -1,18 +1,29 @@
 import type { Readable } from "node:stream";
+import { promisify } from "node:util";
+import { gzip } from "node:zlib";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
 import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { proxyPath } from "../../host/kubernetes/resources.ts";
+import { type ApiRequest } from "../../host/kubernetes/request.ts";
 import {
   type CallBody,
   type CallName,
   type CallResult,
+  type MachineReading,
   type OutputPlace,
+  PIECE_BYTES,
   type ProgramState,
   SUPERVISOR_PORT,
   TOKEN_HEADER,
   type Update,
+  type WatchedAnswer,
 } from "../../host/supervisor/protocol.ts";
+import { podRoute } from "./pod-route.ts";
+
+/** After this long without an answer, the other route is tried. */
+const PATIENCE_MS = 2_000;
+/** A larger body is sent in pieces. */
+const MOST_BODY_BYTES = 1.5 * PIECE_BYTES;
 
 /** Talks to the supervisor of one pod, through the API server. */
 export class SupervisorClient {
@@ -20,29 +31,66 @@ export class SupervisorClient {
   place: OutputPlace = { id: "", offset: 0 };
   /** Explains why the supervisor's stream is down; null while it is connected. */
   problem: string | null = "its supervisor hasn't responded yet";
+  /** The build that the supervisor has reported. */
+  build: string | undefined;
+  machine: MachineReading | undefined;
+  /** The number of updates so far. */
+  updates = 0;
+  /** Set it before `follow` if the program must run on without a follower. */
+  isKept = false;
+  /** Receives the watched answers that have changed. It gets none when the updates stop. */
+  onAnswers: (answers: readonly WatchedAnswer[]) => void = () => undefined;
+  readonly namespace: string;
   readonly pod: string;
   readonly #api: KubeApi;
-  readonly #path: string;
   readonly #headers: Readonly<Record<string, string>>;
 
   constructor(api: KubeApi, namespace: string, pod: string, token: string) {
+    this.namespace = namespace;
     this.pod = pod;
     this.#api = api;
-    this.#path = proxyPath(namespace, pod, SUPERVISOR_PORT);
     this.#headers = { [TOKEN_HEADER]: token };
   }
 
-  /** @throws CodedError NR-K8S-* */
+  /** Only one call at a time may have a large body. @throws CodedError NR-K8S-* */
   async call<Name extends CallName>(name: Name, body: CallBody<Name>, signal: AbortSignal): Promise<CallResult<Name>> {
-    const path = `${this.#path}/${name}`;
-    const request = { method: "POST", path, headers: this.#headers, body: JSON.stringify(body), signal };
-    return await this.#api.call(`call ${name} in the pod ${this.pod}`, request);
+    const text = JSON.stringify(body);
+    const isLarge = Buffer.byteLength(text) > MOST_BODY_BYTES;
+    if (isLarge) await this.#stage(text, signal);
+    const content = isLarge ? { path: `/${name}?staged` } : { path: `/${name}`, body: text };
+    // All nodes are asked to watch at once, and duplex requests share their connections.
+    const request = { method: "POST", ...content, duplex: name === "watch" };
+    const send = (inner: AbortSignal) =>
+      this.#api.call<CallResult<Name>>(
+        `call ${name} in the pod ${this.pod}`,
+        this.#addressed({ ...request, signal: inner }),
+      );
+    const onRoute = this.#onRoute(signal);
+    const answered = new AbortController();
+    void this.#findRoute(answered.signal);
+    try {
+      return await send(onRoute);
+    } catch (thrown) {
+      if (signal.aborted || !onRoute.aborted) throw thrown;
+      return await send(signal);
+    } finally {
+      answered.abort("the call is over");
+    }
+  }
+
+  async #stage(text: string, signal: AbortSignal): Promise<void> {
+    const packed = await promisify(gzip)(text);
+    for (let index = 0; index * PIECE_BYTES < packed.length; index++) {
+      const base64 = packed.toString("base64", index * PIECE_BYTES, (index + 1) * PIECE_BYTES);
+      await this.call("stage", { index, base64 }, signal);
+    }
   }
 
   /** Streams a file from the supervisor's folder. */
   async file(path: string, signal: AbortSignal): Promise<Readable> {
-    const url = `${this.#path}/file?path=${encodeURIComponent(path)}`;
-    const { status, body } = await this.#api.open({ path: url, headers: this.#headers, signal });
+    const { status, body } = await this.#api.open(
+      this.#addressed({ path: `/file?path=${encodeURIComponent(path)}`, signal }),
+    );
     if (status === 200) return body;
     body.resume();
     const message = `can't fetch ${path} from the pod ${this.pod}: status ${status}`;
@@ -51,21 +99,55 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
+    void this.#findRoute(signal, () => this.updates > 0);
     for (let failures = 0; !signal.aborted; failures++) {
-      const path = `${this.#path}/follow?id=${this.place.id}&offset=${this.place.offset}`;
-      const request = { path, headers: this.#headers, signal };
+      const path = `/follow?id=${this.place.id}&offset=${this.place.offset}${this.isKept ? "&keep" : ""}`;
+      const request = this.#addressed({ path, signal: this.#onRoute(signal) });
       try {
         for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;
-          this.problem = null;
-          this.place = update.place;
+          this.#note(update);
           await receive(Buffer.from(update.base64, "base64"), update.state);
         }
-        this.problem = "its supervisor has closed the connection";
+        this.lose("its supervisor has closed the connection");
       } catch (thrown) {
-        this.problem = errorText(thrown);
+        this.lose(errorText(thrown));
       }
       await pause(this.#api.clock, Math.min(1_000, 100 * 2 ** failures), signal);
     }
+  }
+
+  /** Counts the stream as down until its next update. */
+  lose(problem: string): void {
+    this.problem = problem;
+    this.onAnswers([]);
+  }
+
+  #note({ place, build, machine, answers }: Update): void {
+    this.problem = null;
+    this.updates++;
+    this.place = place;
+    this.build = build ?? "unknown";
+    this.machine = machine;
+    if (build !== undefined && answers.length > 0) this.onAnswers(answers);
+  }
+
+  /** Compares the routes while a request stays unanswered. A firewall may drop it without any error. */
+  async #findRoute(signal: AbortSignal, isAnswered = () => false): Promise<void> {
+    for (;;) {
+      await pause(this.#api.clock, PATIENCE_MS, signal);
+      if (signal.aborted || isAnswered()) return;
+      await podRoute(this.#api).compare(this);
+    }
+  }
+
+  /** Returns a signal that also aborts when the route changes. */
+  #onRoute(signal: AbortSignal): AbortSignal {
+    const { forwarded } = podRoute(this.#api);
+    return forwarded.aborted ? signal : AbortSignal.any([signal, forwarded]);
+  }
+
+  #addressed(request: ApiRequest): ApiRequest {
+    return podRoute(this.#api).to(this, SUPERVISOR_PORT, { ...request, headers: this.#headers });
   }
 }
