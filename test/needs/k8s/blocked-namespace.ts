@@ -21,7 +21,8 @@ export async function blockedNamespace(t: TestContext): Promise<string> {
   let changes: Promise<unknown> = Promise.resolve();
   t.after(async () => {
     over.abort();
-    await changes.finally(() => nft(`delete table ${namespace}`));
+    await Promise.allSettled([changes]);
+    await nft(`delete table ${namespace}`);
   });
   const block = ({ status }: V1Pod) => {
     if (status?.podIP) changes = changes.then(() => nft(`add rule ${namespace} out ip daddr ${status.podIP} drop`));
