@@ -17,9 +17,10 @@ import { NO_ENVIRONMENT } from "./environment.ts";
 import { nextFits, withFits } from "./fit.ts";
 import { kubernetesSettings } from "./kubernetes.ts";
 import { withNodeCounts } from "./node-counts.ts";
+import { planNodeFolders } from "./node-folders.ts";
 import { knownWorkloads, PieceResolver } from "./pieces.ts";
 import { type Problem, RefusedPlan, WrongParts } from "./problem.ts";
-import { planPrograms } from "./programs.ts";
+import { planPrograms, withInstalls } from "./programs.ts";
 import { applySets } from "./sets.ts";
 import { shown } from "./shown.ts";
 import { checkSnapshot, plannedSnapshot, withSnapshot } from "./snapshot.ts";
@@ -175,6 +176,8 @@ function draftPlan(
   const layout = nodeKind.service || topology.startedBySteps ? "full" : topology.layout;
   const named = planPrograms(inputs, nodeKind.name, roster(topology));
   const nodes = withNeighbours(layout, named.nodes);
+  const setup = withInstalls(plannedSetup(document, customs), named.programs, inputs);
+  const folders = planNodeFolders(inputs, nodeKind);
   const { restMs } = nodeKind.program;
   const plan: Plan = {
     v: 1,
@@ -184,6 +187,7 @@ function draftPlan(
     deployer: deployer.name,
     nodeKind: nodeKind.name,
     ...(nodeKind.service && { customNodeKind: true as const }),
+    ...folders.fields,
     ...(named.programs.length > 0 && { programs: named.programs }),
     durationMs: settings.durationMs ?? asWritten * (isLimit ? 1 : timeScale),
     timeScale,
@@ -198,14 +202,19 @@ function draftPlan(
     },
     wallets: { ...wallets },
     da: nodeKind.chain?.da(nodes) ?? null,
+    ...(document.services && { services: document.services }),
     workloads,
     expectations,
     ...(document.allowed && { allowed: [...document.allowed] }),
     ...(Object.keys(observability).length > 0 && { observability }),
     ...(deployer.hasPods && { kubernetes: kubernetesSettings(document.kubernetes, environment, sources) }),
-    ...(document.setup.length > 0 && { setup: plannedSetup(document, customs) }),
+    ...(setup.length > 0 && { setup }),
   };
-  return { plan, objections: [...pieces.objections, ...named.objections], writtenMs: pieces.writtenMs };
+  return {
+    plan,
+    objections: [...pieces.objections, ...named.objections, ...folders.objections],
+    writtenMs: pieces.writtenMs,
+  };
 }
 
 /** Computes the fields that depend on others. Leaves an impossible layout for the checks to report. */

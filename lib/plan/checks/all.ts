@@ -14,6 +14,7 @@ import { tooManyHops } from "./late-blocks.ts";
 import { checkBackendSize } from "./network.ts";
 import { checkPrograms } from "./programs.ts";
 import { checkPlan, checkUnicode, checkUrlPasswords } from "./resolved.ts";
+import { checkServices } from "./services.ts";
 import { checkSetup } from "./setup.ts";
 import { tooShortToJudge } from "./window.ts";
 
@@ -47,6 +48,7 @@ export function checkAll(
   find(checkNoChain(context));
   if (wrong.sound("deployer", "nodeKind", "programs")) find(checkPrograms(context));
   if (wrong.sound("deployer", "topology")) find(checkBackendSize(context));
+  if (wrong.sound("deployer", "topology", "services")) find(checkServices(context));
   find(checkSetup(context));
   find(checkUrlPasswords(plan));
   find(checkUnicode(context));
