@@ -60,7 +60,7 @@ interface Dropper {
  * for it and no block contains it yet.
  *
  * A due transaction counts as dropped only if two observations confirm it: the node's block doesn't contain it, and
- * later another node accepts it as new, or no block ever contains it. No fault may have affected the node in that
+ * later another node accepts it as new, or no block ever contains it. No fault may have affected either node in that
  * time, and no other block may contain the transaction. A node is reported if its drop rate is significantly above the
  * allowed percentage.
  */
@@ -70,6 +70,7 @@ export function droppersOf(
   accepted: readonly TxLife[],
   chain: ChainEvidence,
   maxPercent: number,
+  falseAlarm = FALSE_ALARM,
 ): readonly Dropper[] {
   const led = Map.groupBy(
     [...chain.blocks.values()]
@@ -91,6 +92,8 @@ export function droppersOf(
       due.set(node, (due.get(node) ?? 0) + 1);
       const lost = again ? !again.duplicate && again.node !== node : life.block === null;
       if (!lost || block.txs.includes(life.tx ?? "") || !undisturbed(node, t, until)) continue;
+      // A node that was down or cut off couldn't have heard of the transaction, so it is no witness.
+      if (again && !undisturbed(again.node, t, until)) continue;
       // Another block included the transaction, so the node did forward it.
       if (life.orphanedIn.some((id) => (chain.blocks.get(id)?.t ?? until) < until)) continue;
       getOrMake(dropped, node, () => []).push(explainDrop(life, node, block, again?.node));
@@ -98,7 +101,7 @@ export function droppersOf(
   }
   return [...dropped].flatMap(([node, findings]) => {
     const all = due.get(node) ?? 0;
-    if (binomialAtLeast(all, maxPercent / 100, findings.length) > FALSE_ALARM) return [];
+    if (binomialAtLeast(all, maxPercent / 100, findings.length) > falseAlarm) return [];
     const part = percentText(percentOf(findings.length, all));
     const summary = `${node} dropped ${findings.length} of ${all} transactions that it had accepted and should have included in its blocks (${part}, at most ${maxPercent} % allowed)`;
     return [{ summary, findings }];
