@@ -28,14 +28,14 @@ const COMPUTED = /^test\/(runs\/simulated\/|unit\/(?!.*processes\/))/;
 const LONG = /\/(simulated|long)\//;
 /** Tests that keep a processor busy with programs that they start, but run no node in real time. */
 const COMPUTED_IN_CHILDREN =
-  /^test\/(unit\/docs\/|runs\/(released\/|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
+  /^test\/(unit\/docs\/|runs\/(released\/|search\.|selftest\/selftest\.|executable\/(loading|authoring-kit))|needs\/(deno\/(equal|loading)\.|release\/(compiled-code|release)\.))/;
 /** Tests that occupy a port on all addresses, or disturb the machine on purpose. */
 const ALONE = /^test\/(runs\/alone|needs\/machine)\//;
 /** Tests of whole runs that must keep up with short slots in real time. */
 const PACED = /^test\/(runs\/paced\/|needs\/(chroot\/|compose\/run\/|deno\/(compose|run)\.))/;
 /** Tests of whole runs whose slots are long and mostly idle, so that a paced test can run beside them. */
 const LONG_SLOTS =
-  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps)\.))/;
+  /^test\/(runs\/(paced\/nomos-nodes|real-nodes\/(real-nodes|links))\.|needs\/(etcd\/|prometheus\/|compose\/run\/(real-nodes|up|export|steps|services)\.))/;
 /** Tests that end their runs in containers before any verdict, so that a busy machine doesn't disturb them. */
 const ENDS_EARLY = /^test\/needs\/compose\/run\/(interrupt|kill|ways-to-engine|whole-logs)\./;
 /** Chromium drops its pending requests when a network address changes, so these can't run beside Docker's tests. */
