@@ -2,18 +2,27 @@ import { basename } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import { inputsOf, type NamedRecipe, taggedName } from "../../host/docker/images/image.ts";
-import { ownRecipe, programRecipe } from "../../host/docker/images/node-image.ts";
+import { ownRecipe, programFolder, programRecipe } from "../../host/docker/images/node-image.ts";
+import { configError } from "../../host/kubernetes/errors.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
+import { imageOfRecipe, type LocalImage, withArchives } from "../../host/registry/local-image.ts";
 import type { KubernetesSettings } from "../../model/kubernetes.ts";
 import type { RenderedNode } from "../../model/node-program.ts";
 import type { PodSettings } from "./settings.ts";
+
+const REGISTRY = /^(https?:\/\/)?([\w.-]+|\[[\da-f:]+\])(:\d+)?(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*\/?$/;
 
 export interface PodImage {
   readonly name: string;
   readonly pullPolicy: string;
   /** The hint to show if the cluster can't pull the image. */
   readonly hint: string;
+  /** The labels of the machines that can run it, if they are known. */
+  readonly machines?: Readonly<Record<string, string>> | undefined;
+  /** Its contents, if they come from this machine. */
+  readonly local?: LocalImage;
+  /** True if the registry is known to have it. */
+  readonly isPublished?: boolean;
 }
 
 /** A node's image and the path of its program in it. The path is null for nomos-run itself. */
@@ -26,10 +35,12 @@ export interface PodProgram {
 export async function ownImage(settings: KubernetesSettings, clock: Clock): Promise<PodImage> {
   if (settings.image !== null) return namedImage(settings.image, settings);
   const recipe = await ownRecipe(clock);
-  if (recipe) return await madeFrom(recipe, settings, "nomos-run task load-image");
+  const own = recipe && (await imageOfRecipe(recipe));
+  const local = settings.registry === null ? own : await withArchives(own, programFolder());
+  if (local) return madeFrom(local, settings, "nomos-run task load-image");
   const message = "the nomos-run image has no default name, because this is not the Linux executable";
   throw new CodedError("NR-K8S-IMAGE", message, {
-    hint: "Load or push the release's nomos-run-image-linux-*.tar, and set NOMOS_RUN_IMAGE to its name.",
+    hint: `Put this release's nomos-run-image-linux-*.tar into ${programFolder()}, and set NOMOS_RUN_REGISTRY. Or load it, and set NOMOS_RUN_IMAGE to its name.`,
   });
 }
 
@@ -49,10 +60,19 @@ export function podPrograms(
       });
     }
     return await getOrMake(known, path, async () => {
-      const recipe = await programRecipe(program, clock);
-      const load = `nomos-run task load-image program=${quoteWord(path)}`;
-      return { image: await madeFrom(recipe, settings, load), path: must(recipe.command[0], "the program's path") };
+      const packed = await packedProgram(path, settings, clock);
+      return { ...packed, image: (await settings.publish?.(packed.image)) ?? packed.image };
     });
+  };
+}
+
+/** Returns the image that is made from an executable of this machine. */
+export async function packedProgram(path: string, settings: KubernetesSettings, clock: Clock): Promise<PodProgram> {
+  const recipe = await programRecipe({ path }, clock);
+  const load = `nomos-run task load-image program=${quoteWord(path)}`;
+  return {
+    image: madeFrom(await imageOfRecipe(recipe), settings, load),
+    path: must(recipe.command[0], "the program's path"),
   };
 }
 
@@ -61,18 +81,24 @@ export function namedImage(name: string, { pullPolicy }: KubernetesSettings): Po
   return { name, pullPolicy: pullPolicy ?? "IfNotPresent", hint };
 }
 
-async function madeFrom(
-  recipe: NamedRecipe,
-  { registry, pullPolicy }: KubernetesSettings,
-  load: string,
-): Promise<PodImage> {
-  const local = taggedName(recipe.name, await inputsOf(recipe));
+function madeFrom(local: LocalImage, { registry, pullPolicy }: KubernetesSettings, load: string): PodImage {
+  const [first, second] = local.variants;
+  const machines = {
+    "kubernetes.io/os": "linux",
+    ...(first && !second && { "kubernetes.io/arch": first.architecture }),
+  };
   if (registry === null) {
-    const hint = `For a remote cluster, push the image and set NOMOS_RUN_REGISTRY. For a local one: ${load}`;
+    const hint = `For a remote cluster, set NOMOS_RUN_REGISTRY, and the run pushes the image. For a local one: ${load}`;
     // Never pull by default: the cluster would ask Docker Hub for a name that we don't own.
-    return { name: local, pullPolicy: pullPolicy ?? "Never", hint };
+    return { name: local.name, pullPolicy: pullPolicy ?? "Never", hint, machines, local };
   }
-  const name = `${registry.replace(/\/$/, "")}/${local}`;
-  const hint = `Push the image: docker tag ${local} ${name} && docker push ${name}`;
-  return { name, pullPolicy: pullPolicy ?? "IfNotPresent", hint };
+  const name = `${registry.replace(/^https?:\/\/|\/$/g, "")}/${local.name}`;
+  if (!REGISTRY.test(registry) || !URL.canParse(`https://${name}`)) {
+    // The value isn't quoted, because it may hold a password.
+    const form = "Write a host with an optional path in lower case, such as registry.example.org/team.";
+    throw configError("the name of the registry is invalid", form);
+  }
+  const hint =
+    "The registry has the image, so check that the cluster's machines reach it. If they need a login, name a Secret in pullSecrets, or use --set kubernetes.shareLogin=true.";
+  return { name, pullPolicy: pullPolicy ?? "IfNotPresent", hint, machines, local };
 }
