@@ -1,28 +1,26 @@
-import { existsSync } from "node:fs";
 import { mkdtemp, readFile, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { CodedError } from "../core/errors.ts";
 import { hiddenVariables, Secrets } from "../core/secrets.ts";
 import { orAbort } from "../core/wait.ts";
 import { checkSettings } from "../deployers/kubernetes/deployment.ts";
-import { runRunnerJob } from "../deployers/kubernetes/runner-job.ts";
-import { Tenancy } from "../deployers/kubernetes/tenancy.ts";
-import { type Guardian } from "../host/guardian/client.ts";
+import { type RunnerJob, startRunnerJob } from "../deployers/kubernetes/runner-job.ts";
+import { Tenancy, type TenancyOptions } from "../deployers/kubernetes/tenancy.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
 import { createRunFolder, newRunId } from "../host/run-folder/run-folder.ts";
 import { packScenario } from "../host/scenario-files/bundle.ts";
 import { readTarget } from "../host/scenario-files/loader.ts";
-import type { EventSink } from "../model/events.ts";
+import type { EventSink, RunEvent } from "../model/events.ts";
+import type { Plan } from "../model/plan.ts";
 import { ENVIRONMENT, readEnvironment } from "../plan/environment.ts";
-import { printable, printableOutput } from "../report/printable.ts";
+import { printable } from "../report/printable.ts";
 import { InventoryBook } from "../run/inventory.ts";
 import { endGuardian, startGuardianIn } from "../run/part-from-guardian.ts";
 import type { StartOptions } from "../run/start.ts";
 import { cacheFolder } from "./cache-folder.ts";
+import { checkRemoved, followJob } from "./follow-job.ts";
 import { ARCHIVE, loadPlan } from "./load-plans.ts";
 import { notesTo } from "./notes.ts";
-import { readRunDocuments } from "./recorded-run.ts";
 import { optionError } from "./refusals.ts";
 import type { Call, Outcome, PreparedRun } from "./run-all.ts";
 import type { RunSettings } from "./run-flags.ts";
@@ -51,15 +49,7 @@ export function checkInCluster(
 ): void {
   const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
   if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Omit one of the two flags.");
-  const kinds = new Set(runs.map(({ resolved }) => resolved.plan.nodeKind));
-  if (kinds.has("nomos")) {
-    const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
-    throw optionError(message, "Leave out --in-cluster.");
-  }
-  if (kinds.has("logos") && readEnvironment(env).values.nodeImage === undefined) {
-    const message = "--in-cluster can't use a node binary from this machine";
-    throw optionError(message, "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.");
-  }
+  for (const { resolved } of runs) checkNodes(resolved.plan, env);
   const other = runs.find(({ resolved }) => !resolved.plan.kubernetes)?.resolved.plan;
   if (other)
     throw optionError(
@@ -68,9 +58,29 @@ export function checkInCluster(
     );
 }
 
+function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
+  if (nodeKind === "nomos") {
+    const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
+    throw optionError(message, "Leave out --in-cluster.");
+  }
+  const folder = nodeSource ?? nodeFiles;
+  if (folder !== undefined)
+    throw optionError(`--in-cluster can't use ${folder}, which is on this machine`, "Leave out --in-cluster.");
+  const local = programs.find(({ source }) => source && source.type !== "image");
+  if (local) {
+    const message = `--in-cluster can't use the program ${local.name}, which is on this machine`;
+    throw optionError(message, "Give it as an image, or leave out --in-cluster.");
+  }
+  const hasImages = programs.length > 0 && programs.every(({ source }) => source);
+  if (nodeKind === "logos" && !hasImages && readEnvironment(env).values.nodeImage === undefined) {
+    const message = "--in-cluster can't use a node binary from this machine";
+    throw optionError(message, "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.");
+  }
+}
+
 /**
  * Executes one run with its runner in the cluster. This process reports the events and then receives the run folder.
- * @throws CodedError NR-K8S-*, NR-RUN-JOB
+ * @throws CodedError NR-K8S-*, NR-RUN-JOB, NR-RUN-DETACHED
  */
 export async function runInCluster(
   { resolved: { plan }, again }: PreparedRun,
@@ -88,57 +98,43 @@ export async function runInCluster(
     emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
   };
   let listener: ReturnType<typeof onStart> | undefined;
-  const onLine = (line: string) => {
-    if (line.startsWith('{"v":1,') && line.endsWith("}")) {
-      listener ??= onStart({ runId, folder });
-      listener(JSON.parse(line));
-    } else if (!line.startsWith('{"type":"result"')) errors.write(`${printableOutput(line)}\n`);
+  const onEvent = (event: RunEvent) => {
+    listener ??= onStart({ runId, folder });
+    listener(event);
   };
-
-  let tenancy: Tenancy | undefined;
-  const work = async () => {
-    try {
-      tenancy = await Tenancy.connect({
-        runId,
-        plan,
-        folder,
-        clock: systemClock,
-        spawner: guardian,
-        inventory: new InventoryBook(events),
-        events,
-        env,
-        part: "runner",
-      });
-      const args = ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"])];
-      return await runRunnerJob(tenancy, {
-        args,
-        files: [{ path: BUNDLE, content }],
-        // The runner in the Job can hide only the secrets that it knows.
-        env: { ...jobVariables(env), ...secretsAmong(flags, env) },
-        folder,
-        interrupt: interrupts.first,
-        onLine,
-      });
-    } finally {
-      await removeJob(tenancy, guardian);
-    }
+  const inventory = new InventoryBook(events);
+  const options = { runId, plan, folder, clock: systemClock, spawner: guardian, inventory, events, env };
+  let parted: Promise<void> | undefined;
+  const dismissGuardian = () => (parted ??= endGuardian(guardian));
+  const runner: RunnerJob = {
+    args: ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"])],
+    files: [{ path: BUNDLE, content }],
+    // The runner in the Job can hide only the secrets that it knows.
+    env: { ...jobVariables(env), ...secretsAmong(flags, env) },
+    durationMs: plan.durationMs,
+    // A guardian that ended later would kill the runner too, if the cluster is on this machine.
+    onTakeOver: dismissGuardian,
   };
+  const started = startJob({ ...options, part: "runner" }, runner, interrupts.first).finally(dismissGuardian);
   // After a second signal, the guardian removes the run.
-  const exit = await orAbort(work(), interrupts.second);
-  if (existsSync(join(folder, "run.json"))) return { report: readRunDocuments(folder).report, folder };
-  const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
-  throw new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
-    hint: "The Job receives only the scenario file and its imports. Pack other files with nomos-run bundle --asset.",
-  });
+  const job = await orAbort(started, interrupts.second);
+  notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${runId}`);
+  // A terminal that closes sends SIGHUP, which must not end a long run.
+  const report = await followJob(job, { folder, world, interrupts, interruptsOn: ["SIGINT", "SIGTERM"], onEvent });
+  return { report, folder };
 }
 
-async function removeJob(tenancy: Tenancy | undefined, guardian: Guardian): Promise<void> {
-  const left = (await tenancy?.sweep().finally(() => tenancy.leave())) ?? [];
-  await endGuardian(guardian);
-  if (left.length === 0) return;
-  throw new CodedError("NR-RUN-LEFTOVER", `the teardown failed to remove ${left.map(({ id }) => id).join(", ")}`, {
-    hint: "Remove the leftovers with: nomos-run clean",
-  });
+/** Starts the Job and lets go of it. Removes all that it has created if the Job doesn't start. */
+async function startJob(options: TenancyOptions, runner: RunnerJob, interrupt: AbortSignal) {
+  const tenancy = await orAbort(Tenancy.connect(options), interrupt);
+  try {
+    return await orAbort(startRunnerJob(tenancy, runner), interrupt);
+  } catch (thrown) {
+    checkRemoved((await tenancy.sweep()).map(({ id }) => id));
+    throw thrown;
+  } finally {
+    tenancy.leave();
+  }
 }
 
 function jobVariables(env: World["env"]): Record<string, string> {

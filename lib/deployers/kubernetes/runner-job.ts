@@ -1,98 +1,76 @@
-import { createWriteStream, existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { pipeline } from "node:stream/promises";
-import { StringDecoder } from "node:string_decoder";
-import { errorText, must, systemCode } from "../../core/errors.ts";
-import { type Look, orAbort, waitFor } from "../../core/wait.ts";
-import { IMAGE_HOME } from "../../host/docker/images/root-files.ts";
-import { writeError } from "../../host/files/disk-errors.ts";
-import { lineSplitter } from "../../host/guardian/protocol.ts";
-import { API_BACK_MS } from "../../host/kubernetes/api.ts";
+import type { V1LimitRange } from "@kubernetes/client-node";
+import { must } from "../../core/errors.ts";
+import { listMetadata, objectPath, ownerReference, patchRequest } from "../../host/kubernetes/resources.ts";
+import { runnerSelector } from "../../host/kubernetes/sweep.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
-import { launchFiles, type ProgramExit } from "../../host/supervisor/protocol.ts";
+import { JOB_HOME, type JobTerms } from "../../host/supervisor/job-host.ts";
+import { launchFiles } from "../../host/supervisor/protocol.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
-import { insideFolder, makeFolder } from "../managed/node-files.ts";
-import { mapConcurrently } from "./deliver.ts";
-import { type PodShape, type Release, runnerObjects, secretOf } from "./objects.ts";
+import { type PodShape, secretOf } from "./objects.ts";
+import { runnerObjects, runnerResources } from "./runner-objects.ts";
+import { JOB_OUT, RunningJob } from "./running-job.ts";
+import { jobSettings } from "./settings.ts";
 import { SupervisedPod } from "./supervised-pod.ts";
 import type { Tenancy } from "./tenancy.ts";
 
-/** The runner holds all of a run's events in memory, and needs enough CPU to keep its workloads on schedule. */
-const RUNNER = { limits: { memoryMiB: 2_048 }, requests: { memoryMiB: 256, cpus: 0.5 } } as const;
-const OUT = "out";
+const HOUR_MS = 3_600_000;
 
 export interface RunnerJob {
   /** Command-line arguments for nomos-run in the Job. */
   readonly args: readonly string[];
   readonly files: readonly RenderedFile[];
   readonly env: Readonly<Record<string, string>>;
-  /** The local folder that the run's evidence is copied to. */
-  readonly folder: string;
-  readonly interrupt: AbortSignal;
-  onLine(line: string): void;
+  /** The duration of the plan. */
+  readonly durationMs: number;
+  /** Called before the runner starts, once the Job can remove the run by itself. */
+  onTakeOver(): Promise<void>;
 }
 
 /**
- * Runs this program as a Job in the tenancy's namespace, and fetches its run folder.
- * @throws CodedError NR-K8S-*; the reason of `interrupt` if it aborts before the runner starts
+ * Starts this program as a Job in the tenancy's namespace. From then on, the Job needs no client.
+ * @throws CodedError NR-K8S-*
  */
-export async function runRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<ProgramExit> {
-  const { place, token } = tenancy;
-  const { settings } = tenancy.release;
-  // A namespace with a CPU quota rejects pods that have no CPU limit.
-  const limits = {
-    ...RUNNER.limits,
-    ...(settings.limits.cpus !== undefined && { cpus: Math.max(2, settings.limits.cpus) }),
-  };
-  const release: Release = { ...tenancy.release, settings: { ...settings, ...RUNNER, limits, security: "restricted" } };
+export async function startRunnerJob(tenancy: Tenancy, job: RunnerJob): Promise<RunningJob> {
+  const { api, place, token, release } = tenancy;
+  const { settings } = release;
+  const { runId, namespace, ownsNamespace } = place;
+  const { deadlineMs = HOUR_MS + 2 * job.durationMs, keepMs = 24 * HOUR_MS } = settings.runner ?? {};
+  const terms: JobTerms = { runId, namespace, ownsNamespace, startMs: settings.timeoutMs, deadlineMs, keepMs };
   const shape: PodShape = { name: "runner", role: "helper", image: settings.ownImage, autostart: "never" };
-  const decoder = new StringDecoder();
-  const split = lineSplitter(job.onLine);
-  const pod = new SupervisedPod(tenancy, shape, async (output) => split(decoder.write(output)));
-  const begin = async () => {
-    await tenancy.claim([shape.name]);
-    await pod.create([secretOf(release, shape, { token }), ...runnerObjects(release, shape)]);
-    await pod.answers();
-  };
-  await orAbort(begin(), job.interrupt);
+  const pod = new SupervisedPod(tenancy, shape);
+
+  await tenancy.claim([shape.name]);
+  const ranges = await api.callUnless<{ items: V1LimitRange[] }>([403], "list LimitRanges", {
+    path: objectPath("LimitRange", namespace),
+  });
+  const resources = runnerResources(settings, ranges?.items ?? []);
+  await pod.create([secretOf(release, shape, { token }), ...runnerObjects(tenancy, shape, terms, resources)]);
+  await tieLeaseToJob(tenancy);
+  await pod.answers();
+  await job.onTakeOver();
 
   const env = {
     ...job.env,
-    HOME: IMAGE_HOME,
-    K8S_RUNNER_NAMESPACE: place.namespace,
-    NOMOS_RUN_IMAGE: settings.ownImage.name,
-    [JOB_RUN_ID]: place.runId,
+    ...jobSettings(settings),
+    HOME: JOB_HOME,
+    K8S_RUNNER_NAMESPACE: namespace,
+    [JOB_RUN_ID]: runId,
   };
   await pod.call("start", {
     start: 1,
-    launch: { program: null, args: [...job.args, "--out", OUT], env, files: launchFiles(job.files) },
+    launch: { program: null, args: [...job.args, "--out", JOB_OUT], env, files: launchFiles(job.files) },
   });
-  const ended = orAbort(pod.exitOf(1), tenancy.signal);
-  const exit = await orAbort(ended, job.interrupt).catch(async () => {
-    await pod.call("signal", { start: 1, signal: "SIGTERM" });
-    return await ended;
-  });
-  await fetchFolder(tenancy, pod, `${OUT}/runs/${place.runId}`, job.folder);
-  return exit;
+  return new RunningJob(api, place, must(pod.supervisor, "the runner's pod").pod, token);
 }
 
-async function fetchFolder({ signal, api }: Tenancy, pod: SupervisedPod, from: string, to: string): Promise<void> {
-  // Keep the local files: they belong to this machine's guardian and cluster connection.
-  const paths = (await pod.call("list", { path: from })).filter((path) => !existsSync(join(to, path)));
-  await mapConcurrently(paths, async (path) => {
-    const target = insideFolder(to, path);
-    await makeFolder(dirname(target));
-    const look = async (): Promise<Look<null>> => {
-      try {
-        const file = await must(pod.supervisor, "the runner's pod").file(`${from}/${path}`, signal);
-        await pipeline(file, createWriteStream(target));
-        return { done: true, value: null };
-      } catch (thrown) {
-        if (["ENOSPC", "EDQUOT"].includes(systemCode(thrown) ?? "")) throw writeError(target, thrown);
-        return { done: false, seen: errorText(thrown) };
-      }
-    };
-    const what = `${path} from the runner's pod`;
-    await waitFor({ clock: api.clock, what, timeoutMs: API_BACK_MS, intervalMs: 500, signal, look });
-  });
+/** The cluster removes a Job that has ended. As the Lease's owner, the Job then takes the whole run with it. */
+async function tieLeaseToJob({ api, place, leaseName }: Tenancy): Promise<void> {
+  const jobs = await listMetadata(api, "Job", place.namespace, runnerSelector(place));
+  const metadata = { ownerReferences: jobs.map((job) => ownerReference("Job", job)) };
+  // Some clusters restrict changes of owners. There, only the Job's pod removes an abandoned run.
+  await api.callUnless(
+    [403],
+    "tie the run to its Job",
+    patchRequest("Lease", place.namespace, leaseName, { metadata }),
+  );
 }

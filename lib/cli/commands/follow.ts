@@ -1,0 +1,91 @@
+import { existsSync } from "node:fs";
+import { basename, join } from "node:path";
+import { systemCode } from "../../core/errors.ts";
+import { RunningJob } from "../../deployers/kubernetes/running-job.ts";
+import { KubeApi } from "../../host/kubernetes/api.ts";
+import { clusterRuns } from "../../host/kubernetes/cluster-runs.ts";
+import { connectToPlace, placeRecord, readPlace, writePlace } from "../../host/kubernetes/run-place.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { createRunFolder } from "../../host/run-folder/run-folder.ts";
+import { readRunId } from "../../host/run-folder/run-id.ts";
+import type { RunEvent } from "../../model/events.ts";
+import type { Reporter } from "../../report/reporter.ts";
+import type { Arguments } from "../arguments.ts";
+import { type CommandDetail, without } from "../command.ts";
+import { verdictExit } from "../exit-codes.ts";
+import { followJob } from "../follow-job.ts";
+import { listenForInterrupts } from "../interrupts.ts";
+import { notes } from "../notes.ts";
+import { readPlannedRun } from "../recorded-run.ts";
+import { unknownRunError } from "../refusals.ts";
+import { openReporting } from "../reporting.ts";
+import { RUN_OPTIONS, readReporters } from "../run-flags.ts";
+import { findRunFolder, outFolder } from "../run-places.ts";
+import type { World } from "../world.ts";
+
+/** Takes over an `--in-cluster` run whose client has gone. */
+export const followCommand: CommandDetail = {
+  options: without(RUN_OPTIONS, "keep", "keep-on-failure", "no-report", "ui", "metrics-port"),
+  examples: [
+    ["follow latest", "wait for the newest run's verdict, and fetch its folder"],
+    ["follow 20261123-143501-k3xq", "the same on any machine; nomos-run ps lists the ids"],
+  ],
+  async run(args, world) {
+    const reporters = readReporters(args.values("reporter"), world);
+    const { job, folder } = await findJob(args.positionals[0] ?? "", args, world);
+    const { runId } = job.place;
+    const reporting = openReporting(reporters, world);
+    const interrupts = listenForInterrupts(world);
+    let reporter: Reporter | undefined;
+    const onEvent = async (event: RunEvent) => {
+      if (!reporter) {
+        await job.fetchFile("plan.lock.json", folder, interrupts.first);
+        const { plan } = readPlannedRun(folder).lock;
+        reporter = reporting.open({ runId, folder, plan, cwd: world.folder, verbose: args.has("verbose") });
+      }
+      reporter.event(event);
+    };
+    try {
+      const report = await followJob(job, { folder, world, interrupts, interruptsOn: [], onEvent });
+      reporter?.end(report);
+      reporting.progress([]);
+      return verdictExit(report.verdict, interrupts.signal);
+    } catch (thrown) {
+      reporter?.abandon();
+      if (interrupts.signal === null) throw thrown;
+      notes.info(`the run stays in the cluster; to remove it: nomos-run clean ${runId} --force`);
+      return verdictExit("interrupted", interrupts.signal);
+    } finally {
+      interrupts.release();
+      reporting.close();
+    }
+  },
+};
+
+async function findJob(written: string, args: Arguments, world: World): Promise<{ job: RunningJob; folder: string }> {
+  const folder = await folderOf(written, args, world);
+  const runId = basename(folder);
+  const place = readPlace(folder);
+  const show = `Show it with: nomos-run report ${runId}`;
+  if (!place?.startsJob) throw unknownRunError(`run ${runId} wasn't started with --in-cluster`, show);
+  const job = await RunningJob.find(await connectToPlace(place, world.env, systemClock), place);
+  if (job) return { job, folder };
+  if (existsSync(join(folder, "run.json"))) throw unknownRunError(`run ${runId} has been fetched already`, show);
+  const hint = "Somebody has fetched or removed it, or the time of kubernetes.runner.keepMs has passed.";
+  throw unknownRunError(`the cluster no longer has run ${runId}`, hint);
+}
+
+/** Returns the run's folder. Creates one for a run that another machine has started. */
+async function folderOf(written: string, args: Arguments, world: World): Promise<string> {
+  try {
+    return findRunFolder(written, args, world);
+  } catch (thrown) {
+    if (systemCode(thrown) !== "NR-CLI-RUN-UNKNOWN" || !readRunId(written)) throw thrown;
+  }
+  const { env } = world;
+  const run = (await clusterRuns(env, systemClock)).find(({ place }) => place.startsJob && place.runId === written);
+  if (!run) throw unknownRunError(`the cluster has no Job of run ${written}`, "nomos-run ps lists its runs.");
+  const { path } = await createRunFolder({ root: outFolder(args, world), nextId: () => written });
+  await writePlace(path, placeRecord(run.place, await KubeApi.connect(env, systemClock), env));
+  return path;
+}
