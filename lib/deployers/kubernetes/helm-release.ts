@@ -3,6 +3,7 @@ import { type KubeObject, kubeObject } from "../../host/kubernetes/resources.ts"
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
 import type { Plan, Role } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import { MOST_SECRET_BYTES, type Release } from "./objects.ts";
 
 /** Returns the contents of `Chart.yaml`. */
@@ -35,7 +36,9 @@ export function releaseSecret(
 ): KubeObject {
   const { name, labels, settings } = release;
   const time = new Date(wallNow()).toISOString();
-  const count = (role: Role) => ({ count: plan.topology.nodes.filter((node) => node.role === role).length });
+  const count = (role: Role) => ({
+    count: plan.topology.nodes.filter((node) => node.role === role && !isService(node)).length,
+  });
   const { ownImage, ...values } = settings;
   const encode = (stored: readonly object[]) => {
     const record = {
