@@ -3,6 +3,8 @@ import * as v from "valibot";
 const text = v.pipe(v.string(), v.minLength(1));
 const positive = v.pipe(v.number(), v.gtValue(0));
 const absolute = v.pipe(v.string(), v.regex(/^\//));
+const fields = v.exactOptional(v.record(text, v.unknown()));
+const names = v.exactOptional(v.record(text, v.string()));
 
 /** The settings of a plan's pods. `KubernetesOptions` of the builder describes them; null leaves the choice to the backend. */
 export const KubernetesSchema = v.strictObject({
@@ -29,6 +31,21 @@ export const KubernetesSchema = v.strictObject({
   storageClass: v.nullable(text),
   graceMs: v.pipe(v.number(), v.minValue(0)),
   timeoutMs: positive,
+  shareLogin: v.exactOptional(v.boolean()),
+  userIds: v.exactOptional(v.picklist(["fixed", "cluster"])),
+  podTemplate: v.exactOptional(
+    v.strictObject({ metadata: v.exactOptional(v.strictObject({ labels: names, annotations: names })), spec: fields }),
+  ),
+  namespaceLabels: names,
+  namespaceAnnotations: names,
+  runner: v.exactOptional(
+    v.strictObject({
+      cpus: v.exactOptional(positive),
+      memoryMiB: v.exactOptional(positive),
+      deadlineMs: v.exactOptional(positive),
+      keepMs: v.exactOptional(positive),
+    }),
+  ),
 });
 export type KubernetesSettings = v.InferOutput<typeof KubernetesSchema>;
 
@@ -49,3 +66,9 @@ export const KUBERNETES_DEFAULTS: KubernetesSettings = {
   graceMs: 10_000,
   timeoutMs: 180_000,
 };
+
+/** The paths of the settings that a plan has only if they are given. */
+export const OPTIONAL_KUBERNETES_PATHS: readonly string[] = [
+  ...Object.keys(KubernetesSchema.entries).filter((key) => !(key in KUBERNETES_DEFAULTS)),
+  ...Object.keys(KubernetesSchema.entries.runner.wrapped.entries).map((key) => `runner.${key}`),
+].map((path) => `kubernetes.${path}`);

@@ -24,6 +24,7 @@ const KUBELET_RETRY_MS = 30_000;
 /**
  * Explains why a pod isn't running; null if nothing is known to be wrong.
  * @param warning the latest warning about the pod, or about its controller if the pod doesn't exist
+ * @param awaitsMachine true if an autoscaler is adding a machine for the pod
  */
 export function obstacleOf(
   name: string,
@@ -31,6 +32,7 @@ export function obstacleOf(
   warning: CoreV1Event | undefined,
   images: readonly PodImage[],
   graceMs: number,
+  awaitsMachine = false,
 ): Obstacle | null {
   const found = (code: ErrorCode, text: string, hint: string, patienceMs = graceMs) => ({
     error: new CodedError(code, `the pod of ${name} ${text}`, { hint }),
@@ -48,8 +50,19 @@ export function obstacleOf(
   const { conditions = [], initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   const unplaced = conditions.find(({ type, status }) => type === "PodScheduled" && status === "False");
   if (unplaced) {
-    const hint = `Check its requests, node selector, tolerations and storage class. ${WAIT_LONGER}`;
+    const architecture = images.map(({ machines }) => machines?.["kubernetes.io/arch"]).find(Boolean);
+    const needs = architecture === undefined ? "" : ` Its image needs an ${architecture} machine.`;
+    const hint = `Check its requests, node selector, tolerations and storage class.${needs} ${WAIT_LONGER}`;
     const why = unplaced.message?.replace(/ (no new claims|preemption:).*/, "");
+    if (awaitsMachine) {
+      const longer = "If the autoscaler just needs more time, use --set kubernetes.timeoutMs=10m.";
+      return found(
+        "NR-K8S-UNSCHEDULABLE",
+        `still waits for the machine that is being added: ${why}`,
+        longer,
+        Number.POSITIVE_INFINITY,
+      );
+    }
     return found("NR-K8S-UNSCHEDULABLE", `can't be scheduled: ${why}`, hint);
   }
   for (const { state, lastState, image } of [...initContainerStatuses, ...containerStatuses]) {

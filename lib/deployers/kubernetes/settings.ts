@@ -1,3 +1,4 @@
+import { isIPv6 } from "node:net";
 import { posix, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
 import { configError } from "../../host/kubernetes/errors.ts";
@@ -16,10 +17,24 @@ export interface PodSettings extends KubernetesSettings {
   readonly limits: NodeLimits;
   /** The nomos-run image, which contains the supervisor. */
   readonly ownImage: PodImage;
+  /** Pushes an image if the registry lacks it. Only runs with a registry have this. */
+  readonly publish?: (image: PodImage) => Promise<PodImage>;
+}
+
+/** The parts of a plan that its pods depend on. */
+export type PodPlan = Pick<Plan, "kubernetes" | "nodeKind"> & {
+  readonly topology: Pick<Plan["topology"], "nodes" | "limits">;
+};
+
+/** This variable passes the settings that a client has found out to the runner in its Job. */
+const JOB_SETTINGS = "NOMOS_RUN_JOB_SETTINGS";
+
+export function jobSettings({ ownImage: { local: _, ...image }, pullSecrets }: PodSettings): Record<string, string> {
+  return { NOMOS_RUN_IMAGE: image.name, [JOB_SETTINGS]: JSON.stringify({ ownImage: image, pullSecrets }) };
 }
 
 /** @throws CodedError NR-K8S-CONFIG, NR-K8S-IMAGE */
-export async function podSettings(plan: Plan, env: Variables, clock: Clock): Promise<PodSettings> {
+export async function podSettings(plan: PodPlan, env: Variables, clock: Clock): Promise<PodSettings> {
   const settings = plan.kubernetes ?? KUBERNETES_DEFAULTS;
   return {
     ...settings,
@@ -30,6 +45,7 @@ export async function podSettings(plan: Plan, env: Variables, clock: Clock): Pro
     limits: plan.topology.limits ?? {},
     hostPaths: { ...(plan.nodeKind === "nomos" && kzgPaths(env)), ...settings.hostPaths },
     ownImage: await ownImage(settings, clock),
+    ...(JSON.parse(env[JOB_SETTINGS] ?? "{}") as object),
   };
 }
 
@@ -44,6 +60,15 @@ function kzgPaths(env: Variables): Readonly<Record<string, string>> {
     throw configError("NOMOS_KZG_MODE is hostPath, but NOMOS_KZG_DIR_REL isn't set", hint);
   }
   return { [IN_IMAGES.kzgFile]: posix.join(resolve(kzgFolder), kzgName) };
+}
+
+/** @throws CodedError NR-K8S-CONFIG if the plan's nodes can't use the address of their Service */
+export function checkAddress({ nodeKind }: Pick<Plan, "nodeKind">, address: string): void {
+  if (!isIPv6(address) || !["logos", "nomos"].includes(nodeKind)) return;
+  throw configError(
+    `${nodeKind} nodes can't listen on IPv6, but the cluster gave a Service the address ${address}`,
+    "Use a cluster whose Services get IPv4 addresses, or embedded nodes.",
+  );
 }
 
 /** A StatefulSet's name is limited to 52 characters, of which the node's name takes up to 14. */

@@ -14,41 +14,55 @@ import {
   kubeObject,
   listMetadata,
   objectPath,
+  ownerReference,
   PART_LABEL,
   type RunPart,
 } from "../../host/kubernetes/resources.ts";
-import { checkRights } from "../../host/kubernetes/rights.ts";
+import { permittedPlace, type Rule } from "../../host/kubernetes/rights.ts";
 import { type PlaceRecord, placeRecord, writePlace } from "../../host/kubernetes/run-place.ts";
-import { kindsOf, type ObjectName, objectId, objectsOf, sweepCluster } from "../../host/kubernetes/sweep.ts";
+import {
+  kindsOf,
+  type ObjectName,
+  objectId,
+  objectsOf,
+  runnerSelector,
+  sweepCluster,
+} from "../../host/kubernetes/sweep.ts";
+import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
 import type { DeployContext, Leftover } from "../../model/deployer.ts";
 import type { MadeBy } from "../../model/inventory.ts";
 import { readEnvironment } from "../../plan/environment.ts";
+import { LOGIN_SECRET, supplyImages } from "./image-supply.ts";
 import { memberName, type Release } from "./objects.ts";
 import { PodWatch } from "./pod-watch.ts";
-import { type PodSettings, podSettings, releaseNames } from "./settings.ts";
-
-/** With more clock skew than this, the runner and the nodes disagree about the current slot. */
-const MAX_SKEW_MS = 2_000;
+import { type PodPlan, podSettings, releaseNames } from "./settings.ts";
 
 export interface TenancyOptions
-  extends Pick<DeployContext, "runId" | "plan" | "folder" | "clock" | "spawner" | "inventory" | "events"> {
+  extends Pick<DeployContext, "runId" | "folder" | "clock" | "spawner" | "inventory" | "events"> {
+  readonly plan: PodPlan;
   readonly env: Variables;
   readonly part: RunPart;
 }
+
+/** What a run finds out about its cluster before it creates anything. */
+type Terms = Pick<Tenancy, "api" | "place" | "release" | "optionalRules"> & { readonly secrets: readonly KubeObject[] };
 
 /** Manages a run's resources in a cluster: its namespace, its Lease, and the objects that it creates there. */
 export class Tenancy {
   readonly api: KubeApi;
   readonly place: PlaceRecord & { readonly part?: RunPart };
   readonly release: Release;
+  /** The rights that the user has, of those that only some runs need. */
+  readonly optionalRules: readonly Rule[];
   /** Ensures that only this run can control its supervisors. */
   readonly token = randomUUID();
-  readonly pods = new PodWatch();
+  readonly pods = new PodWatch((text) => this.#options.events.emit("task.note", { task: "kubernetes", text }));
   /** Aborted with the error when the run can't go on. */
   readonly broken = new AbortController();
   /** Aborts when the run has failed or teardown has begun. */
   readonly signal: AbortSignal;
   readonly #options: TenancyOptions;
+  readonly #pullSecrets: readonly KubeObject[];
   readonly #removing = new AbortController();
   readonly #left = new AbortController();
   readonly #inFlight = new Set<Promise<unknown>>();
@@ -57,24 +71,23 @@ export class Tenancy {
   #listing: Promise<ReadonlySet<string>> | undefined;
   #isClaimed = false;
 
-  private constructor(api: KubeApi, settings: PodSettings, options: TenancyOptions) {
-    const { runId, env, part } = options;
-    const { release, ...names } = releaseNames(runId, env);
+  private constructor({ api, place, release, optionalRules, secrets }: Terms, options: TenancyOptions) {
     this.api = api;
+    this.place = place;
+    this.release = release;
+    this.optionalRules = optionalRules;
+    this.#pullSecrets = secrets;
     this.#options = options;
-    // The process that starts a runner's Job also removes that runner's network.
-    this.place = {
-      ...placeRecord({ runId, ...names, startsJob: part === "runner" }, api, env),
-      ...(part === "network" && { part }),
-    };
-    this.release = { name: release, labels: { [RUN_LABEL]: runId, [PART_LABEL]: part }, settings };
     this.signal = AbortSignal.any([this.broken.signal, this.#removing.signal]);
     setMaxListeners(0, this.signal, this.#left.signal);
   }
 
-  /** Connects to the cluster and reports which one it is. Creates nothing. @throws CodedError NR-K8S-* */
+  /**
+   * Connects to the cluster, reports which one it is, and pushes the image. Creates nothing in the cluster.
+   * @throws CodedError NR-K8S-*, NR-HOST-REGISTRY
+   */
   static async connect(options: TenancyOptions): Promise<Tenancy> {
-    const { env, clock, events, folder, plan } = options;
+    const { env, clock, events, folder, plan, runId, part } = options;
     const log = (line: string) =>
       appendFileSync(join(folder, "kubernetes.log"), `${(clock.now() / 1_000).toFixed(3)} ${line}\n`);
     let tenancy: Tenancy | undefined;
@@ -82,16 +95,20 @@ export class Tenancy {
       ...(readEnvironment(env).values.logRequests && { request: log }),
       outage: (ms) => !tenancy?.left.aborted && events.emit("backend.away", { ms: Math.round(ms) }),
     });
-    tenancy = new Tenancy(api, await podSettings(plan, env, clock), options);
-    const { context, server, namespace, ownsNamespace } = tenancy.place;
+    const settings = await podSettings(plan, env, clock);
+    const { release: name, ...names } = releaseNames(runId, env);
+    // The process that starts a runner's Job also removes that runner's network.
+    const wanted = {
+      ...placeRecord({ runId, ...names, startsJob: part === "runner" }, api, env),
+      ...(part === "network" && { part }),
+    };
+    const { place, optionalRules } = await permittedPlace(api, wanted);
+    const { context, server, namespace, ownsNamespace } = place;
     const text = `context ${context} (${server}, ${api.version}), ${ownsNamespace ? "new namespace" : "namespace"} ${namespace}`;
     events.emit("task.note", { task: "kubernetes", text });
-    if (Math.abs(api.aheadMs) > MAX_SKEW_MS) {
-      const skew = Math.round(Math.abs(api.aheadMs) / 1_000);
-      events.emit("warning", {
-        text: `the clocks of the cluster and this machine differ by ${skew}s; synchronise them, or use --in-cluster`,
-      });
-    }
+    const release = { name, labels: { [RUN_LABEL]: runId, [PART_LABEL]: part }, settings };
+    const supplied = await supplyImages(release, { api, env, events, ownsNamespace });
+    tenancy = new Tenancy({ api, place, optionalRules, ...supplied }, options);
     return tenancy;
   }
 
@@ -112,22 +129,23 @@ export class Tenancy {
   async claim(members: readonly string[]): Promise<void> {
     const { api, place, release } = this;
     const { spawner, env, folder } = this.#options;
-    await checkRights(api, place.namespace, place);
-    if (!place.ownsNamespace) await this.#checkNames(members);
+    if (!place.ownsNamespace)
+      await this.#checkNames(this.#pullSecrets.length > 0 ? [...members, LOGIN_SECRET] : members);
     await writePlace(folder, place);
     await spawner.atEnd(["sweep-cluster", JSON.stringify(place)], definedVariables(env));
     this.#isClaimed = true;
     if (place.ownsNamespace) {
-      const { security, hostPaths } = release.settings;
+      const { security, hostPaths, namespaceLabels, namespaceAnnotations } = release.settings;
       const level = Object.keys(hostPaths).length > 0 ? "privileged" : security;
-      const labels = { ...release.labels, "pod-security.kubernetes.io/enforce": level };
-      const annotations = { [FROM_LABEL]: leaseHolder() };
+      const labels = { "pod-security.kubernetes.io/enforce": level, ...namespaceLabels, ...release.labels };
+      const annotations = { ...namespaceAnnotations, [FROM_LABEL]: leaseHolder() };
       await this.#create(kubeObject("Namespace", { name: place.namespace, labels, annotations }));
     }
-    const lease = kubeObject("Lease", { name: this.leaseName, labels: release.labels }, { spec: leaseSpec(api) });
-    const { uid = "" } = (await this.#create(lease)).metadata;
+    const metadata = { name: this.leaseName, labels: release.labels, ownerReferences: await this.#jobLeases() };
+    const lease = await this.#create(kubeObject("Lease", metadata, { spec: leaseSpec(api) }));
     // With the Lease as their owner, objects that are created after the sweep are garbage-collected by the cluster.
-    this.#owners = [{ apiVersion: lease.apiVersion, kind: lease.kind, name: this.leaseName, uid }];
+    this.#owners = [ownerReference("Lease", lease.metadata)];
+    for (const secret of this.#pullSecrets) await this.apply(secret);
     void renewLease(api, place.namespace, this.leaseName, this.left);
     this.pods.run(api, place, this.left).catch((thrown: unknown) => this.left.aborted || this.broken.abort(thrown));
   }
@@ -166,6 +184,13 @@ export class Tenancy {
     if (!this.#isClaimed) return [];
     const { left } = await sweepCluster(this.api, this.place);
     return left.map(({ what, remove }) => ({ kind: "kubernetes", id: what, remove }));
+  }
+
+  /** In a Job, returns the Job's Lease. It owns the network, which therefore ends even if the runner's pod is killed. */
+  async #jobLeases(): Promise<V1OwnerReference[]> {
+    if (this.#options.env[JOB_RUN_ID] === undefined) return [];
+    const leases = await listMetadata(this.api, "Lease", this.place.namespace, runnerSelector(this.place));
+    return leases.map((lease) => ownerReference("Lease", lease));
   }
 
   /** Lists the ids of the run's objects. Concurrent callers share one listing. */

@@ -6,7 +6,7 @@ import { systemCode } from "../../core/errors.ts";
 import { pause, withDeadline } from "../../core/wait.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { VERSION } from "../runtime/build-stamp.ts";
-import { type ApiAnswer, answerError, connectionError, loginError } from "./errors.ts";
+import { type ApiAnswer, answerError, connectionError, loginError, silentPodError } from "./errors.ts";
 import { Http2Pool } from "./http2-pool.ts";
 import { type KubeContext, loadContext } from "./kubeconfig.ts";
 import type { Variables } from "./kubeconfig-files.ts";
@@ -28,6 +28,7 @@ const WARM_UP_MS = 10_000;
 const RETRY_MS = 250;
 /** These failures are reported as internal errors but are rarely transient, so they get only a few retries. */
 const PERSISTENT = /failed calling webhook|failed to allocate a serviceIP|failed to create typed patch/;
+const TO_POD = /\/pods\/[^/]+\//;
 const FEW_TRIES = 4;
 /** Shorter outages are ignored: they are usually idle connections that the server closed. */
 const MIN_OUTAGE_MS = 1_000;
@@ -97,9 +98,11 @@ export class KubeApi {
     const deadline = this.clock.now() + API_BACK_MS;
     for (let tries = 1; ; tries++) {
       const isLast = this.clock.now() >= deadline;
-      const answer = await this.#exchange(request, ANSWER_MS).catch((thrown: unknown) => {
-        if (isLast || systemCode(thrown) !== "NR-K8S-UNREACHABLE") throw thrown;
-        return null;
+      const answer = await this.#exchange(request, ANSWER_MS).catch(async (thrown: unknown) => {
+        if (systemCode(thrown) !== "NR-K8S-UNREACHABLE") throw thrown;
+        if (!isLast) return null;
+        const isToPod = request.via !== undefined || TO_POD.test(request.path);
+        throw isToPod && (await this.answers()) ? silentPodError(what, thrown) : thrown;
       });
       if (answer && answer.status < 300) return JSON.parse(answer.text) as T;
       if (answer && (isLast || !this.#isTransient(answer.status, tries >= FEW_TRIES && PERSISTENT.test(answer.text)))) {
@@ -240,8 +243,7 @@ export class KubeApi {
         ? this.#sendDuplex(options, full)
         : sendHttp1(this.context.server, options, full));
       // The API server's proxy uses the same statuses for a pod that it can't reach.
-      if (GATEWAY_STATUSES.includes(response.status) && !/\/pods\/[^/]+\//.test(path))
-        this.#downSince ??= this.clock.now();
+      if (GATEWAY_STATUSES.includes(response.status) && !TO_POD.test(path)) this.#downSince ??= this.clock.now();
       if (this.#downSince !== null) this.#reportOutage(this.#downSince);
       if (!this.#isTransient(response.status)) this.#downSince = null;
       return response;

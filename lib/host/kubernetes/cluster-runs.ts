@@ -16,6 +16,8 @@ export interface ClusterRun {
   readonly place: RunPlace;
   /** The name of another machine that is still renewing the run's Lease, or null. */
   readonly heldBy: string | null;
+  /** True while the run has a Job, which needs no client and removes the run by itself. */
+  readonly hasJob: boolean;
   readonly pods: readonly { readonly name: string; readonly pod: string }[];
   remove(): Promise<Removed>;
 }
@@ -61,6 +63,7 @@ export async function clusterRuns(env: Variables, clock: Clock): Promise<readonl
     return {
       place,
       heldBy: holder === undefined || holder === leaseHolder() ? null : holder.replace(/\/.*/, ""),
+      hasJob: pods.some(({ labels, deletionTimestamp }) => labels?.[PART_LABEL] === "runner" && !deletionTimestamp),
       pods: pods.map(({ name, labels }) => ({ name: labels?.[NODE_LABEL] ?? name, pod: name })),
       remove: () => sweepCluster(api, place),
     };

@@ -37,7 +37,32 @@ const CAUSES: readonly (readonly [pattern: RegExp, code: ErrorCode, hint: string
     "Use fewer nodes, change their limits and requests, or ask for a higher quota.",
   ],
   [
-    /violates PodSecurity|denied (the )?request/,
+    /(denied (the )?request|security context constraint).*(runAsUser|runAsGroup|fsGroup)/s,
+    "NR-K8S-POLICY",
+    "If the cluster assigns user ids itself, as OpenShift does, use --set kubernetes.userIds=cluster.",
+  ],
+  [
+    /denied (the )?request/,
+    "NR-K8S-POLICY",
+    "Adapt the run to this rule with podTemplate, namespaceLabels or security in withKubernetes.",
+  ],
+  [
+    /must be less than or equal to \S+ limit/,
+    "NR-K8S-QUOTA",
+    "The namespace's default limit is below the request. Set the nodes' limits, or kubernetes.runner.cpus for a Job.",
+  ],
+  [
+    /failed to allocate a serviceIP/,
+    "NR-K8S-QUOTA",
+    "Each node needs a Service address, and the cluster has none left. Use fewer nodes.",
+  ],
+  [
+    /failed to create typed patch|is invalid: \[?spec\.template/,
+    "NR-K8S-REFUSED",
+    "Check podTemplate and the other options of withKubernetes.",
+  ],
+  [
+    /violates PodSecurity/,
     "NR-K8S-POLICY",
     "Use a namespace whose policies allow these pods. If the image doesn't need root, try --set kubernetes.security=restricted.",
   ],
@@ -75,4 +100,12 @@ export function connectionError({ name, server }: KubeContext, cause: unknown): 
     : "Check that the cluster is running and that your VPN or proxy is up.";
   const message = `can't reach the cluster of the context ${name} at ${withoutUrlPasswords(server)}: ${errorText(cause) || code}`;
   return new CodedError("NR-K8S-UNREACHABLE", message, { hint, cause });
+}
+
+/** @param what completes "can't ..." */
+export function silentPodError(what: string, cause: unknown): CodedError {
+  return new CodedError("NR-K8S-POD", `can't ${what}: the cluster answers, but the pod doesn't`, {
+    hint: "The pod may get too little processor time. Raise the nodes' limits and requests.",
+    cause,
+  });
 }

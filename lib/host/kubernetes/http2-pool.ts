@@ -21,7 +21,10 @@ interface Connection {
   streams: number;
 }
 
-/** Multiplexes requests over HTTP/2 connections to one server. */
+/**
+ * Multiplexes requests over HTTP/2 connections to one server. undici's pool can't raise a session's memory limit, so it
+ * fails when many large bodies are in flight.
+ */
 export class Http2Pool {
   /** The connections that take new requests. */
   readonly #connections = new Set<Connection>();

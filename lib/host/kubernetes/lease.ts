@@ -5,7 +5,7 @@ import { pause } from "../../core/wait.ts";
 import { wallNow } from "../machine/system-clock.ts";
 import { readSystemFile } from "../machine/system-file.ts";
 import type { KubeApi } from "./api.ts";
-import { objectPath } from "./resources.ts";
+import { patchRequest } from "./resources.ts";
 
 /** A run counts as abandoned if its Lease isn't renewed for this long. This is longer than an API server restart. */
 export const LEASE_SECONDS = 120;
@@ -29,13 +29,7 @@ export async function renewLease(api: KubeApi, namespace: string, name: string, 
   for (;;) {
     await pause(api.clock, RENEW_MS, signal);
     if (signal.aborted) return;
-    const request = {
-      method: "PATCH",
-      path: `${objectPath("Lease", namespace, name)}?fieldManager=nomos-run`,
-      headers: { "content-type": "application/merge-patch+json" },
-      body: JSON.stringify({ spec: leaseSpec(api) }),
-      signal,
-    };
+    const request = { ...patchRequest("Lease", namespace, name, { spec: leaseSpec(api) }), signal };
     // Errors are ignored until the next renewal. The pod watch reports a cluster that stays unreachable.
     if ((await api.callUnless([404], "renew the run's Lease", request).catch(() => undefined)) === null) return;
   }

@@ -1,5 +1,6 @@
-import type { V1ObjectMeta } from "@kubernetes/client-node";
+import type { V1ObjectMeta, V1OwnerReference } from "@kubernetes/client-node";
 import type { KubeApi } from "./api.ts";
+import type { ApiRequest } from "./request.ts";
 
 /** The kinds of objects that runs use, each with its API version and its name in paths. */
 const KINDS = {
@@ -7,6 +8,7 @@ const KINDS = {
   Service: ["v1", "services"],
   Secret: ["v1", "secrets"],
   Pod: ["v1", "pods"],
+  LimitRange: ["v1", "limitranges"],
   Event: ["v1", "events"],
   PersistentVolumeClaim: ["v1", "persistentvolumeclaims"],
   ServiceAccount: ["v1", "serviceaccounts"],
@@ -63,6 +65,21 @@ export async function applyObject<T = KubeObject>(
     body: JSON.stringify(object),
     signal,
   });
+}
+
+/** Returns the request that changes some fields of an object. */
+export function patchRequest(kind: ObjectKind, namespace: string, name: string, patch: object): ApiRequest {
+  return {
+    method: "PATCH",
+    path: `${objectPath(kind, namespace, name)}?fieldManager=nomos-run`,
+    headers: { "content-type": "application/merge-patch+json" },
+    body: JSON.stringify(patch),
+  };
+}
+
+/** Returns the reference with which the cluster removes an object when this one is gone. */
+export function ownerReference(kind: ObjectKind, { name, uid = "" }: KubeObject["metadata"]): V1OwnerReference {
+  return { apiVersion: KINDS[kind][0], kind, name, uid };
 }
 
 /** Requests only metadata, since the objects may be large or contain other people's secrets. */

@@ -1,4 +1,4 @@
-import { CodedError } from "../../core/errors.ts";
+import { CodedError, systemCode } from "../../core/errors.ts";
 import type { KubeApi } from "./api.ts";
 import { RIGHTS_HINT } from "./errors.ts";
 
@@ -51,11 +51,33 @@ export function rulesFor({ ownsNamespace, startsJob }: RightsMode): readonly Rul
 }
 
 /**
+ * Returns the place where a run has enough rights: the wanted one, or the context's namespace for a user who may not
+ * create namespaces.
+ * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
+ */
+export async function permittedPlace<Place extends RightsMode & { readonly namespace: string }>(
+  api: KubeApi,
+  wanted: Place,
+): Promise<{ readonly place: Place; readonly optionalRules: readonly Rule[] }> {
+  const check = async (place: Place) => ({ place, optionalRules: await checkRights(api, place.namespace, place) });
+  try {
+    return await check(wanted);
+  } catch (thrown) {
+    if (!wanted.ownsNamespace || systemCode(thrown) !== "NR-K8S-RIGHTS") throw thrown;
+    const { namespace } = api.context;
+    return await check({ ...wanted, namespace, ownsNamespace: false }).catch((second: unknown) => {
+      // Only a namespace that the user has chosen is worth naming.
+      throw namespace === "default" ? thrown : second;
+    });
+  }
+}
+
+/**
  * Checks all permissions up front, so that a run never creates anything that it can't remove.
  * @returns the optional rules that the user has too
  * @throws CodedError NR-K8S-RIGHTS, NR-K8S-CREDENTIALS
  */
-export async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<readonly Rule[]> {
+async function checkRights(api: KubeApi, namespace: string, mode: RightsMode): Promise<readonly Rule[]> {
   const review = async <Status>(resource: string, spec: object) => {
     const request = {
       method: "POST",

@@ -51,6 +51,11 @@ function selectorOf({ runId, part }: Scope): string {
   return `${RUN_LABEL}=${runId}${part ? `,${PART_LABEL}=${part}` : ""}`;
 }
 
+/** Selects a run's Job and the objects that belong to it. */
+export function runnerSelector(place: RunPlace): string {
+  return selectorOf({ ...place, part: "runner" });
+}
+
 /** Lists the objects that have a run's label. */
 export async function objectsOf(api: KubeApi, scope: Scope): Promise<readonly ListedObject[]> {
   const lists = kindsOf(scope).map(async (kind) => {

@@ -24,6 +24,8 @@ export interface Surroundings {
   /** Absolute path of the folder that holds the run folders. */
   readonly out: string;
   readonly clock: Clock;
+  /** Asks for a trial pod in the cluster, and receives its progress. Without it, doctor changes nothing. */
+  readonly onTrial?: (text: string) => void;
 }
 
 /** Timeout for one check. Checks run concurrently, so this also limits doctor as a whole. */

@@ -37,7 +37,7 @@ const CHECKS: Readonly<Record<Backend, (place: Surroundings) => Promise<readonly
   kubernetes: checkKubernetes,
 };
 
-/** Checks concurrently what each backend and real nodes need. Changes nothing, and finishes within 3 s. */
+/** Checks concurrently what each backend and real nodes need. Finishes within 3 s, unless it starts a trial pod. */
 export async function diagnose(place: Surroundings): Promise<readonly Diagnosis[]> {
   const backends = BACKENDS.map(async (of) => {
     const findings = await CHECKS[of](place);

@@ -3,11 +3,12 @@ import { CodedError } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { withDeadline } from "../../core/wait.ts";
 import { hasKubeconfig, kubeconfigPaths } from "../../host/kubernetes/kubeconfig-files.ts";
-import { checkRights } from "../../host/kubernetes/rights.ts";
-import { CHECK_TIMEOUT_MS, type CheckResult, found, missing, type Surroundings } from "./check.ts";
+import { permittedPlace } from "../../host/kubernetes/rights.ts";
+import { CHECK_TIMEOUT_MS, type CheckResult, found, missing, optional, type Surroundings } from "./check.ts";
 
-/** Checks what a run needs from a cluster: a context, a reachable API server, and permissions. */
-export async function checkKubernetes({ env, clock }: Surroundings): Promise<readonly CheckResult[]> {
+/** Checks what a run needs from a cluster: a context, a reachable API server, permissions, and a path to pods. */
+export async function checkKubernetes(surroundings: Surroundings): Promise<readonly CheckResult[]> {
+  const { env, clock, onTrial } = surroundings;
   const paths = kubeconfigPaths(env);
   if (!hasKubeconfig(env)) return [missing("kubeconfig", `${paths.join(" and ")} not found`, "export KUBECONFIG=FILE")];
   const findings = [found("kubeconfig", paths.filter(existsSync).join(" and ") || "credentials of this pod")];
@@ -19,12 +20,22 @@ export async function checkKubernetes({ env, clock }: Surroundings): Promise<rea
     findings.push(
       found("cluster", `${api.version}, context ${api.context.name}, at ${withoutUrlPasswords(api.context.server)}`),
     );
-    await checkRights(api, namespace ?? "nomos-run", { ownsNamespace: namespace === undefined, startsJob: false });
+    return await permittedPlace(api, {
+      namespace: namespace ?? "nomos-run",
+      ownsNamespace: namespace === undefined,
+      startsJob: false,
+    });
   };
   try {
-    await withDeadline({ clock, what: "checking the cluster", timeoutMs: CHECK_TIMEOUT_MS }, check);
-    const scope = namespace === undefined ? "for a new namespace for each run" : `in the namespace ${namespace}`;
-    return [...findings, found("rights", `enough ${scope}`)];
+    // A trial has the patience of a run.
+    const { place } = await (onTrial
+      ? check()
+      : withDeadline({ clock, what: "checking the cluster", timeoutMs: CHECK_TIMEOUT_MS }, check));
+    const scope = place.ownsNamespace ? "for a new namespace for each run" : `in the namespace ${place.namespace}`;
+    const pod = onTrial
+      ? await (await import("./trial-pod.ts")).tryPod(surroundings, onTrial)
+      : optional(missing("pod", "not tried; nomos-run doctor k8s starts one", null));
+    return [...findings, found("rights", `enough ${scope}`), pod];
   } catch (thrown) {
     if (!(thrown instanceof CodedError)) throw thrown;
     const fix = thrown.code === "NR-K8S-RIGHTS" ? "nomos-run task k8s-rbac" : (thrown.hint ?? "kubectl cluster-info");

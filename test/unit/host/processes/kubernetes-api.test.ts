@@ -10,10 +10,11 @@ import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { scratch } from "../../../support/program.ts";
 
 /** Connects to a server that answers with these statuses in turn, and then with 200. */
-async function connected(t: TestContext, statuses: number[], user: object = {}) {
+async function connected(t: TestContext, statuses: number[], user: object = {}, clock = systemClock) {
   const seen: { at: number; headers: IncomingMessage["headersDistinct"] }[] = [];
   const server = createServer((request, response) => {
     seen.push({ at: systemClock.now(), headers: request.headersDistinct });
+    if (request.url?.endsWith("/drop")) return void response.destroy();
     const status = statuses.shift() ?? 200;
     response.writeHead(status, status === 429 ? { "retry-after": "2" } : {});
     response.end(status === 200 ? '{"gitVersion": "v1.34.0"}' : "<h1>Sorry</h1>");
@@ -29,7 +30,7 @@ async function connected(t: TestContext, statuses: number[], user: object = {}) 
   const KUBECONFIG = join(scratch(t), "kubeconfig");
   writeFileSync(KUBECONFIG, JSON.stringify(config));
   const outages: number[] = [];
-  const api = await KubeApi.connect({ KUBECONFIG }, systemClock, { outage: (ms) => outages.push(ms) });
+  const api = await KubeApi.connect({ KUBECONFIG }, clock, { outage: (ms) => outages.push(ms) });
   return { api, seen, outages };
 }
 
@@ -60,6 +61,12 @@ describe("the connection to an API server", { concurrency: true }, () => {
     assert.equal((await api.open({ path: "/" })).status, 200);
     assert.equal(readFileSync(calls).length, 5);
     assert.ok(outages.length > 0);
+  });
+
+  it("doesn't blame the cluster for a pod that never answers", async (t) => {
+    const { api } = await connected(t, [], {}, { ...systemClock, now: () => 1_000 * systemClock.now() });
+    await assert.rejects(api.call("ask", { path: "/pods/p:1/proxy/drop" }), { code: "NR-K8S-POD" });
+    await assert.rejects(api.call("ask", { path: "/drop" }), { code: "NR-K8S-UNREACHABLE" });
   });
 
   it("impersonates the user's groups and other attributes", async (t) => {

@@ -128,9 +128,17 @@ test("shows a cluster's version, and whether the user has enough rights", async 
   };
   writeFileSync(join(cwd, "config"), JSON.stringify(config));
   const env = { KUBECONFIG: join(cwd, "config"), DOCKER_HOST: `unix://${cwd}/none.sock` };
-  const admin = await diagnose("kubernetes", env);
-  assert.equal(admin.finding("cluster")?.detail, `v1.31.0, context lab, at ${server}`);
-  assert.deepEqual([admin.code, admin.canRun, admin.finding("rights")?.found], [0, true, true]);
+  // This server runs no pods, and doctor starts one only if it is asked about Kubernetes.
+  const admin = (await diagnose("local", env)).diagnoses.find(({ of }) => of === "kubernetes");
+  assert.deepEqual(
+    admin?.findings.slice(1).map(({ detail }) => detail),
+    [
+      `v1.31.0, context lab, at ${server}`,
+      "enough for a new namespace for each run",
+      "not tried; nomos-run doctor k8s starts one",
+    ],
+  );
+  assert.equal(admin?.canRun, true);
 
   rule.verbs = ["list"];
   const reader = await diagnose("kubernetes", env);

@@ -1,0 +1,91 @@
+import assert from "node:assert/strict";
+import test from "node:test";
+import { readSet } from "../../../lib/cli/plan-flags.ts";
+import { builtIn } from "../../../lib/cli/registry.ts";
+import { podTemplateOf } from "../../../lib/deployers/kubernetes/objects.ts";
+import { runnerResources } from "../../../lib/deployers/kubernetes/runner-objects.ts";
+import { checkAddress, podSettings } from "../../../lib/deployers/kubernetes/settings.ts";
+import { systemClock } from "../../../lib/host/machine/system-clock.ts";
+import { readEnvironment } from "../../../lib/plan/environment.ts";
+import { resolve } from "../../../lib/plan/resolve.ts";
+import { leftovers } from "../../../lib/run/inventory.ts";
+import type { KubernetesOptions } from "../../../lib/scenario/kubernetes.ts";
+import { scenario } from "../../../lib/scenario/scenario.ts";
+import { problemsOf } from "../plan/scenario-files.ts";
+
+function planOf(options: KubernetesOptions, ...sets: string[]) {
+  const written = scenario("pods")
+    .topologyWith((t) => t.validators(2))
+    .withKubernetes({ image: "own:1", ...options })
+    .build();
+  const settings = {
+    drawnSeed: "s",
+    deployer: "k8s",
+    environment: readEnvironment({}),
+    sets: sets.map((set) => readSet(set)),
+  };
+  return resolve(written, settings, builtIn().registry).plan;
+}
+
+test("a pod takes the user's patch and its image's processor, but keeps the run's labels", async () => {
+  const env = [{ name: "A", value: "b" }];
+  const podTemplate = {
+    metadata: { labels: { team: "chain", "nomos-run.pod": "other" } },
+    spec: { containers: [{ name: "side" }, { name: "node", env }], topologySpreadConstraints: null },
+  };
+  const settings = await podSettings(planOf({ podTemplate }, "kubernetes.userIds=cluster"), {}, systemClock);
+  const image = { ...settings.ownImage, machines: { "kubernetes.io/arch": "arm64" } };
+  const { metadata, spec } = podTemplateOf(
+    { name: "r", labels: {}, settings },
+    { name: "a", role: "validator", image, autostart: "once" },
+  );
+  assert.partialDeepStrictEqual(metadata?.labels, { team: "chain", "nomos-run.pod": "r-a" });
+  assert.partialDeepStrictEqual(spec?.containers, [{ name: "node", image: "own:1", env }, { name: "side" }]);
+  assert.deepEqual(spec?.securityContext, { runAsNonRoot: true, seccompProfile: { type: "RuntimeDefault" } });
+  assert.deepEqual([spec?.nodeSelector, spec?.topologySpreadConstraints], [image.machines, undefined]);
+});
+
+test("--set reaches the cluster options that a plan lacks, and wrong values are refused", async () => {
+  assert.equal(planOf({}).kubernetes?.runner, undefined);
+  const { kubernetes } = planOf({ runner: { memory: "4GiB", keep: "1h" } }, "kubernetes.runner.deadlineMs=2m");
+  assert.deepEqual(kubernetes?.runner, { memoryMiB: 4_096, keepMs: 3_600_000, deadlineMs: 120_000 });
+  const rows: readonly [RegExp, options: object, ...sets: string[]][] = [
+    [/"fixed" or "cluster"/, {}, "kubernetes.userIds=any"],
+    [/Did you mean kubernetes.runner.cpus/, {}, "kubernetes.runner.cpu=2"],
+    [/has no option "ram"/, { runner: { ram: 1 } }],
+    [/runner/, { runner: null }],
+    [/labels/, { podTemplate: { labels: {} } }],
+  ];
+  for (const [says, options, ...sets] of rows)
+    assert.match((await problemsOf("", () => planOf(options, ...sets))).join(), says);
+});
+
+test("a Job's default resources fit the namespace's LimitRange, and given ones stay as they are", () => {
+  const ranges = [{ spec: { limits: [{ type: "Container", max: { cpu: "400m", memory: "1Gi" } }] } }];
+  assert.deepEqual(runnerResources({ limits: {} }, []).limits, { memory: "2048Mi" });
+  assert.deepEqual(runnerResources({ limits: {} }, ranges), {
+    requests: { memory: "256Mi", cpu: "400m" },
+    limits: { memory: "1024Mi", cpu: "400m" },
+  });
+  const given = { memory: "4096Mi", cpu: "3000m" };
+  assert.deepEqual(runnerResources({ limits: {}, runner: { cpus: 3, memoryMiB: 4_096 } }, ranges), {
+    requests: given,
+    limits: given,
+  });
+});
+
+test("real nodes are refused on a cluster that gives them IPv6 addresses", () => {
+  assert.throws(() => checkAddress({ nodeKind: "logos" }, "fd00::1"), /logos nodes can't listen on IPv6/);
+  checkAddress({ nodeKind: "logos" }, "192.0.2.1");
+  checkAddress({ nodeKind: "reference" }, "fd00::1");
+});
+
+test("the objects that a run couldn't remove from a cluster give one error", () => {
+  const items = ["a", "b", "c"].map(
+    (name) => ({ kind: "kubernetes", id: `Pod ${name}`, name, by: "run", removed: false }) as const,
+  );
+  assert.deepEqual(
+    leftovers({ created: 3, removed: 0, items }).map(({ message }) => message),
+    ["kubernetes Pod a (a) and 2 more are still there after the teardown"],
+  );
+});
