@@ -26,7 +26,7 @@ import { podRoute } from "./pod-route.ts";
 import { checkPodsMeet, type Enforcement, HELPER_PODS, prepareNodes, probePolicies } from "./probes.ts";
 import { startRelay } from "./relay.ts";
 import { RELAYED } from "./relayed.ts";
-import { releaseNames } from "./settings.ts";
+import { checkAddress, releaseNames } from "./settings.ts";
 import { Tenancy } from "./tenancy.ts";
 import { WatchedTransport } from "./watched-transport.ts";
 
@@ -142,6 +142,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const reserveOne = async (node: PlannedNode): Promise<BoundNode> => {
         const { metadata, spec } = await tenancy.apply<V1Service>(serviceOf(tenancy.release, node, nodeKind.name));
         const direct = boundToService(node.name, must(spec?.clusterIP, `the address of ${node.name}`));
+        checkAddress(plan, direct.host);
         const bound = relays?.bind(node, direct) ?? direct;
         return isInside ? bound : { ...bound, reach: await forwards.open(`${metadata?.name}-0`) };
       };

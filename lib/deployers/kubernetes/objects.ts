@@ -1,10 +1,10 @@
-import { isService } from "../../model/service.ts";
 import { isIP } from "node:net";
 import { gzipSync } from "node:zlib";
 import type {
   V1Container,
   V1NetworkPolicySpec,
   V1PodSpec,
+  V1PodTemplateSpec,
   V1ResourceRequirements,
   V1StatefulSetSpec,
 } from "@kubernetes/client-node";
@@ -13,13 +13,14 @@ import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
 import { IMAGE_HOME, IMAGE_USER } from "../../host/docker/images/root-files.ts";
 import { NODE_LABEL } from "../../host/docker/runs/labels.ts";
 import { type KubeObject, kubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import { rulesFor } from "../../host/kubernetes/rights.ts";
 import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
+import { isService } from "../../model/service.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { DEFAULT_MEMORY_MIB } from "../managed/driver.ts";
 import type { PodImage } from "./node-images.ts";
+import { adaptTemplate } from "./pod-template.ts";
 import type { PodSettings } from "./settings.ts";
 
 /** A node's ports in its pod. 18080 is the real node's default API port. */
@@ -60,7 +61,7 @@ export function memberName(release: Pick<Release, "name">, name: string): string
   return `${release.name}-${name}`;
 }
 
-function metadataOf(release: Release, { name, role }: Pick<PodShape, "name" | "role">) {
+export function metadataOf(release: Release, { name, role }: Pick<PodShape, "name" | "role">) {
   const labels = {
     ...release.labels,
     "app.kubernetes.io/name": "nomos-run",
@@ -136,7 +137,7 @@ export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1):
     // With the default policy, the controller won't remove a pod that isn't ready.
     podManagementPolicy: "Parallel",
     updateStrategy: { type: pod.autostart === "always" ? "RollingUpdate" : "OnDelete" },
-    template: { metadata: { labels: metadata.labels }, spec: podSpecOf(release, pod) },
+    template: podTemplateOf(release, pod),
     ...(hasClaim(release.settings, pod) && {
       volumeClaimTemplates: [claim],
       persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete", whenScaled: "Retain" },
@@ -145,34 +146,9 @@ export function statefulSetOf(release: Release, pod: PodShape, replicas: 0 | 1):
   return kubeObject("StatefulSet", metadata, { spec });
 }
 
-/** Returns the Job that runs nomos-run in the cluster, and a service account with the permissions that it needs. */
-export function runnerObjects(release: Release, pod: PodShape): readonly KubeObject[] {
-  const metadata = metadataOf(release, pod);
-  const { name, labels } = metadata;
-  const usual = podSpecOf(release, pod);
-  // An emptyDir is world-writable, so the runner wouldn't trust code that it unpacks there. It uses the image's folders
-  // instead.
-  const containers = usual.containers.map((container: Readonly<V1Container>) => ({
-    ...container,
-    securityContext: UNPRIVILEGED,
-    volumeMounts: [SECRET_MOUNT],
-  }));
-  const spec = {
-    ...usual,
-    containers,
-    restartPolicy: "Never",
-    serviceAccountName: name,
-    automountServiceAccountToken: true,
-  };
-  return [
-    kubeObject("ServiceAccount", metadata),
-    kubeObject("Role", metadata, { rules: rulesFor({ ownsNamespace: false, startsJob: false }) }),
-    kubeObject("RoleBinding", metadata, {
-      roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "Role", name },
-      subjects: [{ kind: "ServiceAccount", name }],
-    }),
-    kubeObject("Job", metadata, { spec: { backoffLimit: 0, template: { metadata: { labels }, spec } } }),
-  ];
+export function podTemplateOf(release: Release, pod: PodShape): V1PodTemplateSpec {
+  const { labels } = metadataOf(release, pod);
+  return adaptTemplate({ metadata: { labels }, spec: podSpecOf(release, pod) }, pod.image, release.settings);
 }
 
 /** Returns the name of the init container that pulls one of a pod's `images`. */

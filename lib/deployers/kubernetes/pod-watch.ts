@@ -6,12 +6,22 @@ import { objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
 import type { RunPlace } from "../../host/kubernetes/run-place.ts";
 import { type WatchListener, watchObjects } from "../../host/kubernetes/watch.ts";
 
+/** The events with which the Cluster Autoscaler and Karpenter announce a machine for a pod. */
+const SCALE_UP = ["TriggeredScaleUp", "Nominated"];
+
 /** Watches a run's pods and the events about them. */
 export class PodWatch {
   /** The machines of the pods that the cluster has reported as not ready. */
   readonly lostMachines = new Set<string>();
+  /** The ids of the pods for which an autoscaler adds a machine. */
+  readonly awaitingMachine = new Set<string | undefined>();
+  readonly #onNote: (text: string) => void;
   readonly #listeners = new Map<string, (pod: V1Pod | undefined) => void>();
   readonly #events = new Map<string | undefined, CoreV1Event>();
+
+  constructor(onNote: (text: string) => void) {
+    this.#onNote = onNote;
+  }
 
   /** Calls the listener whenever the pod of this StatefulSet or Job changes. Passes undefined if it has no pod. */
   listen(name: string, listener: (pod: V1Pod | undefined) => void): void {
@@ -47,6 +57,10 @@ export class PodWatch {
       if (event.reason === "NodeNotReady" && place) {
         this.lostMachines.add(place.machine);
         lost.reject(machineError(place.node, place.machine));
+      }
+      if (SCALE_UP.includes(event.reason ?? "") && place) {
+        if (this.awaitingMachine.size === 0) this.#onNote(`the cluster is adding a machine for ${place.node}`);
+        this.awaitingMachine.add(event.involvedObject.uid);
       }
       // A normal event after a warning means that the problem has cleared.
       if (event.type === "Warning") this.#events.set(event.involvedObject.uid, event);

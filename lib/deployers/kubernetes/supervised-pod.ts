@@ -258,7 +258,8 @@ export class SupervisedPod {
       const images = [this.shape.image, ...(this.shape.images ?? []), ownImage];
       const obstacle =
         this.#isWanted && !isWaiting
-          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs) ?? this.#blockage())
+          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs, pods.awaitingMachine.has(instance?.uid)) ??
+            this.#blockage())
           : null;
       if (!obstacle) clearAt = now;
       else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;

@@ -5,6 +5,7 @@ import { parseArgs } from "node:util";
 import { gunzipSync } from "node:zlib";
 import { systemClock } from "../machine/system-clock.ts";
 import { timeServer } from "../machine/time-server.ts";
+import { readExportedBoot } from "./exported-boot.ts";
 import { awaitPeers } from "./peers.ts";
 import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "./protocol.ts";
 import { supervisorServer } from "./server.ts";
@@ -77,22 +78,9 @@ function readSecret(name: string): Buffer | null {
   return existsSync(path) ? readFileSync(path) : null;
 }
 
-/** Reads the boot instructions. Replaces placeholders with Service addresses, which the kubelet passes as variables. */
 function readBoot(release: string, env: SupervisorWorld["env"]): Boot | null {
   const packed = readSecret(SECRET.boot);
-  if (!packed) return null;
-  const text = gunzipSync(packed).toString();
-  const boot = JSON.parse(text) as Boot;
-  const { placeholders } = boot;
-  if (!placeholders) return boot;
-  const addressOf = (found: string) => {
-    if (placeholders[found] === undefined) return found;
-    const service = `${release}-${placeholders[found]}`;
-    const address = env[`${service.toUpperCase().replaceAll("-", "_")}_SERVICE_HOST`];
-    if (address === undefined) throw new Error(`the Service ${service} doesn't exist yet`);
-    return address;
-  };
-  return JSON.parse(text.replaceAll(/(?<!\d)\d{1,3}(?:\.\d{1,3}){3}/g, addressOf)) as Boot;
+  return packed ? (JSON.parse(gunzipSync(packed).toString()) as Boot) : readExportedBoot(SECRET.folder, release, env);
 }
 
 /** Copies this program with its C libraries and their loader, so that it can run in any other image. */
