@@ -49,6 +49,11 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       await leanHeap();
       return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
     }
+    case "host-job": {
+      const { runJobHost } = await import("./lib/host/supervisor/job-host.ts");
+      await leanHeap();
+      return runJobHost(rest, { env: process.env, output: process.stdout }, termination());
+    }
     case "relay-links": {
       const { runLinkRelay } = await import("./lib/host/relay/main.ts");
       return runLinkRelay(process.cwd(), process.env, termination(), print);

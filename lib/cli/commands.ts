@@ -26,6 +26,10 @@ const BY_USAGE: Readonly<Record<string, Pick<ListedCommand, "summary" | "load" |
     summary: "Run a scenario against nodes that are already up",
     load: async () => (await import("./commands/attach.ts")).attachCommand,
   },
+  "follow <run>": {
+    summary: "Follow an --in-cluster run again, and fetch its folder",
+    load: async () => (await import("./commands/follow.ts")).followCommand,
+  },
   ps: {
     summary: "List the runs that have processes, containers or pods",
     load: async () => (await import("./commands/ps.ts")).psCommand,

@@ -30,7 +30,11 @@ import type { World } from "./world.ts";
 /** The formats of an exported network, each with its backend and the command that starts it. */
 const FORMATS = {
   helm: { deployer: "k8s", files: chartFiles, command: (folder: string) => `helm install NAME ${folder} --wait` },
-  k8s: { deployer: "k8s", files: manifestFiles, command: (folder: string) => `kubectl apply -f ${folder}` },
+  k8s: {
+    deployer: "k8s",
+    files: manifestFiles,
+    command: (folder: string) => `kubectl apply --server-side -f ${folder}`,
+  },
   compose: {
     deployer: "compose",
     files: composeFiles,

@@ -10,7 +10,7 @@ const GROUPS: readonly (readonly [title: string, names: readonly string[]])[] = 
   ["Understand a run", ["why", "report", "logs", "list", "explain", "export"]],
   ["Repeat and compare runs", ["replay", "recheck", "diff", "summary"]],
   ["Find and narrow failures", ["explore", "shrink", "bisect"]],
-  ["Keep a network up, and clean up", ["up", "attach", "down", "ps", "clean", "prune"]],
+  ["Keep a network up, and clean up", ["up", "attach", "follow", "down", "ps", "clean", "prune"]],
   ["This program", []],
 ];
 

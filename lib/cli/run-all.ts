@@ -106,6 +106,7 @@ export async function runAll(
   const server = settings.ui ? await serve(parts, world) : null;
   const outlets = server ? [...others, server] : others;
   const interrupts = listenForInterrupts(world, (signal) => {
+    if (settings.inCluster && signal === "SIGHUP") return;
     const text = interruptNotice(signal);
     if (call.watched && !reporting.isDocument) call.watched.note(text);
     else notes.warn(text);

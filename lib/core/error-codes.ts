@@ -84,6 +84,7 @@ export const ERROR_CODES = {
   "NR-HOST-OPEN-FILES": { class: "error", title: "Too many files are open" },
   "NR-HOST-PAGE": { class: "error", title: "The script for the HTML report is missing" },
   "NR-HOST-PERMISSION": { class: "error", title: "Deno denied a permission that the program needs" },
+  "NR-HOST-REGISTRY": { class: "error", title: "An image can't be pushed to its registry" },
   "NR-HOST-RELAY": { class: "error", title: "The relay between the nodes didn't start, or ended" },
   "NR-HOST-REPLACED": { class: "error", title: "The program's file was replaced during a run" },
   "NR-HOST-SCENARIO-COMPILE": { class: "error", title: "A scenario file can't be compiled on this machine" },
@@ -222,6 +223,7 @@ export const ERROR_CODES = {
   "NR-LIB-VERDICT": { class: "error", title: "A deployed network's run failed, and the program didn't read that" },
   // run
   "NR-RUN-BASELINE": { class: "error", title: "The nodes didn't agree on a block in time" },
+  "NR-RUN-DETACHED": { class: "error", title: "A run goes on in its cluster without this client" },
   "NR-RUN-DIVERGED": { class: "error", title: "Nodes finalised different blocks during startup" },
   "NR-RUN-EMIT": { class: "error", title: "A custom workload or expectation emitted an event that it may not emit" },
   "NR-RUN-FEED": { class: "error", title: "A node reports inconsistent data about its chain" },

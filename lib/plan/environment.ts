@@ -210,7 +210,7 @@ const VARIABLES = {
   registry: text(
     "NOMOS_RUN_REGISTRY",
     "a registry with an optional path",
-    "registry from which pods pull the default images (none)",
+    "registry that runs push their images to, and pods pull from (none)",
   ),
   pullPolicy: text(
     "NOMOS_TESTNET_IMAGE_PULL_POLICY",

@@ -1,6 +1,7 @@
 import { elementName, isRounded, leavesOf, parseExactly } from "../core/canonical-json.ts";
 import { parseDuration } from "../core/duration.ts";
 import { must } from "../core/errors.ts";
+import { OPTIONAL_KUBERNETES_PATHS } from "../model/kubernetes.ts";
 import type { Json, Plan } from "../model/plan.ts";
 import type { SetField } from "./choose.ts";
 import { meant, nearest } from "./nearest.ts";
@@ -64,6 +65,7 @@ type Container = { [key: string]: Json };
 function applySet(document: Container, set: SetField, sources: Sources): Omit<Problem, "at"> | undefined {
   const written = set.path.startsWith("plan.") ? set.path.slice("plan.".length) : set.path;
   const steps = written.split(".");
+  if (document["kubernetes"] && OPTIONAL_KUBERNETES_PATHS.includes(written)) addAbsent(document, steps);
   const place = find(document, steps);
   if (!place) return unknownPath(document, set.path, written);
   const { holder, key, names } = place;
@@ -79,6 +81,13 @@ function applySet(document: Container, set: SetField, sources: Sources): Omit<Pr
   holder[key] = read.value;
   sources.override(names.join("."), set.at);
   return undefined;
+}
+
+/** Adds a field that the plan lacks, as null. */
+function addAbsent(holder: Json | undefined, [key = "", ...rest]: readonly string[]): void {
+  if (typeof holder !== "object" || holder === null) return;
+  const value = ((holder as Container)[key] ??= rest.length === 0 ? null : {});
+  if (rest.length > 0) addAbsent(value, rest);
 }
 
 interface Place {
@@ -204,5 +213,6 @@ function settable(document: Container): string[] {
   const { topology } = document as unknown as Plan;
   const sample = { ...document, topology: { ...topology, nodes: topology.nodes.slice(0, NODES_LISTED) } };
   const paths = [...leavesOf(sample)].map(([path]) => path);
+  if (document["kubernetes"]) paths.push(...OPTIONAL_KUBERNETES_PATHS);
   return paths.filter((path) => !FIXED.some(([pattern]) => covers(pattern, path.split("."))));
 }

@@ -37,14 +37,15 @@ export class InventoryBook implements Inventory {
   }
 }
 
-/** Returns an error for each item that is still there. */
+/** Returns an error for each item that is still there. A cluster's objects share one, because they share their cause. */
 export function leftovers({ items }: InventorySummary): CodedError[] {
-  return items
-    .filter(({ removed }) => !removed)
-    .map(
-      ({ kind, id, name }) =>
-        new CodedError("NR-RUN-LEFTOVER", `${kind} ${id} (${name}) is still there after the teardown`, {
-          hint: "Remove it with: nomos-run clean",
-        }),
-    );
+  const left = items.filter(({ removed }) => !removed);
+  const [first, ...others] = left.filter(({ kind }) => kind === "kubernetes");
+  const named = left.filter((item) => item.kind !== "kubernetes" || item === first);
+  return named.map(({ kind, id, name }) => {
+    const verb = kind === "kubernetes" && others.length > 0 ? `and ${others.length} more are` : "is";
+    return new CodedError("NR-RUN-LEFTOVER", `${kind} ${id} (${name}) ${verb} still there after the teardown`, {
+      hint: "Remove it with: nomos-run clean",
+    });
+  });
 }

@@ -4,17 +4,17 @@ import { optionObjections } from "../plan/option-objections.ts";
 import { isNot, type Read, readDuration, readJson, refusal } from "../plan/read.ts";
 import type { Draft } from "./draft.ts";
 import { type Limits, type MemorySize, memoryOf, takeLimits } from "./limits.ts";
-import type { Site } from "./part.ts";
+import type { Part, Site } from "./part.ts";
 
 /** Settings for the nodes' pods. Backends other than `k8s` ignore them. */
 export interface KubernetesOptions {
   /** The image of nomos-run; by default the one that `nomos-run task load-image` loads. */
   readonly image?: string;
-  /** The registry to pull nomos-run's default images from, such as `"registry.example.org/team"`. */
+  /** The registry that the run pushes its images to, such as `"registry.example.org/team"`. */
   readonly registry?: string;
   /** Defaults to `"Never"` for images loaded by `load-image`, and to `"IfNotPresent"` for all others. */
   readonly pullPolicy?: "Always" | "IfNotPresent" | "Never";
-  /** Names of Secrets for private registries. They must exist in the namespace. */
+  /** Names of Secrets for private registries. A run's own namespace gets copies from the context's namespace. */
   readonly pullSecrets?: readonly string[];
   /** The resources that the scheduler reserves for each node; `"128MiB"` and 0.05 processors by default. */
   readonly requests?: Limits;
@@ -39,12 +39,29 @@ export interface KubernetesOptions {
   readonly grace?: Duration;
   /** How long a pod may take to start; `"3m"` by default. */
   readonly timeout?: Duration;
+  /** Whether pods pull from `registry` with your Docker login; by default only in the run's own namespace. */
+  readonly shareLogin?: boolean;
+  /** `"cluster"` leaves the pods' user and group ids to the cluster, as OpenShift demands; `"fixed"` by default. */
+  readonly userIds?: "fixed" | "cluster";
+  /** A patch for every pod, such as `{ spec: { priorityClassName: "tests" } }`. The main container is named `node`. */
+  readonly podTemplate?: NonNullable<KubernetesSettings["podTemplate"]>;
+  /** Labels for the run's own namespace. */
+  readonly namespaceLabels?: Readonly<Record<string, string>>;
+  /** Annotations for the run's own namespace. */
+  readonly namespaceAnnotations?: Readonly<Record<string, string>>;
+  /** The resources and times of the Job of `--in-cluster`. */
+  readonly runner?: Limits & {
+    /** The Job interrupts the run after this time; by default an hour more than twice the run's duration. */
+    readonly deadline?: Duration;
+    /** How long the Job keeps a run folder that nobody has fetched; `"24h"` by default. */
+    readonly keep?: Duration;
+  };
 }
 
 const CALL = "withKubernetes";
 /** The options that are stored unchanged. The others are converted to MiB or ms. */
-const PLAIN = Object.keys(KUBERNETES_DEFAULTS).filter((key) => !/^requests$|MiB$|Ms$/.test(key));
-const OPTIONS = [...PLAIN, "requests", "storage", "grace", "timeout"];
+const PLAIN = Object.keys(KubernetesSchema.entries).filter((key) => !/^(requests|runner)$|MiB$|Ms$/.test(key));
+const OPTIONS = [...PLAIN, "requests", "storage", "grace", "timeout", "runner"];
 
 /** Adds the options of a `withKubernetes` call to the draft. */
 export function takeKubernetes(draft: Draft, at: Site, options: KubernetesOptions): void {
@@ -56,13 +73,24 @@ export function takeKubernetes(draft: Draft, at: Site, options: KubernetesOption
     const read = wrong ? refusal(`${CALL}: ${wrong.message}`, wrong.hint) : readJson(`${CALL} ${key}`, given[key]);
     part.set(settings, key, read);
   }
-  const { requests, storage, grace, timeout } = given as KubernetesOptions;
+  const { requests, storage, grace, timeout, runner } = given as KubernetesOptions;
   if (grace !== undefined) part.set(settings, "graceMs", readDuration(`${CALL} grace`, grace));
   if (timeout !== undefined) part.set(settings, "timeoutMs", readDuration(`${CALL} timeout`, timeout));
   if (storage !== undefined) part.set(settings, "storageMiB", readStorage(storage));
   const amounts = requests !== undefined && takeLimits(part.child("requests"), "requests", requests);
   if (amounts) settings["requests"] = { ...KUBERNETES_DEFAULTS.requests, ...amounts };
+  if (runner !== undefined) settings["runner"] = takeRunner(part.child("runner"), runner);
   draft.document.kubernetes = settings;
+}
+
+function takeRunner(part: Part, runner: NonNullable<KubernetesOptions["runner"]>): object {
+  const { deadline, keep, memory, cpus } = part.options("runner", runner, ["memory", "cpus", "deadline", "keep"]);
+  const limits = { ...(memory !== undefined && { memory }), ...(cpus !== undefined && { cpus }) };
+  const settings: Record<string, unknown> =
+    Object.keys(limits).length > 0 ? { ...takeLimits(part, "runner", limits) } : {};
+  if (deadline !== undefined) part.set(settings, "deadlineMs", readDuration("runner deadline", deadline));
+  if (keep !== undefined) part.set(settings, "keepMs", readDuration("runner keep", keep));
+  return settings;
 }
 
 function readStorage(size: unknown): Read<number> {

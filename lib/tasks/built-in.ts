@@ -8,6 +8,7 @@ import { setupCircuits } from "./circuits/setup-circuits.ts";
 import { BACKENDS, doctorName } from "./doctor/check.ts";
 import { buildImageTask } from "./image/build-image.ts";
 import { loadImageTask } from "./image/load-image.ts";
+import { pushImageTask } from "./image/push-image.ts";
 import { k8sRbac } from "./kubernetes/k8s-rbac.ts";
 import { setupNode } from "./node/setup-node.ts";
 import { setupObservability } from "./observability/setup-observability.ts";
@@ -84,6 +85,7 @@ export const BUILT_IN_TASKS: ReadonlyMap<string, Task> = new Map(
     buildBundle,
     buildImageTask,
     loadImageTask,
+    pushImageTask,
     k8sRbac,
     setupObservability,
     writeDashboards,

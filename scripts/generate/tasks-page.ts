@@ -8,6 +8,7 @@ const SHOWN = [
   "build-bundle",
   "build-image",
   "load-image",
+  "push-image",
   "k8s-rbac",
   "setup-observability",
   "write-dashboards",

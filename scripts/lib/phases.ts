@@ -46,7 +46,7 @@ const SHARES_CLUSTER = /\/(chaos|helm|node-kinds|port-forward|rights|steps)\.tes
 /** Tests on Kubernetes that start many pods or send many requests, but judge no chain. */
 const CROWDS_CLUSTER = /\/(backend|kill|many-pods|node-proxy|programs)\.test\.ts$/;
 /** Tests on Kubernetes whose runs are refused before a node starts. */
-const REFUSED_BY_CLUSTER = /\/refused\.test\.ts$/;
+const REFUSED_BY_CLUSTER = /\/(first-run|push|refused)\.test\.ts$/;
 /** Tests after which the cluster needs minutes to recover. */
 const DISRUPTS_CLUSTER = /\/api-server\.test\.ts$/;
 /** Tests that take minutes. One that started last would leave processors idle. */

@@ -62,7 +62,7 @@ export const LAYERS: readonly Layer[] = [
   {
     name: "host",
     content: "this machine: processes and their guardian, files, Docker, Kubernetes, loading of scenario files",
-    packages: ["@kubernetes/client-node", "dockerode", "get-tsconfig", "tar", "yaml", "zx"],
+    packages: ["@kubernetes/client-node", "dockerode", "get-tsconfig", "tar", "valibot", "yaml", "zx"],
   },
   {
     name: "devnet",

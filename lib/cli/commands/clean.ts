@@ -56,6 +56,12 @@ function choose(runs: readonly PresentRun[], args: Arguments): readonly PresentR
       "Check with nomos-run ps on that machine first. --force removes it anyway.",
     );
   }
+  if (run.state === "in-cluster" && !force) {
+    throw runAliveError(
+      `the Job of run ${written} still has its folder`,
+      `Fetch it with nomos-run follow ${written}. --force removes it anyway.`,
+    );
+  }
   if (run.state === "running" && !force) {
     throw runAliveError(
       `run ${written} has not ended: its runner is pid ${run.runner?.pid}`,

@@ -1,11 +1,13 @@
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { didYouMean } from "../../plan/nearest.ts";
+import { printable } from "../../report/printable.ts";
 import { paintFor } from "../../report/screen.ts";
 import { BACKENDS, doctorName } from "../../tasks/doctor/check.ts";
 import { type Diagnosis, diagnose } from "../../tasks/doctor/doctor.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
+import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
 import { argumentError } from "../refusals.ts";
 import { outFolder } from "../run-places.ts";
@@ -16,7 +18,7 @@ export const doctorCommand: CommandDetail = {
   examples: [
     ["doctor", "check all backends; exits with 0 if nodes can run as local processes"],
     ["doctor compose", "check all backends; exits with 0 if nodes can run in containers"],
-    ["doctor k8s --json", "the same for Kubernetes, as JSON"],
+    ["doctor k8s --json", "the same for Kubernetes, with a trial pod, as JSON"],
   ],
   async run(args, world) {
     readEnvironment(world.env); // Invalid variables are refused first.
@@ -29,7 +31,8 @@ export const doctorCommand: CommandDetail = {
     }
     const out = outFolder(args, world);
     const place = { env: world.env, folder: world.folder, out, clock: systemClock };
-    const diagnoses = await diagnose(place);
+    const onTrial = (line: string) => notesTo(world.errors).info(printable(line));
+    const diagnoses = await diagnose(asked === "kubernetes" ? { ...place, onTrial } : place);
     const canRun = diagnoses.find(({ of }) => of === asked)?.canRun ?? false;
     if (args.has("json")) world.output.write(`${JSON.stringify({ asked, canRun, diagnoses }, null, 2)}\n`);
     else world.output.write(diagnoses.map((each) => text(each, world.output)).join("\n"));

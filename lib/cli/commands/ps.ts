@@ -32,6 +32,8 @@ export const psCommand: CommandDetail = {
       nodesText(run),
     ]);
     output.write(tableText([["RUN", "STATE", "AGE", "RUNNER", "GUARDIAN", "NODES"], ...rows]));
+    if (runs.some(({ state }) => state === "in-cluster"))
+      output.write("\nFetch a run from its Job with: nomos-run follow RUN\n");
     if (runs.some(({ state }) => state === "leftover")) output.write("\nRemove leftovers with: nomos-run clean\n");
   },
 };

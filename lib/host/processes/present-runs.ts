@@ -9,8 +9,11 @@ import { cleanRun, listRuns, type RunOnMachine } from "./runs.ts";
 
 /** A run that has processes on this machine, or something in its Docker Engine or Kubernetes cluster. */
 export interface PresentRun extends Omit<RunOnMachine, "state"> {
-  /** `elsewhere` if the run belongs to another machine that uses the same engine or cluster. */
-  readonly state: RunOnMachine["state"] | "elsewhere";
+  /**
+   * `elsewhere` if the run belongs to another machine that uses the same engine or cluster. `in-cluster` if its runner
+   * is a Job.
+   */
+  readonly state: RunOnMachine["state"] | "elsewhere" | "in-cluster";
   /** The run's containers and networks in the Docker Engine. */
   readonly things: readonly ListedThing[];
   readonly inCluster?: ClusterRun;
@@ -43,7 +46,8 @@ export async function presentRuns(env: Variables, clock: Clock): Promise<Present
   }
   for (const inCluster of inClusters) {
     const { runId } = inCluster.place;
-    all.set(runId, { ...(all.get(runId) ?? withoutProcesses(runId, inCluster.heldBy || null)), inCluster });
+    const run = all.get(runId) ?? withoutProcesses(runId, inCluster.heldBy || null);
+    all.set(runId, { ...run, inCluster, ...(inCluster.hasJob && { state: "in-cluster" }) });
   }
   const runs = [...all.values()].sort((a, b) => (a.runId < b.runId ? -1 : 1));
   return { runs, engine, ...(unreachable && { unreachable }), ...(noCluster && { noCluster }) };

@@ -8,6 +8,7 @@ import { CLUSTER_ENV } from "../../cluster/cluster.ts";
 import { eventually } from "../../support/eventually.ts";
 import { latestRun, readReport, scratch, start } from "../../support/program.ts";
 import { markedProcesses, processesWith } from "../../support/world.ts";
+import { limitContainers } from "./cluster-rules.ts";
 import { assertGone, givenNamespace, kubectl, ON_K8S, threeNodes, withKubeconfig } from "./cluster-world.ts";
 
 /** Six kills try each mix of namespace and storage. */
@@ -44,12 +45,17 @@ describe("killed runners", { concurrency: 3 }, () => {
 });
 
 describe("other ways for a run to end", { concurrency: 2 }, () => {
-  it("killing an --in-cluster run removes its Job and its network", async (t) => {
-    const { child, runId } = await begun(t, "deploy: done", ["--in-cluster"], {
-      K8S_RUNNER_NAMESPACE: await givenNamespace(t),
-    });
+  it("a Job outlives its client, ends at its deadline, and can be followed from another folder", async (t) => {
+    const namespace = await givenNamespace(t);
+    await limitContainers(namespace);
+    const flags = ["--in-cluster", "--set", "kubernetes.runner.deadlineMs=15s"];
+    const { child, runId } = await begun(t, "preflight: done", flags, { K8S_RUNNER_NAMESPACE: namespace });
     child.kill("SIGKILL");
-    await eventually("the removal", () => assertGone(runId));
+    const elsewhere = scratch(t);
+    const { stdout, stderr } = await withKubeconfig(t, elsewhere, ["follow", runId]);
+    assert.match(stdout + stderr, /the Job interrupts the run at its deadline of 15s/);
+    assert.equal(readReport(latestRun(elsewhere)).verdict, "interrupted");
+    await assertGone(runId);
   });
 
   it("Ctrl-C interrupts an --in-cluster run, whose run folder is still downloaded", async (t) => {

@@ -52,6 +52,7 @@ test("a run needs only the Role from k8s-rbac, and leaves a restricted namespace
     };
     const doctor = await withKubeconfig(t, cwd, ["doctor", "k8s"], env);
     assert.match(doctor.stdout, /\+ cluster +v1\.\S+, context tester.*\n +\+ rights +enough in the namespace/);
+    assert.match(doctor.stdout, /\+ pod +runs \S+, and answers through/);
     assert.equal(doctor.code, 0);
     await passes(t, cwd, [scenario("partition"), ...FAST, "--set", "kubernetes.storageMiB=64"], env);
   });
