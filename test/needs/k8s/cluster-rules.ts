@@ -4,7 +4,7 @@ import { eventually } from "../../support/eventually.ts";
 import { kubectl } from "./cluster-world.ts";
 
 export const create = (namespace: string, object: object) =>
-  kubectl(`create -n ${namespace} -f -`, JSON.stringify(object));
+  kubectl(`create --validate=false -n ${namespace} -f -`, JSON.stringify(object));
 
 /** Imitates OpenShift: a pod must leave its user and group open, or take them from the namespace's range. */
 export async function assignIds(t: TestContext, namespace: string): Promise<void> {
