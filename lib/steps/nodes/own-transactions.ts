@@ -46,6 +46,8 @@ const FUNDING_OPTIONS = ["from", "reservePercent", "submit", "within"];
 const RESERVE_PERCENT = 100;
 
 export function ownTransactions(tools: StepTools, name: string): OwnTransactions {
+  // A wallet derives its key once. Doing so for each of many payments would block the run.
+  const from = nodeWallet(tools, name, "fees");
   return {
     transaction(hash) {
       if (typeof hash !== "string" || !HEX_32.test(hash)) {
@@ -68,13 +70,13 @@ export function ownTransactions(tools: StepTools, name: string): OwnTransactions
 
     fundPayment(to, amount, options = {}) {
       checkKeys("fundPayment", options, FUNDING_OPTIONS);
-      return fund(tools, name, "fundPayment", options, () => payment([{ to: recipientOf(to), amount }]));
+      return fund(tools, name, "fundPayment", { from, ...options }, () => payment([{ to: recipientOf(to), amount }]));
     },
 
     fundInscription(content, options = {}) {
       checkKeys("fundInscription", options, [...FUNDING_OPTIONS, "channel"]);
       const purposeOf = (sender: Account) => inscription(tools, content, options.channel ?? sender.name);
-      return fund(tools, name, "fundInscription", options, purposeOf);
+      return fund(tools, name, "fundInscription", { from, ...options }, purposeOf);
     },
   };
 }
@@ -109,7 +111,7 @@ function fund(
   purposeOf: (sender: Account) => Purpose,
 ): Promise<StepTransaction> {
   const at = servicesFor(tools, call);
-  const payers = payersOf(node, "from" in options ? options.from : nodeWallet(tools, node, "fees"));
+  const payers = payersOf(node, options.from);
   const [sender] = payers;
   const { noun, outputs, message } = purposeOf(sender);
   const reservePercent = argument(readWhole("reservePercent", options.reservePercent ?? RESERVE_PERCENT, 0));
@@ -136,8 +138,8 @@ function fund(
   const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
   const turns = [...payers.map(({ key }) => key), ...(message ? [message.channel] : [])];
   return tools.step({ title, nodes: [node] }, async () => {
-    // Payments reach the node together, so that a test can race its wallet. Those that find no note then take turns.
-    const first = message ? undefined : await ask();
+    // A few payments reach the node together, so that a test can race its wallet. The others take turns.
+    const first = message ? undefined : await claims.outOfTurn(node, ask);
     const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
     return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
   });

@@ -5,6 +5,9 @@ import type { StepTools } from "../tools.ts";
 import { blocksFrom, blocksWith, NotYet } from "./reading.ts";
 import { hasOutlivedNodes, type Issued } from "./transaction.ts";
 
+/** A node proves one transaction at a time, so a longer queue would make its other answers time out. */
+const MOST_RACING = 4;
+
 /**
  * Remembers which notes and which places in channels the steps' transactions use, so that no two conflict. A claim
  * outlasts the inclusion of its transaction, because a reorganisation can bring the notes back for a while.
@@ -14,6 +17,7 @@ export class Claims {
   readonly #notes = new Map<NoteId, readonly Issued[]>();
   #transactions: Issued[] = [];
   readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #racing = new Map<string, Set<Promise<unknown>>>();
 
   constructor(tools: StepTools) {
     this.#tools = tools;
@@ -34,6 +38,15 @@ export class Claims {
     const result = Promise.allSettled(keys.flatMap((key) => this.#turns.get(key) ?? [])).then(work);
     for (const key of keys) this.#turns.set(key, result);
     return result;
+  }
+
+  /** Asks a node without waiting for a turn. Returns undefined instead if it has enough such requests already. */
+  async outOfTurn<T>(node: string, ask: () => Promise<T>): Promise<T | undefined> {
+    const racing = getOrMake(this.#racing, node, () => new Set<Promise<unknown>>());
+    if (racing.size >= MOST_RACING) return undefined;
+    const answer = ask();
+    racing.add(answer);
+    return await answer.finally(() => racing.delete(answer));
   }
 
   /** Returns the parent for a channel's next message: the steps' last one, or else the last in a node's chain. */
