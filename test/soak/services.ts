@@ -37,7 +37,7 @@ async function passes(t: TestContext, cwd: string, args: readonly string[]): Pro
 
 async function killed(t: TestContext, afterMs: number): Promise<void> {
   const cwd = scratch(t);
-  const { child, finished } = start(t, [...INDEXER, "--profile", "fast"], { cwd, env });
+  const { child, finished } = start(t, INDEXER, { cwd, env });
   await eventually("a service to start", () => {
     assert.ok(attempt(() => readEvents(latestRun(cwd)))?.some(({ type }) => type === "service.started"));
   });
