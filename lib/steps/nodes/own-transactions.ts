@@ -14,7 +14,9 @@ import { blocksToInclude, NotYet } from "../wallets/reading.ts";
 import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
 import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
 import { checkKnownOn, nodeWallet, type Recipient, recipientOf } from "../wallets/wallet.ts";
+import { whyNoClaim } from "./claim-time.ts";
 import { onceAble, readWithin, servicesFor } from "./service-calls.ts";
+import { viewOf } from "./views.ts";
 
 export interface FundingOptions {
   /** The wallets or public keys whose notes the node takes; by default `node.wallet`. The first gets the change. */
@@ -44,6 +46,8 @@ const FUNDING_OPTIONS = ["from", "reservePercent", "submit", "within"];
 const RESERVE_PERCENT = 100;
 
 export function ownTransactions(tools: StepTools, name: string): OwnTransactions {
+  // A wallet derives its key once. Doing so for each of many payments would block the run.
+  const from = nodeWallet(tools, name, "fees");
   return {
     transaction(hash) {
       if (typeof hash !== "string" || !HEX_32.test(hash)) {
@@ -58,30 +62,45 @@ export function ownTransactions(tools: StepTools, name: string): OwnTransactions
       const withinMs = readWithin(options.within) ?? timeForReward(tools, name);
       const verb = "claim a leader's reward";
       return tools.step({ title: `let ${name} ${verb}`, nodes: [name], withinMs }, async () => {
-        const hash = await onceAble(tools, { node: name, verb, withinMs }, () => at(name).claimReward());
+        const claim = async () => badTimeToClaim(tools, name) ?? (await at(name).claimReward());
+        const hash = await onceAble(tools, { node: name, verb, withinMs }, claim);
         return new KnownTransaction(tools, hash, `${name}'s claim of a reward`);
       });
     },
 
     fundPayment(to, amount, options = {}) {
       checkKeys("fundPayment", options, FUNDING_OPTIONS);
-      return fund(tools, name, "fundPayment", options, () => payment([{ to: recipientOf(to), amount }]));
+      return fund(tools, name, "fundPayment", { from, ...options }, () => payment([{ to: recipientOf(to), amount }]));
     },
 
     fundInscription(content, options = {}) {
       checkKeys("fundInscription", options, [...FUNDING_OPTIONS, "channel"]);
       const purposeOf = (sender: Account) => inscription(tools, content, options.channel ?? sender.name);
-      return fund(tools, name, "fundInscription", options, purposeOf);
+      return fund(tools, name, "fundInscription", { from, ...options }, purposeOf);
     },
   };
 }
 
-/** The node must make a block, whose reward it can claim at most two epochs later. */
+function badTimeToClaim(tools: StepTools, name: string): NotYet | null {
+  const { chainStart, clock, feed, plan } = tools.ctx;
+  const { slotMs } = plan.consensus;
+  const view = viewOf(tools, name);
+  if ("holds" in view) return new NotYet(view.seen);
+  const why = whyNoClaim({
+    slot: Math.max(0, Math.floor((clock.now() - chainStart) / slotMs)),
+    tipSlot: feed.block(view.tip)?.slot ?? 0,
+    epochSlots: epochSlots(plan),
+    slotsToInclude: timeForBlocks(tools, [name], blocksToInclude(tools)) / slotMs,
+  });
+  return why === null ? null : new NotYet(why);
+}
+
+/** The node must make a block, whose reward it can claim at most two epochs later. That epoch may be too far gone. */
 function timeForReward(tools: StepTools, name: string): number {
   const { cluster, nodeKind, plan } = tools.ctx;
   // Half of its blocks may be lost to forks.
   const toLead = slotsForBlocks(1, occupancyOf([cluster.node(name).planned], plan, nodeKind) / 2);
-  return (toLead + 2 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
+  return (toLead + 3 * epochSlots(plan)) * plan.consensus.slotMs + timeForBlocks(tools, [name], 1);
 }
 
 function fund(
@@ -92,7 +111,7 @@ function fund(
   purposeOf: (sender: Account) => Purpose,
 ): Promise<StepTransaction> {
   const at = servicesFor(tools, call);
-  const payers = payersOf(node, "from" in options ? options.from : nodeWallet(tools, node, "fees"));
+  const payers = payersOf(node, options.from);
   const [sender] = payers;
   const { noun, outputs, message } = purposeOf(sender);
   const reservePercent = argument(readWhole("reservePercent", options.reservePercent ?? RESERVE_PERCENT, 0));
@@ -119,8 +138,8 @@ function fund(
   const title = `let ${node} fund ${isSent ? "and submit " : ""}${label}`;
   const turns = [...payers.map(({ key }) => key), ...(message ? [message.channel] : [])];
   return tools.step({ title, nodes: [node] }, async () => {
-    // Payments reach the node together, so that a test can race its wallet. Those that find no note then take turns.
-    const first = message ? undefined : await ask();
+    // A few payments reach the node together, so that a test can race its wallet. The others take turns.
+    const first = message ? undefined : await claims.outOfTurn(node, ask);
     const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
     return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
   });
