@@ -99,7 +99,7 @@ export async function prepareNodes(
     const what = `${program} ${args.join(" ")} in ${image}`;
     const limit = { clock, what, timeoutMs: ANSWER_MS, code: "NR-NODE-PROGRAM" } as const;
     const { code } = await withDeadline(limit, () => pod.exitOf(start));
-    return { code, said: Buffer.concat(output).toString() };
+    return { code, said: Buffer.concat(output).toString(), imageId: pod.imageId };
   };
   // One pod makes all checks, so they take turns.
   let last: Promise<unknown> = Promise.resolve();

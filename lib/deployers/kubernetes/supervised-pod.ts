@@ -84,6 +84,11 @@ export class SupervisedPod {
       .slice(0, 12);
   }
 
+  /** The cluster's id of the container's image, which ends with its digest. */
+  get imageId(): string | undefined {
+    return containerOf(this.#instance?.status)?.imageID;
+  }
+
   /** The image that the cluster sees running, and whether it is the wanted one. */
   get runningImage(): { readonly seen: string; readonly isRendered: boolean } {
     const { image, images } = this.shape;

@@ -2,7 +2,6 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { CodedError } from "../../core/errors.ts";
 import { runOnce } from "../../host/docker/containers/run-once.ts";
 import { engineAddress } from "../../host/docker/engine/address.ts";
 import { connectEngine } from "../../host/docker/engine/engine.ts";
@@ -48,7 +47,7 @@ export function askProgram(
   };
 }
 
-/** Returns the SHA-256 of a program, or the id of its image. An image in a cluster has one only if it can compute it. */
+/** Returns the SHA-256 of a program, or the id of its image. */
 export async function checksumOf(
   path: string,
   image: NodeImage | undefined,
@@ -59,11 +58,8 @@ export async function checksumOf(
     const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);
     return { sha256: Id.replace("sha256:", "") };
   }
-  const answer = await image.run(image.name, "/usr/bin/sha256sum", [path], []).catch((thrown: unknown) => {
-    if (thrown instanceof CodedError) return null;
-    throw thrown;
-  });
-  const sha256 = answer?.said.match(/^[\da-f]{64}/)?.[0];
+  const { imageId } = await image.run(image.name, path, ["--version"], []);
+  const sha256 = imageId?.match(/[\da-f]{64}$/)?.[0];
   return sha256 === undefined ? {} : { sha256 };
 }
 

@@ -70,7 +70,14 @@ test("a stalled machine excuses refused blocks only if it stalled at their time"
   const outcomeWith = (ms: number) => {
     const events = [
       ...run.events,
-      { v: 1, seq: run.events.findIndex(({ type }) => type === "window.opened"), t: ms, type: "machine.stalled", ms, asleep: false } as const,
+      {
+        v: 1,
+        seq: run.events.findIndex(({ type }) => type === "window.opened"),
+        t: ms,
+        type: "machine.stalled",
+        ms,
+        asleep: false,
+      } as const,
     ];
     return compatibility.judge({ ...evidenceOf(run), events }, { minAccepted: 1, maxMissed: 7, rejoinMs: 3_000 })
       .outcome;
