@@ -22,7 +22,7 @@ export interface ExchangeOwner {
 export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
   readonly request: NodeRequest;
   /** The time at which the request times out, in ms. */
-  readonly due: number;
+  due: number;
   readonly result = Promise.withResolvers<NodeResponse>();
   readonly #owner: ExchangeOwner;
   /** Most responses are a single chunk, so `#chunks` is only allocated for a second one. */
@@ -33,6 +33,7 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
   #controller: Dispatcher.DispatchController | undefined;
   #cancelled: { readonly reason: unknown } | undefined;
   #retried = false;
+  #renewed = false;
   #over = false;
 
   constructor(request: NodeRequest, due: number, owner: ExchangeOwner) {
@@ -52,6 +53,12 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
     this.#chunks = undefined;
     this.#bytes = 0;
     this.#over = false;
+  }
+
+  /** Starts the time limit again. Does nothing the second time, so that every request ends. */
+  renew(now: number): void {
+    if (!this.#renewed) this.due = now + this.request.timeoutMs;
+    this.#renewed = true;
   }
 
   timedOut(): void {
@@ -108,6 +115,9 @@ function asError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error(errorText(reason));
 }
 
+/** A timer that fires this late shows that this process was blocked, for example by a scenario's own code. */
+const BLOCKED_MS = 250;
+
 /** Times out many exchanges with a single timer. A timer and signal per exchange would add 10 % to its cost. */
 export class Deadlines {
   readonly #clock: Clock;
@@ -147,6 +157,8 @@ export class Deadlines {
 
   #expire(): void {
     const now = this.#clock.now();
+    // A blocked process neither sends requests nor reads answers, which is no fault of the node.
+    if (now - this.#wakesAt >= BLOCKED_MS) for (const exchange of this.#pending) exchange.renew(now);
     this.#wakesAt = Number.POSITIVE_INFINITY;
     const late = [...this.#pending].filter(({ due }) => due <= now);
     for (const exchange of late) {

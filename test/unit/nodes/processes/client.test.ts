@@ -82,6 +82,16 @@ test("the node client times out on a paused node that still accepts connections"
   assert.equal((await client.info({ timeoutMs: 20_000 })).height >= 0, true);
 });
 
+test("a request doesn't time out because this process was blocked, but still does if the node is silent", async (t) => {
+  const { client } = await facing(t, ({ url }, response) => url === "/answers" && response.end("yes"));
+  const ask = (path: string) => client.transport.request({ server: "api", method: "GET", path, timeoutMs: 2_000 });
+  const answered = ask("/answers");
+  const silent = fails(ask("/silent"), "NR-NODE-TIMEOUT", /took longer than 2s/);
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_500);
+  const [{ text }] = await Promise.all([answered, silent]);
+  assert.equal(text, "yes");
+});
+
 test("the node client reports an HTTP error with the node's message", async (t) => {
   const { client } = await facing(t, (_request, response) => response.writeHead(500).end("the disk is gone"));
   await fails(
