@@ -84,6 +84,11 @@ export class SupervisedPod {
       .slice(0, 12);
   }
 
+  /** The cluster's id of the container's image, which ends with its digest. */
+  get imageId(): string | undefined {
+    return containerOf(this.#instance?.status)?.imageID;
+  }
+
   /** The image that the cluster sees running, and whether it is the wanted one. */
   get runningImage(): { readonly seen: string; readonly isRendered: boolean } {
     const { image, images } = this.shape;
@@ -258,7 +263,8 @@ export class SupervisedPod {
       const images = [this.shape.image, ...(this.shape.images ?? []), ownImage];
       const obstacle =
         this.#isWanted && !isWaiting
-          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs) ?? this.#blockage())
+          ? (obstacleOf(this.shape.name, instance, warning, images, graceMs, pods.awaitingMachine.has(instance?.uid)) ??
+            this.#blockage())
           : null;
       if (!obstacle) clearAt = now;
       else if (now - clearAt >= obstacle.patienceMs) throw obstacle.error;
