@@ -115,9 +115,15 @@ export async function runInCluster(
     // A guardian that ended later would kill the runner too, if the cluster is on this machine.
     onTakeOver: dismissGuardian,
   };
-  const started = startJob({ ...options, part: "runner" }, runner, interrupts.first).finally(dismissGuardian);
+  const start = async () => {
+    try {
+      return await startJob({ ...options, part: "runner" }, runner, interrupts.first);
+    } finally {
+      await dismissGuardian();
+    }
+  };
   // After a second signal, the guardian removes the run.
-  const job = await orAbort(started, interrupts.second);
+  const job = await orAbort(start(), interrupts.second);
   notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${runId}`);
   // A terminal that closes sends SIGHUP, which must not end a long run.
   const report = await followJob(job, { folder, world, interrupts, interruptsOn: ["SIGINT", "SIGTERM"], onEvent });

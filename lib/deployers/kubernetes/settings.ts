@@ -29,8 +29,11 @@ export type PodPlan = Pick<Plan, "kubernetes" | "nodeKind"> & {
 /** This variable passes the settings that a client has found out to the runner in its Job. */
 const JOB_SETTINGS = "NOMOS_RUN_JOB_SETTINGS";
 
-export function jobSettings({ ownImage: { local: _, ...image }, pullSecrets }: PodSettings): Record<string, string> {
-  return { NOMOS_RUN_IMAGE: image.name, [JOB_SETTINGS]: JSON.stringify({ ownImage: image, pullSecrets }) };
+export function jobSettings({ ownImage: image, pullSecrets }: PodSettings): Record<string, string> {
+  return {
+    NOMOS_RUN_IMAGE: image.name,
+    [JOB_SETTINGS]: JSON.stringify({ ownImage: { ...image, local: undefined }, pullSecrets }),
+  };
 }
 
 /** @throws CodedError NR-K8S-CONFIG, NR-K8S-IMAGE */

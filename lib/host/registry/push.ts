@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
-import { createReadStream } from "node:fs";
-import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { createReadStream, rmSync } from "node:fs";
+import { mkdtemp, readFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
@@ -38,7 +38,7 @@ export async function pushImage(repository: Repository, tag: string, variants: r
   const manifests = [];
   for (const variant of variants) {
     const scratch = await mkdtemp(join(tmpdir(), "nomos-run-push-"));
-    const blobs = await blobsOf(variant, scratch).finally(() => rm(scratch, { recursive: true }));
+    const blobs = await blobsOf(variant, scratch).finally(() => rmSync(scratch, { recursive: true }));
     const config = await putBlob(repository, `${OCI}.config.v1+json`, blobs.config);
     const layers = [];
     for (const layer of blobs.layers) layers.push(await putBlob(repository, `${OCI}.layer.v1.tar+gzip`, layer));

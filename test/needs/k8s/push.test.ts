@@ -3,7 +3,7 @@ import { execFileSync } from "node:child_process";
 import { createHash, sign, X509Certificate } from "node:crypto";
 import { once } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
@@ -97,7 +97,7 @@ async function tokenServer(t: TestContext) {
     { cwd, stdio: "pipe" },
   );
   const x5c = [new X509Certificate(readFileSync(join(cwd, "cert"))).raw.toString("base64")];
-  const server = createServer(async (request, response) => {
+  const grant = async (request: IncomingMessage, response: ServerResponse) => {
     const query = new URLSearchParams(request.method === "POST" ? await text(request) : request.url?.slice(1));
     if (request.headers.authorization !== `Basic ${AUTH}` && query.get("refresh_token") !== "refresh")
       return void response.writeHead(401).end();
@@ -120,7 +120,8 @@ async function tokenServer(t: TestContext) {
         [request.method === "POST" ? "access_token" : "token"]: `${signed}.${signature.toString("base64url")}`,
       }),
     );
-  });
+  };
+  const server = createServer((request, response) => void grant(request, response));
   t.after(() => server.close());
   await once(server.listen(0, "127.0.0.1"), "listening");
   const realm = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
