@@ -3,6 +3,7 @@
  * Another process simulates the API server and the supervisors.
  */
 
+import assert from "node:assert/strict";
 import { fork } from "node:child_process";
 import { once, setMaxListeners } from "node:events";
 import { createWriteStream, mkdirSync, mkdtempSync, rmSync } from "node:fs";
@@ -23,6 +24,7 @@ import type { RunEvent } from "../../lib/model/events.ts";
 import { createNodeClient } from "../../lib/nodes/client/node-client.ts";
 import { ClusterFeed, feedIntervalMs } from "../../lib/run/feed/block-feed.ts";
 import { Recorder } from "../../lib/run/recorder.ts";
+import { eventually } from "../../test/support/eventually.ts";
 
 const NODES = 1_000;
 const SLOT_MS = 2_000;
@@ -89,6 +91,7 @@ export async function measureWatch(seconds: number) {
   try {
     await once(child, "message");
     void follow(folder, events, over.signal);
+    await eventually("the first views", async () => assert.ok(delays.length >= NODES, `${delays.length} views`));
     await clock.sleep(WARM_UP_MS);
     delays = [];
     const before = process.cpuUsage();
