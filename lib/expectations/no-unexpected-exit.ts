@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
-import { foldSilences, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
+import { foldSilences, isBacklog, type Silence, unexplainedMs } from "../evidence/folds/silence.ts";
 import { findWindow } from "../evidence/folds/window.ts";
 import { atTime, counted, fingerprint, names, seconds } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
@@ -57,7 +57,8 @@ export const noUnexpectedExit: BuiltInExpectation<typeof schema> = {
       .map((end) => ("service" in end ? { ...end, node: end.service } : end));
     const unexpected = ends.filter(({ expected }) => !expected);
     const hangs = hangsIn(evidence, hungMs);
-    const isCertain = unexpected.length > 0 || hangs.some((hang) => unexplainedMs(events, hang) > hungMs);
+    const isUnexplained = (hang: Silence) => unexplainedMs(events, hang) > hungMs && !isBacklog(events, hang);
+    const isCertain = unexpected.length > 0 || hangs.some(isUnexplained);
     const trouble = isCertain || hangs.length === 0 ? [] : foldMachineTrouble(events);
     const result = resultWith({
       figures: { starts, ends: ends.length, unexpected: unexpected.length },

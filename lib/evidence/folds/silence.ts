@@ -46,3 +46,13 @@ export function unexplainedMs(events: readonly RunEvent[], { from, to }: Span): 
   }
   return Math.max(0, left);
 }
+
+/**
+ * Returns true if a node fell silent while pods were starved, and answered again later. Requests pile up meanwhile, and
+ * working them off can take much longer than the starvation did.
+ */
+export function isBacklog(events: readonly RunEvent[], { from, isOpen }: Pick<Silence, "from" | "isOpen">): boolean {
+  const starves = (event: RunEvent) =>
+    event.type === "machine.waits" && event.machine !== undefined && event.percent >= STARVED_PERCENT;
+  return !isOpen && events.some((event) => starves(event) && Math.abs(event.t - from) <= NOTICE_MS);
+}

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.ts";
+import { isBacklog } from "../../../lib/evidence/folds/silence.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 
 /**
@@ -106,4 +107,11 @@ test("machine stalls are ignored before the chain is scheduled and after the win
   const reordered = (list: RunEvent[]) => list.map((event, seq) => ({ ...event, seq }));
   assert.deepEqual(foldMachineTrouble(reordered([freeze, scheduled, closed])), []);
   assert.deepEqual(foldMachineTrouble(reordered([scheduled, closed, freeze])), []);
+});
+
+test("starved pods explain a silence only if it began then, and has ended", () => {
+  const events = run(250, [14_000, "machine.waits", { ms: 1_000, percent: 80, machine: "spot-1" }]);
+  assert.equal(isBacklog(events, { from: 15_000, isOpen: false }), true);
+  assert.equal(isBacklog(events, { from: 15_000, isOpen: true }), false);
+  assert.equal(isBacklog(events, { from: 30_000, isOpen: false }), false);
 });
