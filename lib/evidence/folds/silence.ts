@@ -36,13 +36,16 @@ export function foldSilences(
 
 /** Returns the part of a silence that the machine doesn't explain, in ms: it neither stood still nor starved the nodes. */
 export function unexplainedMs(events: readonly RunEvent[], { from, to }: Span): number {
-  let left = to - from;
+  const shared = (event: { t: number; ms: number }, end: number) =>
+    Math.max(0, Math.min(end, event.t) - Math.max(from - NOTICE_MS, event.t - event.ms));
+  // Nobody knows how long an API server needs to reach every node again, so only the time before its outage counts.
+  let end = to;
+  for (const event of events)
+    if (event.type === "backend.away" && shared(event, to) > 0) end = Math.min(end, event.t - event.ms - NOTICE_MS);
+  let left = end - from;
   for (const event of events) {
     const isStarved = event.type === "machine.waits" && event.percent >= STARVED_PERCENT;
-    if (!isStarved && event.type !== "machine.stalled" && event.type !== "backend.away") continue;
-    const shared = Math.min(to, event.t) - Math.max(from - NOTICE_MS, event.t - event.ms);
-    // Nobody knows how long an API server needs to reach every node again.
-    if (shared > 0) left -= event.type === "backend.away" ? left : shared;
+    if (isStarved || event.type === "machine.stalled") left -= shared(event, end);
   }
   return Math.max(0, left);
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { foldMachineTrouble } from "../../../lib/evidence/folds/machine-trouble.ts";
-import { isBacklog } from "../../../lib/evidence/folds/silence.ts";
+import { isBacklog, unexplainedMs } from "../../../lib/evidence/folds/silence.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 
 /**
@@ -114,4 +114,10 @@ test("starved pods explain a silence only if it began then, and has ended", () =
   assert.equal(isBacklog(events, { from: 15_000, isOpen: false }), true);
   assert.equal(isBacklog(events, { from: 15_000, isOpen: true }), false);
   assert.equal(isBacklog(events, { from: 30_000, isOpen: false }), false);
+});
+
+test("an outage of the API server doesn't explain the silence before it", () => {
+  const events = run(250, [50_000, "backend.away", { ms: 4_000 }]);
+  assert.equal(unexplainedMs(events, { from: 2_000, to: 60_000 }), 41_600);
+  assert.equal(unexplainedMs(events, { from: 47_000, to: 60_000 }), 0);
 });
