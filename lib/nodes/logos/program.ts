@@ -77,7 +77,7 @@ export async function findProgram(
   const message = `${path} (${fullVersion}) rejects ${files}: ${[...refusals].join("; in another form: ")}`;
   throw new CodedError("NR-NODE-VERSION", message, {
     hint: source
-      ? "Use a program and files of the same commit."
+      ? "Use files that were made for this build. A named program can have its own --node-source NAME=FOLDER."
       : `The supported releases are ${releases()}. ${OTHER_BUILDS}`,
   });
 }
