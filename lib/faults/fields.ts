@@ -108,5 +108,7 @@ function readLinks(call: string, value: unknown): Read<string[][]> {
 }
 
 export function isNames(value: unknown): value is string[] {
-  return Array.isArray(value) && value.length > 0 && value.every((name) => typeof name === "string" && name !== "");
+  return (
+    Array.isArray(value) && value.length > 0 && [...value].every((name) => typeof name === "string" && name !== "")
+  );
 }
