@@ -196,9 +196,18 @@ const COMPLAINT = /\b(WARN|ERROR|Error|error)\b/;
 /** Records the line of each node's log that is most likely to explain a defect. */
 async function recordComplaints({ cluster, events }: RunContext): Promise<void> {
   for (const { planned, state } of cluster.nodes()) {
-    const line = lastLines(cluster, planned.name, state === "stopped" ? /\S/ : COMPLAINT).at(-1);
+    const line =
+      state === "stopped"
+        ? causeOfExit(lastLines(cluster, planned.name, /\S/))
+        : lastLines(cluster, planned.name, COMPLAINT).at(-1);
     if (line !== undefined) events.emit("observation", { by: KIND, data: { node: planned.name, line } });
   }
+}
+
+/** Returns the first error after the last ordinary line of a log. Later errors are usually its consequences. */
+function causeOfExit(lines: readonly string[]): string | undefined {
+  const ending = lines.slice(lines.findLastIndex((line) => /\b(TRACE|DEBUG|INFO)\b/.test(line)) + 1);
+  return ending.find((line) => /\bERROR\b/.test(line)) ?? lines.at(-1);
 }
 
 function complaintOf([node]: readonly string[], events: readonly RunEvent[]): readonly string[] {

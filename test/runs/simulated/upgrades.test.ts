@@ -151,3 +151,13 @@ for (const [program, says] of [
     assert.match(wrongUseIn(await simulateSteps(({ nodes: [a] }) => a.upgrade(program), two())).message, says);
   });
 }
+
+test("the failure quotes the first error of an exit, not its consequences", async () => {
+  const lines = ["ERROR no peers", "INFO ready", "ERROR the state is unreadable", "ERROR no start", "", "Exiting..."];
+  const written = two(CRASHES).steps(({ nodes: [a] }) => a.upgrade("new"));
+  const run = await simulate(written.build(), {
+    seed: "exit",
+    begin: (cluster) => Object.assign(cluster, { log: () => lines }),
+  });
+  assert.equal(compatibilityOf(run).findings.at(-1), "validator-0 logged: ERROR the state is unreadable");
+});
