@@ -30,7 +30,9 @@ export async function assignIds(t: TestContext, namespace: string): Promise<void
 
 /** Gives a namespace the limits that platform teams like: the default is below what a runner's Job asks for. */
 export async function limitContainers(namespace: string): Promise<void> {
-  const limits = [{ type: "Container", default: { cpu: "250m", memory: "256Mi" }, max: { cpu: "1", memory: "1536Mi" } }];
+  const limits = [
+    { type: "Container", default: { cpu: "250m", memory: "256Mi" }, max: { cpu: "1", memory: "1536Mi" } },
+  ];
   await create(namespace, { apiVersion: "v1", kind: "LimitRange", metadata: { name: "team" }, spec: { limits } });
 }
 
