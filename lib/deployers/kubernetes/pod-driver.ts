@@ -147,7 +147,8 @@ export class PodDriver implements NodeDriver {
 
   async observe(): Promise<ProcessObservation> {
     const look = await this.#look();
-    return { ...observationOf(look), ...(look && { executable: this.#options.pod.runningImage }) };
+    const executable = look && this.#options.pod.runningImage;
+    return { ...observationOf(look), ...(executable && { executable }) };
   }
 
   async usage(): Promise<ProcessUsage | null> {

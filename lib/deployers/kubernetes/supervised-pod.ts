@@ -89,12 +89,12 @@ export class SupervisedPod {
     return containerOf(this.#instance?.status)?.imageID;
   }
 
-  /** The image that the cluster sees running, and whether it is the wanted one. */
-  get runningImage(): { readonly seen: string; readonly isRendered: boolean } {
+  /** The image that the cluster sees running, and whether it is the wanted one. Null if it never changes. */
+  get runningImage(): { readonly seen: string; readonly isRendered: boolean } | null {
     const { image, images } = this.shape;
+    if (!images) return null;
     const status = this.#instance?.status;
     const { image: seen = "", imageID } = containerOf(status) ?? {};
-    if (!images) return { seen, isRendered: true };
     // Compare ids, because a cluster may report any name of an image.
     const puller = pullerName(images.findIndex(({ name }) => name === image.name));
     return {
