@@ -8,7 +8,7 @@ import type { EventSink } from "./events.ts";
 import type { BlockOutline, SeenBlock } from "./feed.ts";
 import type { Inventory } from "./inventory.ts";
 import type { NodeKind } from "./node-kind.ts";
-import type { BindContext, BoundNodes, PreparedNodes } from "./node-program.ts";
+import type { BindContext, BoundNodes, PreparedNodes, RunInImage } from "./node-program.ts";
 import type { Plan } from "./plan.ts";
 import type { Wallet } from "./sign-ahead.ts";
 import type { Spawner } from "./spawner.ts";
@@ -87,6 +87,13 @@ export interface SimulatedTime extends Clock {
   outside<T>(work: () => Promise<T>): Promise<T>;
 }
 
+/** Runs a node's program in its image, to check it before the deployment. */
+export interface ImageChecks {
+  readonly runInImage: RunInImage;
+  /** Refuses further checks, and waits until nothing is left of the earlier ones. */
+  close(): Promise<void>;
+}
+
 /** A backend that runs nodes, such as local processes, Docker or Kubernetes. */
 export interface Deployer {
   readonly name: string;
@@ -113,5 +120,7 @@ export interface Deployer {
   simulate?(): SimulatedTime;
   /** Validates the backend's settings before the run folder is created. @throws CodedError */
   checkSettings?(): void;
+  /** Absent if the backend runs no images, or if its deployment prepares the nodes. */
+  openImageChecks?(runId: string, spawner: Spawner): Promise<ImageChecks>;
   open(context: DeployContext): Deployment;
 }

@@ -81,19 +81,21 @@ async function heal(run: Run, network: Network): Promise<void> {
  * install what they need.
  */
 async function preflight(run: Run): Promise<PreparedNodes | null> {
-  const { broken, deployer, setup, stages, teardown } = run;
-  return await stages.run("preflight", async () => {
-    const prepared = setup ? null : await prepareHere(run);
-    if (deployer.attaches || deployer.simulate) return prepared;
-    const starting = run.startGuardian();
-    // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed
-    // start.
-    teardown.push("the guardian", () => starting.then(endGuardian, () => undefined));
-    const guardian = await starting;
-    void guardian.died.then((error) => broken.abort(error));
-    run.guardian = guardian;
-    return prepared;
+  const { deployer, setup, stages } = run;
+  return await stages.run("preflight", async (signal) => {
+    // The guardian comes first, because checking an image creates containers.
+    if (!deployer.attaches && !deployer.simulate) await guard(run);
+    return setup ? null : await prepareHere(run, signal);
   });
+}
+
+async function guard(run: Run): Promise<void> {
+  const starting = run.startGuardian();
+  // An interrupted run doesn't wait for the guardian to start, but must still end it. The stage reports a failed start.
+  run.teardown.push("the guardian", () => starting.then(endGuardian, () => undefined));
+  const guardian = await starting;
+  void guardian.died.then((error) => run.broken.abort(error));
+  run.guardian = guardian;
 }
 
 /** Runs the plan's tasks before the network is created, then checks that the nodes can run here. */
@@ -105,13 +107,18 @@ async function tasks(run: Run): Promise<PreparedNodes | null> {
     // Nothing waits for an interrupted stage, but its commands must end before the guardian does.
     teardown.push("the tasks", async () => void (await Promise.allSettled([work])));
     await work;
-    return await prepareHere(run);
+    return await prepareHere(run, signal);
   });
 }
 
 /** Finds the nodes' program on this machine. Returns null if the deployment prepares the nodes itself. */
-async function prepareHere({ deployer, nodeKind, plan, runId }: Run): Promise<PreparedNodes | null> {
-  return deployer.attaches || deployer.hasPods ? null : await nodeKind.program.prepare({ plan, runId });
+async function prepareHere(run: Run, signal: AbortSignal): Promise<PreparedNodes | null> {
+  const { deployer, guardian, nodeKind, plan, runId, teardown } = run;
+  if (deployer.attaches || deployer.hasPods) return null;
+  const checks = guardian && (await deployer.openImageChecks?.(runId, guardian));
+  signal.throwIfAborted();
+  if (checks) teardown.pushWork("the checks of images", () => checks.close());
+  return await nodeKind.program.prepare({ plan, runId, ...(checks && { runInImage: checks.runInImage }) });
 }
 
 /**

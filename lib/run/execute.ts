@@ -166,8 +166,11 @@ async function tearDown(run: Run, verdict: Verdict, report: Report): Promise<boo
 }
 
 /** Decides whether to leave the nodes up. An interrupted run is removed unless `keep` is `always`. */
-function keeps({ broken, keep }: Run, verdict: Verdict): boolean {
-  if (broken.signal.aborted) return false;
+function keeps({ broken, keep, recorder }: Run, verdict: Verdict): boolean {
+  const isPastPreflight = recorder.events.some(
+    (event) => event.type === "stage.started" && (event.stage === "tasks" || event.stage === "reserve"),
+  );
+  if (broken.signal.aborted || !isPastPreflight) return false;
   if (keep === "on-success") return verdict === "passed";
   return keep === "always" || (keep === "on-failure" && verdict !== "passed" && verdict !== "interrupted");
 }

@@ -23,6 +23,10 @@ export function createComposeDeployer(options: ComposeDeployerOptions): Deployer
     relayed: RELAYED,
     mostNodes: MOST_NODES,
     holdsLimits: true,
+    async openImageChecks(runId, spawner) {
+      const { openImageChecks } = await import("./image-checks.ts");
+      return openImageChecks(runId, spawner, options.env);
+    },
     open: (context) => openCompose(context, options),
   };
 }

@@ -54,11 +54,8 @@ export async function checksumOf(
   env: Variables,
 ): Promise<{ sha256?: string }> {
   if (!image) return { sha256: await programDigest(path) };
-  if (!image.run) {
-    const { Id } = await neededImage(await connectEngine(engineAddress(env), systemClock), image.name);
-    return { sha256: Id.replace("sha256:", "") };
-  }
-  const { imageId } = await image.run(image.name, path, ["--version"], []);
+  const run = image.run ?? dockerRunner(image.runId, env);
+  const { imageId } = await run(image.name, path, ["--version"], []);
   const sha256 = imageId?.match(/[\da-f]{64}$/)?.[0];
   return sha256 === undefined ? {} : { sha256 };
 }
@@ -76,10 +73,10 @@ async function runLocally(path: string, args: readonly string[], files: readonly
 /** A counter that makes container names unique. */
 let containers = 0;
 
-function dockerRunner(runId: string, env: Variables): RunInImage {
+export function dockerRunner(runId: string, env: Variables): RunInImage {
   return async (image, path, args, files) => {
     const engine = await connectEngine(engineAddress(env), systemClock);
-    await neededImage(engine, image);
+    const { Id: imageId } = await neededImage(engine, image);
     const settings = {
       name: `${projectOf(runId)}_ask_${containers++}`,
       Labels: runLabels(runId),
@@ -89,6 +86,6 @@ function dockerRunner(runId: string, env: Variables): RunInImage {
       WorkingDir: IMAGE_HOME,
       HostConfig: { NetworkMode: "none" },
     };
-    return await runOnce(engine, settings, { clock: systemClock, files });
+    return { ...(await runOnce(engine, settings, { clock: systemClock, files })), imageId };
   };
 }

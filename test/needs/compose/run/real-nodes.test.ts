@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import process from "node:process";
 import test from "node:test";
 import { engineAddress } from "../../../../lib/host/docker/engine/address.ts";
@@ -8,10 +8,11 @@ import { connectEngine } from "../../../../lib/host/docker/engine/engine.ts";
 import { buildImage } from "../../../../lib/host/docker/images/image.ts";
 import { filesAt, type RootFile } from "../../../../lib/host/docker/images/root-files.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
-import { latestRun, nomosRun, readEvents, readReport } from "../../../support/program.ts";
+import { eventually } from "../../../support/eventually.ts";
+import { awaitEvent, latestRun, nomosRun, readEvents, readReport, scratch, start } from "../../../support/program.ts";
 import { quickLogosProgram, STAND_IN, standInProgram, standInRecipe } from "../../../support/stand-in-image.ts";
 import { undisturbed } from "../../../support/undisturbed.ts";
-import { nothingLeft, SOON_GONE_MS } from "./engine-world.ts";
+import { nothingLeft, SOON_GONE_MS, thingsInEngine } from "./engine-world.ts";
 
 async function standInImage(own: readonly RootFile[]): Promise<string> {
   const engine = await connectEngine(engineAddress(process.env), systemClock);
@@ -40,6 +41,23 @@ test("runs real nodes in containers, and restarts one", (t) =>
     assert.equal(restarts[0]?.why, "exit code 1, as asked");
     await nothingLeft(runId, SOON_GONE_MS);
   }));
+
+for (const signal of ["SIGINT", "SIGKILL"] as const) {
+  test(`${signal} during the check of an image leaves no container`, async (t) => {
+    const slow = "await new Promise((resolve) => setTimeout(resolve, 3_000));";
+    const image = await standInImage([await standInProgram("logos-blockchain-node", "main.ts", slow)]);
+    const cwd = scratch(t);
+    writeFileSync(join(cwd, "contained.scenario.ts"), SCENARIO);
+    const args = ["contained.scenario.ts", "--deployer", "compose", "--set", "consensus.f=0.5"];
+    const run = start(t, args, { cwd, env: { LOGOS_BLOCKCHAIN_NODE_IMAGE: image } });
+    await awaitEvent(cwd, "the run", ({ type }) => type === "run.started");
+    const runId = basename(latestRun(cwd));
+    await eventually("a check", async () => assert.match((await thingsInEngine(runId)).join(), /_ask_/));
+    run.child.kill(signal);
+    await run.finished;
+    await nothingLeft(runId, 30_000);
+  });
+}
 
 const DELAYED = `import { scenario } from "nomos-run";
 export default scenario("delayed").topologyWith((t) => t.networkStar().validators(3).securityParam(30)).enableNodeControl()

@@ -1,0 +1,29 @@
+import { CodedError } from "../../core/errors.ts";
+import { engineAddress } from "../../host/docker/engine/address.ts";
+import { sweepArguments, sweepEnvironment } from "../../host/docker/runs/sweep.ts";
+import type { ImageChecks } from "../../model/deployer.ts";
+import type { Spawner } from "../../model/spawner.ts";
+import { dockerRunner, type Variables } from "../../nodes/real/ask-program.ts";
+
+/** Runs the checks of a program in containers that go with the run, even if it ends before its deployment exists. */
+export function openImageChecks(runId: string, spawner: Spawner, env: Variables): ImageChecks {
+  const run = dockerRunner(runId, env);
+  const checks: Promise<unknown>[] = [];
+  let guarded: Promise<void> | undefined;
+  let isClosed = false;
+  return {
+    async runInImage(...call) {
+      guarded ??= spawner.atEnd(sweepArguments(runId, engineAddress(env)), sweepEnvironment(env));
+      await guarded;
+      if (isClosed) throw new CodedError("NR-CORE-INTERRUPTED", "the run is being removed");
+      const check = run(...call);
+      checks.push(check);
+      return await check;
+    },
+    async close() {
+      isClosed = true;
+      // Each check has a deadline, and removes its own container.
+      await Promise.allSettled(checks);
+    },
+  };
+}
