@@ -62,7 +62,7 @@ export interface NodeHistory {
   readonly lag: (Span & { readonly height: number }) | null;
 }
 
-/** What happened to a service. It is absent from its end until it is ready again. */
+/** The history of a service. It is absent from its end until it is ready again. */
 export type ServiceHistory = Pick<NodeHistory, "name" | "starts" | "steps" | "absences" | "offences" | "programs">;
 
 export interface BlockHistory {

@@ -39,7 +39,7 @@ export interface KubernetesOptions {
   readonly grace?: Duration;
   /** How long a pod may take to start; `"3m"` by default. */
   readonly timeout?: Duration;
-  /** Whether pods pull from `registry` with your Docker login; by default only in the run's own namespace. */
+  /** Lets pods pull from `registry` with your Docker login; by default only in the run's own namespace. */
   readonly shareLogin?: boolean;
   /** `"cluster"` leaves the pods' user and group ids to the cluster, as OpenShift demands; `"fixed"` by default. */
   readonly userIds?: "fixed" | "cluster";

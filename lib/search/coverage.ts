@@ -7,7 +7,7 @@ import type { Customs } from "../plan/written.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { chaosOf } from "./document.ts";
 
-/** What one trial has tested. */
+/** The faults and states that one trial has tested. */
 export interface Coverage {
   /** The kind of each fault that took effect. */
   readonly faults: readonly string[];

@@ -4,7 +4,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import type { Space } from "../../search/space.ts";
 import type { Trial } from "../../search/trial.ts";
 
-/** What all runs of a search have in common. */
+/** The values that all runs of a search share. */
 export interface Setting {
   /** The flags of `run` that choose the backend and the nodes. */
   readonly flags: readonly string[];

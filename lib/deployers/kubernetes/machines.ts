@@ -18,7 +18,7 @@ const CLOCK_READS = 3;
 
 type Pod = Pick<SupervisedPod, "machine" | "supervisor" | "runsProgram">;
 
-/** What the last look found of a supervisor. */
+/** A supervisor's state at the last look. */
 interface Heard {
   updates: number;
   missed: number;

@@ -44,7 +44,7 @@ export interface TenancyOptions
   readonly part: RunPart;
 }
 
-/** What a run finds out about its cluster before it creates anything. */
+/** The facts that a run learns about its cluster before it creates anything. */
 type Terms = Pick<Tenancy, "api" | "place" | "release" | "optionalRules"> & { readonly secrets: readonly KubeObject[] };
 
 /** Manages a run's resources in a cluster: its namespace, its Lease, and the objects that it creates there. */
