@@ -10,6 +10,7 @@ import { Machines } from "../../../../lib/deployers/kubernetes/machines.ts";
 import { NodeProxy } from "../../../../lib/deployers/kubernetes/node-proxy.ts";
 import { SupervisorClient } from "../../../../lib/deployers/kubernetes/supervisor-client.ts";
 import { WatchedTransport } from "../../../../lib/deployers/kubernetes/watched-transport.ts";
+import { VirtualClock } from "../../../../lib/deployers/simulation/virtual-clock.ts";
 import { KubeApi } from "../../../../lib/host/kubernetes/api.ts";
 import { systemClock } from "../../../../lib/host/machine/system-clock.ts";
 import { type Launch, launchFiles, SUPERVISOR_PORT } from "../../../../lib/host/supervisor/protocol.ts";
@@ -30,7 +31,7 @@ async function listening(t: TestContext, server: Server): Promise<number> {
 }
 
 /** Plays an API server behind a gateway, since a real one can't be made to fail at a chosen moment. */
-async function gatewayTo(t: TestContext, supervisorPort: number, nodePort: number) {
+async function gatewayTo(t: TestContext, supervisorPort: number, nodePort: number, clock = systemClock) {
   const gateway = { fails: /^$/, aheadMs: 0, requests: 0 };
   const server = createServer((incoming, response) => {
     const { url = "", method, headers } = incoming;
@@ -56,7 +57,7 @@ async function gatewayTo(t: TestContext, supervisorPort: number, nodePort: numbe
   };
   const KUBECONFIG = join(scratch(t), "kubeconfig");
   writeFileSync(KUBECONFIG, JSON.stringify(config));
-  return { gateway, server, api: await KubeApi.connect({ KUBECONFIG }, systemClock) };
+  return { gateway, server, api: await KubeApi.connect({ KUBECONFIG }, clock) };
 }
 
 /** Starts a supervisor of `cat`, a server in place of its node's API, and the runner's side of both. */
@@ -104,7 +105,7 @@ async function supervised(
   return { folder, program, node, gateway, server, supervisor, machines, pod, transport, absences, over };
 }
 
-describe("a supervisor and its runner", { concurrency: true }, () => {
+describe("a supervisor and its runner", () => {
   it("a new answer and a hang of the node arrive without a request to the API server", async (t) => {
     const { node, gateway, transport } = await supervised(t);
     assert.equal((await transport.request(WATCHED)).text, "first");
@@ -180,11 +181,13 @@ describe("a supervisor and its runner", { concurrency: true }, () => {
 });
 
 it("a request's time limit starts when it leaves the runner's queue", async (t) => {
-  const { node, transport } = await supervised(t);
-  node.hangsOn = "/hang";
-  // Each 64 of these hold up the queue for a quarter of a second.
-  const queued = Array.from({ length: 8 * 64 }, () => transport.request({ ...INFO, path: "/hang", timeoutMs: 300 }));
-  const settled = Promise.allSettled(queued);
-  assert.equal((await transport.request({ ...INFO, timeoutMs: 1_950 })).text, "first");
-  await settled;
+  const node = createServer(({ url }, response) => url === INFO.path && response.end("first"));
+  const clock = new VirtualClock();
+  const { api } = await gatewayTo(t, 0, await listening(t, node), clock);
+  const transport = new NodeProxy(api, "tests").transport("validator-0", "pod-0");
+  // These hold up the queue for 250 ms.
+  const hanging = { ...INFO, path: "/hang", signal: t.signal };
+  void Promise.allSettled(Array.from({ length: 64 }, () => transport.request(hanging)));
+  const [{ text }] = await Promise.all([transport.request({ ...INFO, timeoutMs: 100 }), clock.drive(clock.sleep(260))]);
+  assert.equal(text, "first");
 });
