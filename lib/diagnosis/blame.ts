@@ -86,6 +86,17 @@ export function troubleOf(span: Span, names: readonly string[], known: Known, la
   return away && blame(away.absences.find(meets)?.cause === "clock" ? "ahead" : "away", span.from, away.name);
 }
 
+/** Finds what kept one of these nodes from answering the runner: the way through a cluster, or its own trouble. */
+export function whyUnanswered(
+  span: Span,
+  names: readonly string[],
+  history: History,
+  lateMs?: number,
+): Blame | undefined {
+  const isBlind = history.blindTimes.some(({ from, to }) => from <= span.to && to > span.from);
+  return isBlind ? blame("cluster", span.from) : troubleOf(span, names, history, lateMs);
+}
+
 /** Finds why a block is not in the chain. */
 export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, known: Known): Blame {
   const from = known.chainStart + slot * known.slotMs;

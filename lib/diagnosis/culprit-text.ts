@@ -22,6 +22,7 @@ const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>
   contradicted: (node) => `because ${node} contradicted itself`,
   "missed-step": (node) => `because ${node} didn't do what the step expected`,
   machine: () => "while the machine was overloaded or stood still",
+  cluster: () => "while the runner couldn't reach the pods",
   generator: () => "because the workload sent them late",
   "full-blocks": () => "because blocks were full",
   limit: () => "because the limit is too tight for these slots",

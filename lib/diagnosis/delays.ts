@@ -1,6 +1,6 @@
 import { getOrMake } from "../core/get-or-make.ts";
 import { atTime, counted, duration } from "../evidence/text.ts";
-import { blame, blameForLoss, faultsOf, instant, troubleOf } from "./blame.ts";
+import { blame, blameForLoss, faultsOf, instant, troubleOf, whyUnanswered } from "./blame.ts";
 import {
   type Blame,
   type BlobHistory,
@@ -38,7 +38,7 @@ export function txDelays(tx: TxHistory, history: History): readonly Delay[] {
   const askingMs = asking.to - asking.from;
   const [refusal] = refusals;
   const asked = refusal?.node ?? askedOf[0] ?? "";
-  const unanswered = troubleOf(asking, [asked], history) ?? blame(refusal ? "refused" : "slow", sentAt, asked);
+  const unanswered = whyUnanswered(asking, [asked], history) ?? blame(refusal ? "refused" : "slow", sentAt, asked);
   const delays = [
     delay(askingMs, unanswered, history, (fault) =>
       refusal
@@ -98,7 +98,7 @@ export function whyUndispersed({ sentAt, intended, askedOf }: BlobHistory, until
   // A dispersal takes a round trip.
   const lateMs = (span.to - span.from) / 2;
   return (
-    troubleOf(span, askedOf, history, lateMs) ??
+    whyUnanswered(span, askedOf, history, lateMs) ??
     troubleOf(span, everyone, history, lateMs) ??
     blame("slow", span.from, askedOf[0])
   );

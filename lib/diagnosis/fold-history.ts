@@ -1,4 +1,5 @@
 import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
+import { blindTimes } from "../evidence/folds/away.ts";
 import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
@@ -46,6 +47,7 @@ export function foldHistory(recorded: Recorded): History {
     blockCapacity: MAX_BLOCK_TXS,
     end: closedAt,
     failedStep: failedStepIn(events),
+    blindTimes: blindTimes(events),
     ...known,
     ...(plan.services && { services: foldServices(events, serviceNames(plan), closedAt) }),
     gaps: foldGaps({ ...recorded, events }, known, window),

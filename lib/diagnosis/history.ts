@@ -24,6 +24,8 @@ export interface History {
   readonly blobs: readonly BlobHistory[];
   readonly faults: readonly FaultHistory[];
   readonly gaps: readonly Gap[];
+  /** The periods in which the runner couldn't reach the pods of a cluster. */
+  readonly blindTimes: readonly Span[];
   readonly failedStep: FailedStep | null;
 }
 
@@ -178,6 +180,7 @@ export type Cause =
   | "fault"
   | NodeCause
   | "machine"
+  | "cluster"
   | "generator"
   | "full-blocks"
   | "limit"

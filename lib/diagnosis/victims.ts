@@ -1,6 +1,16 @@
 import { overlap } from "../evidence/folds/away.ts";
 import type { Topic } from "../model/verdict.ts";
-import { blame, blameFault, blameForLoss, faultBehind, faultBehindLag, instant, stallOf, troubleOf } from "./blame.ts";
+import {
+  blame,
+  blameFault,
+  blameForLoss,
+  faultBehind,
+  faultBehindLag,
+  instant,
+  stallOf,
+  troubleOf,
+  whyUnanswered,
+} from "./blame.ts";
 import { blobDelays, type Delay, txDelays, whyUndispersed } from "./delays.ts";
 import {
   type Blame,
@@ -113,7 +123,7 @@ export function keyOf({ cause, node, fault }: Blame): string {
 
 function whyRefused({ refusals, askedOf, sentAt, intended }: TxHistory, history: History): Blame {
   const [{ node, t } = { node: askedOf[0] ?? "", t: sentAt ?? intended }] = refusals;
-  return troubleOf(instant(t), [node], history) ?? blame("refused", t, node);
+  return whyUnanswered(instant(t), [node], history) ?? blame("refused", t, node);
 }
 
 function whyLost(blob: BlobHistory, history: History): Blame {
@@ -129,7 +139,7 @@ function whyLost(blob: BlobHistory, history: History): Blame {
   if (wipe) return blameFault(wipe, kept);
   const [holder] = read.lacking;
   return (
-    troubleOf(instant(read.t), read.lacking, history) ??
+    whyUnanswered(instant(read.t), read.lacking, history) ??
     troubleOf(instant(dispersedAt), read.lacking, history) ??
     (holder === undefined ? blame("unknown", read.t) : blame("no-share", read.t, holder))
   );

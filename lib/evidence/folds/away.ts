@@ -119,8 +119,8 @@ export function plannedAbsences(
   );
 }
 
-/** Returns the periods in which the cluster's API server was down. Nodes only appear unresponsive during these. */
-function blindTimes(events: readonly RunEvent[]): readonly Span[] {
+/** Returns the periods in which the runner couldn't reach the pods. Nodes only appear unresponsive during these. */
+export function blindTimes(events: readonly RunEvent[]): readonly Span[] {
   const spans: { from: number; to: number }[] = [];
   for (const event of events) {
     if (event.type !== "backend.away") continue;

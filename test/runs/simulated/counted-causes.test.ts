@@ -216,3 +216,19 @@ for (const [cause, seed] of [
     assert.ok(result?.isRight, result?.named ?? "the run didn't fail");
   });
 }
+
+test("no node is blamed for refusals while the runner can't reach the cluster", async (t) => {
+  const builder = scenario("refusing")
+    .topologyWith((net) => net.validators(1).nodeConfigPatch(0, { mempoolCapacity: 1 }))
+    .wallets(100)
+    .transactionsWith((txs) => txs.rate(4))
+    .withRunDuration("20s");
+  const { report, history, historyWith, culprits } = await explain(t, builder);
+  assert.equal(culprits[0]?.cause, "refused");
+  const away = { v: 1, seq: Number.MAX_SAFE_INTEGER, t: history.end, type: "backend.away", ms: history.end } as const;
+  const blamed = runCulprits(report.expectations, historyWith([away]));
+  assert.deepEqual(
+    blamed.map(({ cause, node }) => [cause, node]),
+    [["cluster", null]],
+  );
+});
