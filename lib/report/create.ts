@@ -44,7 +44,7 @@ function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): R
   const run = new LiveRun(header, "log", clock);
   const line = (t: number, text: string) => screen.write(`[${(t / 1_000).toFixed(3).padStart(8)}s] ${text}\n`);
   const stop = every(clock, STATUS_EVERY_MS, () => {
-    const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up`;
+    const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up${run.silence()}`;
     const left = run.timeLeft();
     const traffic = run.traffic().map((part) => part.join(" "));
     const parts = [run.step() ?? [], left ? leftText(left.leftMs) : [], nodes, run.chain() ?? [], traffic].flat();

@@ -54,6 +54,12 @@ export class LiveRun {
     return this.#events;
   }
 
+  /** Returns what to add to the count of the nodes that are up. */
+  silence(): string {
+    const { size } = this.now.nodesSilent;
+    return size === 0 ? "" : `, ${size} not answering`;
+  }
+
   /** True while the scenario's steps run. They end the drive, so its length is unknown. */
   get isInSteps(): boolean {
     return this.now.stage === "drive" && hasSteps(this.#plan);
@@ -141,6 +147,8 @@ export class ProgressFold {
     stageStartedAt: 0,
     stageDeadlineMs: 0,
     nodesUp: new Set<string>(),
+    /** The nodes that run, but don't answer. */
+    nodesSilent: new Set<string>(),
     height: 0,
     lib: 0,
     /** The time of slot 0 on the run's clock, and the slot length; null until they are known. */
@@ -166,6 +174,8 @@ export class ProgressFold {
     if (event.type === "chain.scheduled") now.chain = { start: event.chainStart, slotMs: event.slotMs };
     if (event.type === "node.started") now.nodesUp.add(event.node);
     if (event.type === "node.ended") now.nodesUp.delete(event.node);
+    if (event.type === "node.ended" || event.type === "node.reachable") now.nodesSilent.delete(event.node);
+    if (event.type === "node.reachable" && !event.reachable) now.nodesSilent.add(event.node);
     if (event.type === "chain.view") {
       now.height = Math.max(now.height, event.height);
       this.#final(event.libHeight ?? 0);

@@ -41,7 +41,7 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     const faults = run.faults();
     const chain = run.chain();
     const rows = [
-      ["nodes", `${nodesUp.size} of ${nodes} up`] as const,
+      ["nodes", `${nodesUp.size} of ${nodes} up${run.silence()}`] as const,
       ...(chain === null ? [] : [["chain", chain] as const]),
       ...run.traffic(),
       ...(faults.length === 0 ? [] : [["now", faults.join("; ")] as const]),

@@ -129,6 +129,8 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
   const genesisMs = 1_000 * Math.floor((nodes * plan.wallets.count) / GENESIS_WALLETS_PER_SECOND);
   // A cluster may have to pull images and add machines, for the nodes and for two rounds of helpers before them.
   const podsMs = plan.kubernetes ? plan.kubernetes.timeoutMs + nodes * 500 : 0;
+  // Otherwise a node restarts inside its pod, and a hung node needn't hold up the verdict for that long.
+  const replacesPods = plan.kubernetes?.outages === "pod" || plan.programs !== undefined;
   // An attached run first reads the k blocks that aren't final.
   const recentMs = plan.deployer === ATTACHED ? plan.consensus.k * FAR_BLOCK_MS : 0;
   // Each service may need an image that is built first.
@@ -144,7 +146,7 @@ export function stageDeadlines(plan: Plan, forecast: Forecast, nodeKind: NodeKin
     baseline: 30_000 + genesisDelayMs(plan) + nextBlockMs,
     services: (plan.services ?? []).reduce((sum, { readyWithinMs }) => sum + podsMs + readyWithinMs, 60_000),
     drive: plan.durationMs + 60_000,
-    heal: podsMs + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
+    heal: (replacesPods ? podsMs : 0) + 60_000 + genesisDelayMs(plan) + nextBlockMs + slownessMs(plan, nodeKind),
     settle: 2 * forecast.settleSlots * slot + 60_000,
     judge: 60_000,
     "tear down": 60_000 + nodes * 200 + 2 * podsMs,

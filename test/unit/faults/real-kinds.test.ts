@@ -36,6 +36,15 @@ test("the time to recover and the deadline of heal follow from the kind and the 
   assert.deepEqual(limits("logos"), [130_000, 250_000]);
 });
 
+test("heal waits for new pods only if faults remove pods", () => {
+  const healMs = (outages: "process" | "pod") => {
+    const written = killed().withKubernetes({ outages }).build();
+    const { plan, forecast } = resolve(written, { drawnSeed: "1", deployer: "k8s" }, registry);
+    return stageDeadlines(plan, forecast, must(registry.nodeKinds.get(plan.nodeKind), "the kind")).heal;
+  };
+  assert.deepEqual([healMs("process"), healMs("pod")], [180_000, 362_000]);
+});
+
 test("convergence is accepted on logos nodes, and only its default limit grows with their slowness", () => {
   const withinMs = (written: ScenarioBuilder, name: string, set?: Readonly<Record<string, string>>) =>
     planned(written, name, set).plan.expectations.find(({ kind }) => kind === "convergence")?.options["withinMs"];

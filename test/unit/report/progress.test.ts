@@ -76,3 +76,14 @@ test("the progress display counts a blob once, and not as included while it is s
   assert.deepEqual(standing(abandoned).blobs, { sent: 1, dispersed: 1, included: 0, read: 0 });
   assert.equal(standing([...abandoned, block("other", 6, "b2")]).blobs.included, 1);
 });
+
+test("the progress display counts a silent node until it answers or ends", () => {
+  const reachable = (node: string, is: boolean) => event(1, "node.reachable", { node, reachable: is, why: "" });
+  const ended = event(2, "node.ended", { node: "b" } as never);
+  const { nodesSilent } = standing([
+    ...["a", "b", "c"].map((node) => reachable(node, false)),
+    reachable("a", true),
+    ended,
+  ]);
+  assert.deepEqual([...nodesSilent], ["c"]);
+});
