@@ -66,6 +66,21 @@ export async function orAbort<T>(work: Promise<T>, signal: AbortSignal): Promise
   }
 }
 
+/** A timer that fires this late shows that this process was blocked, for example by a scenario's own code. */
+export const BLOCKED_MS = 250;
+
+/** Returns a clock for time limits. A sleep starts once more if this process was blocked at its end. */
+export function patientClock(clock: Clock): Clock {
+  return {
+    now: () => clock.now(),
+    async sleep(ms, signal) {
+      const due = clock.now() + ms;
+      await clock.sleep(ms, signal);
+      if (clock.now() - due >= BLOCKED_MS) await clock.sleep(ms, signal);
+    },
+  };
+}
+
 /** A constant abort reason for the timer. Without one, each abort would create an error with a stack trace. */
 const OVER = "the work ended before its deadline";
 

@@ -1,7 +1,7 @@
 import { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
-import { pause, withDeadline } from "../../core/wait.ts";
+import { patientClock, pause, withDeadline } from "../../core/wait.ts";
 import { API_BACK_MS, type KubeApi } from "../../host/kubernetes/api.ts";
 import { statusMessage } from "../../host/kubernetes/errors.ts";
 import type { ApiRequest, ApiResponse } from "../../host/kubernetes/request.ts";
@@ -77,7 +77,7 @@ export class NodeProxy {
     const inTime = async <T>(asked: NodeRequest, work: (signal: AbortSignal) => Promise<T>) => {
       const { method, path, timeoutMs, signal } = asked;
       const what = `${method} ${path} to ${node}`;
-      const limit = { clock: this.#api.clock, what, timeoutMs, ...(signal && { signal }) };
+      const limit = { clock: patientClock(this.#api.clock), what, timeoutMs, ...(signal && { signal }) };
       try {
         // The time in this process's own queue doesn't count against the node.
         return await this.#inTurn(() => withDeadline({ ...limit, code: "NR-NODE-TIMEOUT" }, work));

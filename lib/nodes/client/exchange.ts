@@ -2,6 +2,7 @@ import type { Dispatcher } from "undici";
 import type { Clock } from "../../core/clock.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import type { Interruptible } from "../../core/interruptions.ts";
+import { BLOCKED_MS } from "../../core/wait.ts";
 import type { NodeRequest, NodeResponse } from "../../model/node-client.ts";
 
 /** The longest response accepted. A node sends at most a few blocks of 1,024 transactions, 2 MB of JSON each. */
@@ -114,9 +115,6 @@ export class Exchange implements Dispatcher.DispatchHandler, Interruptible {
 function asError(reason: unknown): Error {
   return reason instanceof Error ? reason : new Error(errorText(reason));
 }
-
-/** A timer that fires this late shows that this process was blocked, for example by a scenario's own code. */
-const BLOCKED_MS = 250;
 
 /** Times out many exchanges with a single timer. A timer and signal per exchange would add 10 % to its cost. */
 export class Deadlines {

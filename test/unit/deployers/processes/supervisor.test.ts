@@ -117,6 +117,16 @@ describe("a supervisor and its runner", () => {
     assert.equal(gateway.requests, before);
   });
 
+  it("a request doesn't time out because the runner was blocked, but still does if the node is silent", async (t) => {
+    const { node, transport } = await supervised(t);
+    node.hangsOn = "/silent";
+    const answered = transport.request(INFO);
+    const silent = assert.rejects(transport.request({ ...INFO, path: node.hangsOn }), { code: "NR-NODE-TIMEOUT" });
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2_500);
+    const [{ text }] = await Promise.all([answered, silent]);
+    assert.equal(text, "first");
+  });
+
   it("a watched answer is never older than a direct one before it", async (t) => {
     const { node, transport } = await supervised(t);
     const seldom = { ...INFO, watchMs: 2_000 };
