@@ -41,7 +41,7 @@ async function follow(folder: string, events: Recorder, signal: AbortSignal): Pr
     const name = `validator-${index}`;
     const supervisor = new SupervisorClient(api, "bench", name, "");
     const pod = { machine: `machine-${index % 50}`, supervisor, runsProgram: true };
-    const log = new PodLog(folder, name, console.error, console.error);
+    const log = new PodLog(folder, name, console.error, console.error, { isOneOfMany: true });
     void supervisor.follow(
       async (output) => (output.length > 0 ? log.write(output) : undefined),
       AbortSignal.any([signal]),

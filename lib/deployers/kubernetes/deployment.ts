@@ -46,7 +46,8 @@ export function checkSettings(env: Variables): void {
 
 export function openKubernetes(context: DeployContext, { env, openTransport }: KubernetesDeployerOptions): Deployment {
   const { runId, plan, clock, folder, nodeKind, events, needs } = context;
-  if (plan.topology.nodes.length > MANY_NODES) keepHeapLean();
+  const isLarge = plan.topology.nodes.length > MANY_NODES;
+  if (isLarge) keepHeapLean();
   const lost = Promise.withResolvers<CodedError>();
   const cutsItself = nodeKind.program.applies?.includes("link.partition") ?? false;
   const isInside = usesPodAccount(env);
@@ -155,7 +156,7 @@ export function openKubernetes(context: DeployContext, { env, openTransport }: K
       const { release, place } = tenancy;
       const openLog = (node: string) => {
         const warn = (text: string) => events.emit("warning", { text });
-        const log = new PodLog(folder, node, warn, (error) => tenancy.broken.abort(error));
+        const log = new PodLog(folder, node, warn, (error) => tenancy.broken.abort(error), { isOneOfMany: isLarge });
         logs.push(log);
         return log;
       };

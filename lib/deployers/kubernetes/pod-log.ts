@@ -7,9 +7,16 @@ export class PodLog {
   readonly #log: NodeLog;
 
   /** @param onCut called the first time the log is truncated */
-  constructor(folder: string, node: string, onCut: (warning: string) => void, onError: (error: Error) => void) {
+  constructor(
+    folder: string,
+    node: string,
+    onCut: (warning: string) => void,
+    onError: (error: Error) => void,
+    { isOneOfMany = false } = {},
+  ) {
     let cuts = 0;
     this.#log = new NodeLog(nodeLog(folder, node), () => cuts++ === 0 && onCut(cutWarning(node))).on("error", onError);
+    this.#log.writesAtOnce = isOneOfMany;
   }
 
   /** Resolves when the bytes are in the file, so that an error can quote a node's last lines. */

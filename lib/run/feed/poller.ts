@@ -31,9 +31,11 @@ export class NodePoller {
   startLoops(signal: AbortSignal): Promise<void>[] {
     const { clock, cluster, intervalMs } = this.#options;
     return cluster.nodes().map(async ({ planned }) => {
+      // Adding a listener to a signal takes longer with each that it has, so a thousand nodes can't share one.
+      const own = AbortSignal.any([signal]);
       while (!signal.aborted) {
         await this.poll(planned.name, signal);
-        await (this.#changeOf(planned.name, signal) ?? pause(clock, intervalMs, signal));
+        await (this.#changeOf(planned.name, own) ?? pause(clock, intervalMs, signal));
       }
     });
   }

@@ -1,9 +1,11 @@
+import { appendFileSync } from "node:fs";
 import { type FileHandle, open, rename, rm } from "node:fs/promises";
 import { Writable } from "node:stream";
 import { cutNote, MOST_LOG_BYTES } from "../../../model/log-limit.ts";
 import { writeError } from "../../files/disk-errors.ts";
 
 const CHUNK_BYTES = 2 ** 20;
+const FEW_BYTES = 4_096;
 
 /**
  * Appends to a node's log and limits its size. A full log is replaced by a new file with the newer half of its lines,
@@ -11,6 +13,8 @@ const CHUNK_BYTES = 2 ** 20;
  */
 export class NodeLog extends Writable {
   readonly path: string;
+  /** True to write a few lines synchronously. That may wait for the disk, but costs far less than a thread's turn. */
+  writesAtOnce = false;
   readonly #maxBytes: number;
   readonly #onCut: () => void;
   #file: FileHandle | null = null;
@@ -35,7 +39,8 @@ export class NodeLog extends Writable {
     const bytes = Buffer.concat(parts.map(({ chunk }) => chunk));
     this.#run(async () => {
       if (this.#size + bytes.length > this.#maxBytes) await this.#cut();
-      await this.#file?.appendFile(bytes);
+      if (this.#file && this.writesAtOnce && bytes.length <= FEW_BYTES) appendFileSync(this.#file.fd, bytes);
+      else await this.#file?.appendFile(bytes);
       this.#size += bytes.length;
     }, done);
   }
