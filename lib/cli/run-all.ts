@@ -191,19 +191,25 @@ async function runRounds(
 /** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
 function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Call): Reporter {
   const { reporting, outlets, settings, world } = call;
-  const { resolved, again } = run;
+  const { resolved } = run;
   const { sources } = resolved;
   const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
   const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
-  const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandLine(again, world.env) };
+  const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
   const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
   const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
   return { ...reporter, end: (report) => reporter.end({ ...report, name: labelled(report.name, fields) }) };
 }
 
-function finished({ again, fields = [] }: PreparedRun, report: RunReport, folder: string, { env }: World): Ended {
+/** Returns the command that repeats a run. The arguments in `again` lack --in-cluster, because the Job gets them too. */
+function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
+  return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, world.env);
+}
+
+function finished(run: PreparedRun, report: RunReport, folder: string, call: Call): Ended {
+  const { fields = [] } = run;
   const { name, verdict, why, seed } = report;
-  const command = commandLine(again, env);
+  const command = commandOf(run, call);
   return { name, verdict, why, seed, folder, fields, command, headlines: headlinesOf(report) };
 }
 
@@ -226,7 +232,7 @@ async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
   try {
     const { report, folder } = await (settings.inCluster ? there() : here());
     must(call.watched, "the reporter of a run").end(report);
-    return finished(run, report, folder, world);
+    return finished(run, report, folder, call);
   } catch (thrown) {
     call.watched?.abandon();
     throw thrown;
@@ -247,7 +253,7 @@ async function runConcurrently(run: PreparedRun, call: Call): Promise<Ended> {
   const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
   for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
   reporter.end(report);
-  return finished(run, report, folder, world);
+  return finished(run, report, folder, call);
 }
 
 export function interruptNotice(signal: EndSignal): string {

@@ -41,7 +41,9 @@ export const followCommand: CommandDetail = {
       if (!reporter) {
         await job.fetchFile("plan.lock.json", folder, interrupts.first);
         const { plan } = readPlannedRun(folder).lock;
-        reporter = reporting.open({ runId, folder, plan, cwd: world.folder, verbose: args.has("verbose") });
+        // The Job's own command names a file in its pod.
+        const command = `nomos-run replay ${runId}`;
+        reporter = reporting.open({ runId, folder, plan, command, cwd: world.folder, verbose: args.has("verbose") });
       }
       reporter.event(event);
     };

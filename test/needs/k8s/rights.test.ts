@@ -76,6 +76,7 @@ test("--in-cluster runs as a Job, streams its events and downloads the run folde
   await undisturbed(t, async (cwd) => {
     const env = { KUBECONFIG: await kubeconfigOf(cwd, { token }), K8S_RUNNER_NAMESPACE: namespace };
     const { stdout, folder } = await passes(t, cwd, [scenario("transactions"), ...FAST, "--in-cluster"], env);
+    assert.match(stdout, /again .* --in-cluster/);
     assert.match(stdout, /the judged window opens/);
     const { nodes } = JSON.parse(readFileSync(join(folder, "binding.json"), "utf8")) as Binding;
     assert.deepEqual(
