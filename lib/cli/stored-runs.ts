@@ -10,7 +10,11 @@ export interface Stored {
   readonly runs: readonly string[];
   /** The paths of the shards' records. */
   readonly shards: readonly string[];
+  /** The paths of the results of searches, one for each of their shards. */
+  readonly searches: readonly string[];
 }
+
+const SEARCH_FILE = /^search-.+-\d+-of-\d+\.json$/;
 
 /** Artifacts add a few levels above `runs`. The limit keeps a mistaken `/` from searching the whole disk. */
 const MOST_LEVELS = 5;
@@ -20,16 +24,17 @@ export function storedIn(folder: string, levels = MOST_LEVELS): Stored {
   const entries = attempt(() => readdirSync(folder, { withFileTypes: true })) ?? [];
   const names = entries.map(({ name }) => name);
   // A reporter may have written an events.ndjson beside `runs`.
-  if (!names.includes("runs") && isRunFolder(folder)) return { runs: [folder], shards: [] };
+  if (!names.includes("runs") && isRunFolder(folder)) return { runs: [folder], shards: [], searches: [] };
   // CI servers store the link `latest` as a second copy of that run.
   const skipped = ["node_modules", ".git", ...(names.includes("runs") ? ["latest"] : [])];
   const below = entries
     .filter((entry) => levels > 0 && entry.isDirectory() && !skipped.includes(entry.name))
     .map(({ name }) => storedIn(join(folder, name), levels - 1));
-  const own = names.filter((name) => SHARD_FILE.test(name)).map((name) => join(folder, name));
+  const own = (pattern: RegExp) => names.filter((name) => pattern.test(name)).map((name) => join(folder, name));
   return {
     runs: below.flatMap(({ runs }) => runs).sort(),
-    shards: [...own, ...below.flatMap(({ shards }) => shards)].sort(),
+    shards: [...own(SHARD_FILE), ...below.flatMap(({ shards }) => shards)].sort(),
+    searches: [...own(SEARCH_FILE), ...below.flatMap(({ searches }) => searches)].sort(),
   };
 }
 

@@ -54,7 +54,9 @@ export function randomStream(seed: string, ...name: readonly (string | number)[]
       return copy;
     },
     bytes(length) {
-      return Uint8Array.from({ length }, () => int(0, 255));
+      const bytes = new Uint8Array(length);
+      for (let i = 0; i < length; i++) bytes[i] = int(0, 255);
+      return bytes;
     },
   };
 }

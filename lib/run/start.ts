@@ -83,6 +83,8 @@ export interface StartOptions extends Pick<RunOptions, "act" | "interrupt" | "ke
   readonly sources?: KeptSources | undefined;
   /** True to write the HTML report; by default only a run without `act` gets one. */
   readonly page?: boolean | undefined;
+  /** True if nobody reads the folder before the run has ended. */
+  readonly isUnwatched?: boolean;
   /** Absolute path of the folder that run folders are made in. */
   readonly out: string;
   /** Called before the run's first event. Returns a listener for its events. */
@@ -130,7 +132,10 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
     lockPlan(recordedPlan, { build: BUILD, scenarioDigest, scenario, command, sources: sources?.scenario }),
   );
   if (sources) await writeSources(path, sources);
-  const events = await openLineWriter(join(path, "events.ndjson"), { atOnce: simulated !== null });
+  const events = await openLineWriter(join(path, "events.ndjson"), {
+    atOnce: simulated !== null,
+    buffered: options.isUnwatched,
+  });
   const freeReserve = deployer.simulate ? () => undefined : reserveSpace(path);
   const recorded: RunEvent[] = [];
   const ending = executeRun({

@@ -79,6 +79,11 @@ export class CoverageTotals {
   }
 }
 
+/** Returns the states that no trial has reached. */
+export function neverReached(counts: Iterable<readonly [string, number]>): readonly string[] {
+  return [...counts].filter(([, reached]) => reached === 0).map(([name]) => name);
+}
+
 export function pairsOf(kinds: readonly string[]): readonly string[] {
   const sorted = [...new Set(kinds)].sort();
   return sorted.flatMap((first, i) => sorted.slice(i + 1).map((second) => `${first} + ${second}`));

@@ -8,6 +8,7 @@ import { roster } from "../plan/topology.ts";
 import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
 import { byIndex, type FixedFault, faultsOf, withFaults, withNodes } from "./document.ts";
 import { driveFor, Episodes } from "./episodes.ts";
+import type { TrialSeeds } from "./families.ts";
 import { checked, type Planner } from "./planner.ts";
 import type { Space } from "./space.ts";
 
@@ -20,11 +21,12 @@ const SPARE_EPISODES = 8;
 type Accept = (document: WrittenDocument) => ResolvedPlan | null;
 
 /**
- * Draws the scenario of one trial. The same seed gives the same scenario.
+ * Draws the scenario of one trial. The same seeds give the same scenario.
  * @throws RefusedPlan if the bounds seem to hold no plan that passes the checks
  */
-export function drawScenario(space: Space, seed: string, planner: Planner) {
-  const random = randomStream(seed, "explore");
+export function drawScenario(space: Space, seeds: TrialSeeds, planner: Planner) {
+  const random = randomStream(seeds.trial, "explore");
+  const shared = randomStream(seeds.family, "explore", "nodes");
   const { base, lengthens, faultCount } = space;
   const before = planner.resolve(withFaults(base, []), { lengthens });
   const problems: Problem[] = [];
@@ -36,7 +38,8 @@ export function drawScenario(space: Space, seed: string, planner: Planner) {
   };
   for (let left = MOST_NETWORKS; left > 0; left--) {
     const workloads = base.workloads.map((workload) => drawLoad(workload, space, random));
-    const network = { ...base, seed, topology: drawTopology(space, random), workloads };
+    const topology = { ...drawNodes(space, shared), layout: random.pick(space.layouts) };
+    const network = { ...base, seed: seeds.family, topology, workloads };
     const calm = accept(withFaults(network, []));
     if (!calm) continue;
     // Long schedules hold more combinations for the same cost of starting and settling.
@@ -69,9 +72,8 @@ function withEpisodes(
   return document;
 }
 
-function drawTopology({ base, nodes, layouts, stakes }: Space, random: Random): WrittenDocument["topology"] {
-  const resized = withSize(base.topology, random.int(...nodes));
-  const topology = { ...resized, layout: random.pick(layouts) };
+function drawNodes({ base, nodes, stakes }: Space, random: Random): WrittenDocument["topology"] {
+  const topology = withSize(base.topology, random.int(...nodes));
   if (!stakes) return topology;
   const [least, most] = stakes;
   // Equal stakes make the most ties, so half of the trials have them.

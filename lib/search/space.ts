@@ -18,6 +18,7 @@ export interface Space extends Required<Omit<SearchBounds, "stakes" | "faults">>
   readonly faults: readonly FaultName[];
   /** True if a drive may become longer to make room for its faults. */
   readonly lengthens: boolean;
+  readonly isSimulated: boolean;
 }
 
 /**
@@ -56,6 +57,7 @@ export function spaceOf(
     ...bounds,
     faults: faultCount[1] === 0 ? [] : faultKinds(resolved, bounds),
     lengthens: sources.overrideOf("durationMs") === undefined,
+    isSimulated,
   };
 }
 

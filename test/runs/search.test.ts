@@ -29,25 +29,41 @@ test("explore saves the smallest form of a planted bug, runs it first next time,
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run")), ["latest", "runs"]);
   assert.equal(readdirSync(join(cwd, ".nomos-run/runs")).length, 2);
 
-  assert.match((await nomosRun(t, explore, { cwd })).stdout, /1 run, first in a saved scenario/);
+  assert.match((await nomosRun(t, [...explore, "--shard", "1/1"], { cwd })).stdout, /1 run, first in a saved scenario/);
+  assert.match((await nomosRun(t, ["summary"], { cwd })).stdout, /shard 1 .*bug\.failures.*\n\nFAILED {2}shard 1\/1/);
+  const recheck = await nomosRun(t, ["recheck", "latest"], { cwd });
+  assert.equal(recheck.code, 1, "the events of a failed trial are whole");
   const bad = await nomosRun(t, ["bisect", found?.file ?? "", ...SIM], { cwd });
   assert.deepEqual([bad.code, bad.stdout.includes(`BAD  run 1 failed ${found?.expectation}`)], [1, true]);
 });
 
-test("a shard makes its own trials, judges sometimes over all of them, and keeps no folder of a pass", async (t) => {
+test("sometimes is judged over the whole search, also across shards, and a pass keeps no folder", async (t) => {
   const cwd = scratch(t);
-  const third = '.sometimes("third", ({ plan }) => plan.seed === "1-3")';
-  const file = writeHealthy(cwd, `${third}.sometimes("never", { fork: 9 }).exploreWith({ faultCount: 0 })`);
-  const { code, stdout } = await nomosRun(
-    t,
-    ["explore", file, "--trials", "4", "--shard", "1/2", "--jobs", "1", "--json"],
-    { cwd },
+  const file = writeHealthy(
+    cwd,
+    '.sometimes("third", ({ plan }) => plan.seed === "1-3").exploreWith({ faultCount: 0 })',
   );
-  const { verdicts, sometimes, why } = JSON.parse(stdout) as ExploreResult;
-  assert.deepEqual(
-    [code, verdicts, sometimes, why],
-    [2, { passed: 2 }, { third: 1, never: 0 }, "no trial reached never"],
-  );
+  const explore = async (trials: string, ...flags: string[]) => {
+    const { code, stdout } = await nomosRun(
+      t,
+      ["explore", file, "--trials", trials, "--jobs", "1", "--json", ...flags],
+      { cwd },
+    );
+    const { verdicts, sometimes } = JSON.parse(stdout) as ExploreResult;
+    return [code, verdicts, sometimes];
+  };
+  const summary = async () => {
+    const { code, stdout } = await nomosRun(t, ["summary"], { cwd });
+    return [code, stdout.trimEnd().split("\n").at(-1)];
+  };
+  assert.deepEqual(await explore("2"), [2, { passed: 2 }, { third: 0 }]);
+
+  assert.deepEqual(await explore("2", "--shard", "2/2"), [0, { passed: 1 }, { third: 0 }]);
+  assert.deepEqual(await summary(), [3, "ERROR  shard 1/2 left no result"]);
+  await explore("2", "--shard", "1/2");
+  assert.deepEqual(await summary(), [2, "INCONCLUSIVE  no trial reached third"]);
+  assert.deepEqual(await explore("3", "--shard", "1/2"), [0, { passed: 2 }, { third: 1 }]);
+  assert.deepEqual(await summary(), [0, "PASSED  no failure in 3 trials"]);
   assert.deepEqual(readdirSync(join(cwd, ".nomos-run/runs")), []);
 });
 

@@ -24,6 +24,7 @@ import { Exploration } from "../search/exploring.ts";
 import { exploreResult, exploreText } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
+import { forgetShardResult, writeShardResult } from "../search/shard-results.ts";
 import { readShard } from "../shard.ts";
 import type { World } from "../world.ts";
 
@@ -38,7 +39,7 @@ export const exploreCommand: CommandDetail = {
       summary: "How long to shrink each failure; by default 5m or 1h too, and 0s skips it",
     },
     { flags: "--save <folder>", summary: "Folder of the failing scenarios; by default NAME.failures beside the file" },
-    { flags: "--shard <i/n>", summary: "Make only every nth trial, from trial i on" },
+    { flags: "--shard <i/n>", summary: "Make only part i of n of the trials" },
     JOBS_OPTION,
     {
       flags: "--deployer <name>",
@@ -69,6 +70,8 @@ export const exploreCommand: CommandDetail = {
     const document = documentOf(plan, setting.original?.plan.document, registry);
     const space = spaceOf(document, resolved, loaded.plan.document.explore ?? {}, isSimulated);
     const jobs = readJobs(args, plan);
+    const out = outFolder(args, world);
+    forgetShardResult(out, plan.name, shard);
 
     await using session = new Session(common, args, world);
     session.note(
@@ -82,7 +85,7 @@ export const exploreCommand: CommandDetail = {
       trials,
       shard,
       saved,
-      out: outFolder(args, world),
+      out,
       seed: plan.seed,
       budgetMs: budgetMs ?? (args.has("trials") ? Infinity : usualBudgetMs(isSimulated)),
       untilFailure: args.has("until-failure"),
@@ -97,6 +100,7 @@ export const exploreCommand: CommandDetail = {
     await search.shrink(shrinkMs ?? usualBudgetMs(isSimulated));
     const result = exploreResult(search);
     session.finish(args.has("json") ? `${printableJson(result, 2)}\n` : exploreText(result, world.output));
+    if (args.has("shard")) writeShardResult(out, result);
     return verdictExit(result.verdict, session.interrupts.signal);
   },
 };

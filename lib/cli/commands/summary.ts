@@ -15,11 +15,12 @@ import type { CommandDetail } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { SUMMARY_FILE } from "../last-call.ts";
 import { readRunDocuments } from "../recorded-run.ts";
-import { optionError, unknownRunError, valueError } from "../refusals.ts";
+import { optionError, unknownRunError } from "../refusals.ts";
 import { openReporting, type Reporting } from "../reporting.ts";
 import { readReporters } from "../run-flags.ts";
 import { OUT_OPTION, outFolder } from "../run-places.ts";
-import { readShardRecord } from "../shard-record.ts";
+import { joinSearches } from "../search/shard-results.ts";
+import { absentShards, readShardRecord } from "../shard-record.ts";
 import { storedIn } from "../stored-runs.ts";
 import type { World } from "../world.ts";
 
@@ -43,7 +44,8 @@ export const summaryCommand: CommandDetail = {
     const written = args.positionals.length > 0 ? args.positionals : [outFolder(args, world)];
     const folders = written.map((folder) => resolve(world.folder, folder));
     const requests = buildServerReporters(args, world);
-    const { listed, unfinished: owed, absent } = listedIn(folders);
+    const { listed, unfinished: owed, absent, searched } = listedIn(folders);
+    const searches = joinSearches(searched, output);
     const present = listed.filter(({ folder }) => readReport(folder) !== null);
     const lost = listed.filter((run) => !present.includes(run));
     const unfinished = [...owed, ...lost.map(({ title, folder }) => ({ title: title ?? basename(folder), runs: 1 }))];
@@ -58,14 +60,17 @@ export const summaryCommand: CommandDetail = {
     const first = must(folders[0], "a folder");
     // A run folder is evidence, so nothing is added to it.
     const pageFolder = folders.length === 1 && !isRunFolder(first) ? first : world.folder;
-    const page = args.has("no-report") ? null : join(pageFolder, SUMMARY_FILE);
+    // A search that finds nothing keeps no runs.
+    const hasOnlySearches = searches.length > 0 && planned + absent.length === 0;
+    const page = args.has("no-report") || hasOnlySearches ? null : join(pageFolder, SUMMARY_FILE);
     if (page) await writeFileAtomically(page, summaryHtml(ended, planned, { folder: pageFolder, absent }));
     if (!reporting.isDocument) {
       if (page) output.write(`summary: ${printable(page)}\n`);
       for (const { title } of unfinished) output.write(`no verdict: ${printable(title)}\n`);
-      output.write(summaryText(ended, planned, absent));
+      if (!hasOnlySearches) output.write(summaryText(ended, planned, absent));
+      for (const { text } of searches) output.write(text);
     }
-    const verdicts = ended.map(({ verdict }) => verdict);
+    const verdicts = [...ended, ...searches].map(({ verdict }) => verdict);
     return verdictExit(worstVerdict(missing.length > 0 ? [...verdicts, "error"] : verdicts), null);
   },
 };
@@ -91,26 +96,18 @@ function listedIn(folders: readonly string[]): {
   readonly unfinished: readonly Unfinished[];
   /** The names of the shards that left no record. */
   readonly absent: readonly string[];
+  /** The paths of the results that shards of searches have stored. */
+  readonly searched: readonly string[];
 } {
   const stored = folders.map((folder) => {
     const found = storedIn(existsSync(folder) ? realpathSync(folder) : folder);
-    if (found.runs.length + found.shards.length > 0) return found;
+    if (found.runs.length + found.shards.length + found.searches.length > 0) return found;
     const hint = "Name the folder that --out named, or a folder that holds several of those.";
     throw unknownRunError(existsSync(folder) ? `${folder} has no runs` : `there is no folder ${folder}`, hint);
   });
   const shards = [...new Set(stored.flatMap((found) => found.shards))]
     .map((path) => ({ path, ...readShardRecord(path) }))
     .sort((a, b) => a.index - b.index);
-  const [first] = shards;
-  for (const [i, { path, index, count, of }] of shards.entries()) {
-    if (first && (of !== first.of || count !== first.count)) {
-      const hint = "Give all shards the same scenarios and flags, and remove the records of earlier commands.";
-      throw valueError(`${first.path} and ${path} are shards of different commands`, hint);
-    }
-    const twin = shards[i - 1];
-    if (twin?.index === index) throw valueError(`${twin.path} and ${path} are the same shard`, "Remove one of them.");
-  }
-  const count = first?.count ?? 0;
   // A folder with shards may also hold runs of earlier commands.
   const others = new Set(stored.flatMap((found) => (found.shards.length === 0 ? found.runs : [])));
   return {
@@ -121,9 +118,8 @@ function listedIn(folders: readonly string[]): {
       ...[...others].map((folder) => ({ folder })),
     ],
     unfinished: shards.flatMap((shard) => shard.unfinished),
-    absent: Array.from({ length: count }, (_, i) => i + 1)
-      .filter((index) => !shards.some((shard) => shard.index === index))
-      .map((index) => `shard ${index}/${count}`),
+    absent: absentShards(shards),
+    searched: [...new Set(stored.flatMap((found) => found.searches))],
   };
 }
 

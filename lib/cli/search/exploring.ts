@@ -7,6 +7,7 @@ import type { WrittenDocument } from "../../plan/written.ts";
 import { CoverageTotals, count } from "../../search/coverage.ts";
 import { identityOf } from "../../search/failure.ts";
 import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
+import { families } from "../../search/families.ts";
 import type { Space } from "../../search/space.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
 import type { Shard } from "../shard.ts";
@@ -66,6 +67,16 @@ export class Exploration {
     return [...this.verdicts.values()].reduce((sum, trials) => sum + trials, 0);
   }
 
+  /** True if the other shards make all trials. */
+  get isSpare(): boolean {
+    return this.#families().next().done === true;
+  }
+
+  #families(): Generator<readonly number[]> {
+    const { trials, space, shard } = this.options;
+    return families(trials, space.isSimulated, shard);
+  }
+
   /** Runs the scenarios that earlier searches saved. The budget doesn't cut this short, or a known failure could go unseen. */
   async runSaved(): Promise<void> {
     const { session, saved, jobs } = this.options;
@@ -87,20 +98,18 @@ export class Exploration {
 
   /** @throws RefusedPlan if no plan can be drawn */
   async search(): Promise<void> {
-    const { session, space, seed, trials, shard, jobs } = this.options;
+    const { session, space, seed, jobs } = this.options;
     const isNew = ({ failures: [first] }: Trial) => first !== undefined && !this.groups.has(identityOf(first));
-    let next = shard.index;
+    const waiting = this.#families();
     session.status = () => `exploring: ${counted(this.trials, "trial")}, ${this.verdicts.get("failed") ?? 0} failed`;
     await inParallel(jobs, async () => {
-      while (next <= trials && !this.#signal.aborted) {
-        const number = next;
-        next += shard.count;
-        const trial = await session.workers.run(
-          { type: "draw", space, seed: `${seed}-${number}` },
-          this.#signal,
-          isNew,
-        );
-        if (trial.verdict !== "interrupted") this.#count(trial, number);
+      for (const family of waiting) {
+        for (const number of family) {
+          if (this.#signal.aborted) return;
+          const seeds = { family: `${seed}-${family[0]}`, trial: `${seed}-${number}` };
+          const trial = await session.workers.run({ type: "draw", space, seeds }, this.#signal, isNew);
+          if (trial.verdict !== "interrupted") this.#count(trial, number);
+        }
       }
     });
   }

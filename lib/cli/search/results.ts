@@ -5,7 +5,7 @@ import { chance } from "../../plan/shown.ts";
 import { printable } from "../../report/printable.ts";
 import { paintFor, type Screen } from "../../report/screen.ts";
 import { clamp, shortIds } from "../../report/shorten.ts";
-import { pairsOf } from "../../search/coverage.ts";
+import { neverReached, pairsOf } from "../../search/coverage.ts";
 import { identityOf } from "../../search/failure.ts";
 import type { Rate } from "../../search/shrink.ts";
 import type { Exploration, Group } from "./exploring.ts";
@@ -83,29 +83,45 @@ function groupResult({ file, document, trial, seconds, runs, naturalConflict, fo
 
 function verdictOf(search: Exploration): { verdict: Verdict; why: string } {
   const { groups, firstError, coverage, verdicts, saved, trials, options } = search;
-  const never = [...coverage.sometimes].filter(([, reached]) => reached === 0).map(([name]) => name);
+  const never = neverReached(coverage.sometimes);
   const [unsure] = [...saved].find(([, verdict]) => verdict === "inconclusive") ?? [];
   const none = `no failure in ${counted(trials, "trial")}`;
   const inconclusive = (why: string) => ({ verdict: "inconclusive", why }) as const;
   if (groups.size > 0) return { verdict: "failed", why: `${counted(groups.size, "kind")} of failure` };
   if (options.session.interrupts.first.aborted) return { verdict: "interrupted", why: none };
   if (firstError !== null) return { verdict: "error", why: "not every run could be completed" };
-  if (options.shard.index > options.trials) return { verdict: "passed", why: "the other shards make all trials" };
+  if (search.isSpare) return { verdict: "passed", why: "the other shards make all trials" };
   if (trials === 0) return inconclusive("no trial ended in time; use a larger --budget");
   if (2 * (verdicts.get("passed") ?? 0) < trials) return inconclusive("most trials couldn't be judged");
-  if (never.length > 0) return inconclusive(`no trial reached ${names(never)}`);
+  if (never.length > 0 && options.shard.count === 1) return inconclusive(`no trial reached ${names(never)}`);
   if (unsure) return inconclusive(`${unsure} couldn't be judged`);
   const early = search.isOutOfChance ? "; it ended early, because more would make a false alarm too likely" : "";
-  return { verdict: "passed", why: none + early };
+  const open = never.length > 0 ? `; nomos-run summary judges whether another shard reached ${names(never)}` : "";
+  return { verdict: "passed", why: none + early + open };
 }
 
 export function exploreText(result: ExploreResult, screen: Screen): string {
   const { name, seed, seconds, verdict, why, saved, failures } = result;
-  const paint = paintFor(screen);
-  const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
   const savedBy = Map.groupBy(Object.values(saved), (one) => one);
   const rows: Row[] = [
     ["saved", [...savedBy].map(([outcome, { length }]) => `${length} ${outcome}`).join(", ")],
+    ...coverageRows(result),
+    ["first error", result.firstError?.why],
+    ["repeat", result.firstError?.command, "whole"],
+  ];
+  const blocks = [
+    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
+    ...failures.map((failure) => failureText(failure, screen)),
+    verdictLine(verdict, why, screen),
+  ];
+  return `\n${blocks.join("\n")}`;
+}
+
+type Counted = "verdicts" | "undecided" | "faults" | "pairs" | "states" | "sometimes" | "refused";
+
+export function coverageRows(result: Pick<ExploreResult, Counted | "trials" | "falseAlarm">): Row[] {
+  const total = (counts: Counts) => Object.values(counts).reduce((sum, one) => sum + one, 0);
+  return [
     [
       "trials",
       Object.entries(result.verdicts)
@@ -123,15 +139,12 @@ export function exploreText(result: ExploreResult, screen: Screen): string {
         : null,
     ],
     ["false alarm", result.trials > 0 ? `probability at most ${chance(result.falseAlarm)} for the whole search` : null],
-    ["first error", result.firstError?.why],
-    ["repeat", result.firstError?.command, "whole"],
   ];
-  const blocks = [
-    `Explored ${name} for ${duration(1_000 * seconds)} with the seed ${printable(seed)}\n${rowsText(rows, screen)}`,
-    ...failures.map((failure) => failureText(failure, screen)),
-    `${paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase())}  ${printable(why)}\n`,
-  ];
-  return `\n${blocks.join("\n")}`;
+}
+
+export function verdictLine(verdict: Verdict, why: string, screen: Screen): string {
+  const paint = paintFor(screen);
+  return `${paint(verdict === "passed" ? "green" : verdict === "failed" ? "red" : "yellow", verdict.toUpperCase())}  ${printable(why)}\n`;
 }
 
 function failureText(failure: ExploreResult["failures"][number], screen: Screen): string {

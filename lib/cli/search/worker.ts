@@ -64,7 +64,7 @@ async function prepare(job: Job, setting: OpenSetting, world: World): Promise<Pr
   const { flags, original, parts, planner, settings } = setting;
   if (job.type === "document") return { resolved: planner.resolve(job.document), loaded: original };
   if (job.type === "draw") {
-    const { document, refused } = drawScenario(job.space, job.seed, planner);
+    const { document, refused } = drawScenario(job.space, job.seeds, planner);
     return { resolved: planner.resolve(document), loaded: original, refused };
   }
   const loaded = await loadPlan(job.file, world);
@@ -95,6 +95,7 @@ async function runJob(
     interrupt,
     command,
     keep: "never",
+    isUnwatched: true,
     page: job.type === "file",
     scenarioDigest: loaded?.digest ?? null,
     ...(loaded && { scenario: loaded.scenario, sources: sourcesOf(loaded, world.env) }),

@@ -51,6 +51,7 @@ export class Workers implements AsyncDisposable {
    */
   async run(job: Job, signal: AbortSignal, keeps?: (trial: Trial) => boolean): Promise<Trial> {
     if (signal.aborted || this.#isClosed) return { verdict: "interrupted", why: "the search has ended", failures: [] };
+    // The worker that became idle last has the caches for its caller's next run.
     const worker = this.#idle.pop() ?? this.#start();
     const reply = await worker.ask({ setting: this.#setting, job, out: this.#scratch.path }, signal);
     if ("isSpent" in reply && reply.isSpent) worker.end();

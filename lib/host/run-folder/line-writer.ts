@@ -6,6 +6,7 @@ import { orWriteError, writeError } from "../files/disk-errors.ts";
 
 /** Limit on queued characters (64 MiB). A longer queue means that the disk is too slow. */
 const MAX_QUEUED = 64 * 1_024 * 1_024;
+const BUFFER_LENGTH = 64 * 1_024;
 
 /** Appends lines to a file, in order. */
 export interface LineWriter {
@@ -25,9 +26,10 @@ export interface LineWriter {
 /**
  * Creates a file and appends lines to it in batches, in the background.
  * @param options.atOnce writes each line synchronously, so that a simulation can't outrun the disk
+ * @param options.buffered lets synchronous writes wait for a full buffer, which saves system calls
  * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE, also when the file exists
  */
-export async function openLineWriter(path: string, { atOnce = false } = {}): Promise<LineWriter> {
+export async function openLineWriter(path: string, { atOnce = false, buffered = false } = {}): Promise<LineWriter> {
   const file = await orWriteError(open(path, "ax"), path);
   let waiting: string[] = [];
   let waitingLength = 0;
@@ -35,12 +37,17 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
   let failure: CodedError | undefined;
   let writing: Promise<void> | undefined;
 
+  const takeBatch = () => {
+    const batch = waiting.join("");
+    waiting = [];
+    waitingLength = 0;
+    return batch;
+  };
+
   const writeAll = async () => {
     try {
       while (waiting.length > 0) {
-        const batch = waiting.join("");
-        waiting = [];
-        waitingLength = 0;
+        const batch = takeBatch();
         await file.appendFile(batch);
         written += Buffer.byteLength(batch);
       }
@@ -51,10 +58,10 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
     }
   };
 
-  const writeNow = (line: string) => {
+  const writeNow = (batch: string) => {
     try {
-      appendFileSync(file.fd, line);
-      written += Buffer.byteLength(line);
+      appendFileSync(file.fd, batch);
+      written += Buffer.byteLength(batch);
     } catch (error) {
       failure = writeError(path, error);
       throw failure;
@@ -64,7 +71,6 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
   return {
     append(line) {
       if (failure) throw failure;
-      if (atOnce) return writeNow(line);
       if (waitingLength > MAX_QUEUED) {
         const mebibytes = Math.round(waitingLength / 1_024 / 1_024);
         failure = new CodedError("NR-HOST-WRITE", `the disk of ${path} is too slow: ${mebibytes} MiB are queued`, {
@@ -74,10 +80,11 @@ export async function openLineWriter(path: string, { atOnce = false } = {}): Pro
       }
       waiting.push(line);
       waitingLength += line.length;
-      writing ??= writeAll();
+      if (!atOnce) writing ??= writeAll();
+      else if (!buffered || waitingLength >= BUFFER_LENGTH) writeNow(takeBatch());
     },
     async close() {
-      await writing;
+      await (atOnce ? writeAll() : writing);
       const { ino } = await file.stat();
       await file.close();
       if (failure) throw failure;

@@ -1,4 +1,6 @@
 import * as v from "valibot";
+import { BoundedMap } from "../../core/bounded-map.ts";
+import { getOrMake } from "../../core/get-or-make.ts";
 import { MAX_UNHEALTHY_PERCENT } from "../../evidence/folds/start.ts";
 import { smallestPassing } from "../../evidence/judgement/bisect.ts";
 import { notNegative, positive, wholeFromOne } from "../../plan/bounds.ts";
@@ -102,7 +104,7 @@ export function channelsFor(options: DataAvailabilityOptions, chain: CarryingCha
 function isCarried(rate: number, window: number, { p, slots }: CarryingChain): boolean {
   const perSlot = rate * p;
   const allowed = Math.floor((MAX_UNHEALTHY_PERCENT / 100) * perSlot * slots);
-  const missed = missedPerGap(perSlot, window, p);
+  const missed = getOrMake(knownMisses, `${perSlot} ${window} ${p}`, () => missedPerGap(perSlot, window, p));
   const badGaps = slots * p * missed.reduce((sum, { chance }) => sum + chance, 0);
   const mean = slots * p * missed.reduce((sum, { chance, count }) => sum + chance * count, 0);
   if (badGaps > MANY_GAPS || allowed > MANY_MISSED) {
@@ -134,6 +136,9 @@ interface Missed {
   /** Probability that a gap misses this many. */
   readonly chance: number;
 }
+
+/** Recent results of {@link missedPerGap}. A search checks the same load again with each fault that it adds. */
+const knownMisses = new BoundedMap<string, readonly Missed[]>(64);
 
 /** Returns the numbers of blobs that a gap can miss, once the backlog between gaps has its long-run distribution. */
 function missedPerGap(perSlot: number, window: number, p: number): Missed[] {

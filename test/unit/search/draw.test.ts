@@ -14,7 +14,7 @@ function five(bounds: ExploreOptions = {}) {
     .exploreWith(bounds);
 }
 
-function draws(builder: ScenarioBuilder, length: number, deployer = "sim") {
+function draws(builder: ScenarioBuilder, length: number, deployer = "sim", family?: string) {
   const written = builder.build();
   const planner = plannerOf(written, deployer);
   const resolved = planner.resolve(written.document);
@@ -25,7 +25,7 @@ function draws(builder: ScenarioBuilder, length: number, deployer = "sim") {
     true,
   );
   return Array.from({ length }, (_, i) => {
-    const { document } = drawScenario(space, `seed-${i}`, planner);
+    const { document } = drawScenario(space, { family: family ?? `seed-${i}`, trial: `seed-${i}` }, planner);
     return { ...planner.resolve(document), faults: faultsOf(document) };
   });
 }
@@ -47,6 +47,13 @@ test("drawn plans pass the checks without a warning, and cover every kind of fau
     new Set(Object.keys(FAULT_KINDS)),
   );
   assert.deepEqual(new Set(all.map(({ plan }) => plan.topology.nodes.length)), new Set([3, 4, 5, 6, 7]));
+});
+
+test("the trials of a family share their seed and stakes, but not their faults", () => {
+  const all = draws(five({ stakes: [1, 900] }), 4, "sim", "shared");
+  const distinct = (values: readonly unknown[]) => new Set(values.map((one) => JSON.stringify(one))).size;
+  assert.equal(distinct(all.map(({ plan }) => [plan.seed, plan.topology.nodes.map(({ stake }) => stake)])), 1);
+  assert.equal(distinct(all.map(({ faults }) => faults)), 4);
 });
 
 test("drawn plans stay within their bounds, and a seed repeats them", () => {
