@@ -42,10 +42,9 @@ async function follow(folder: string, events: Recorder, signal: AbortSignal): Pr
     const supervisor = new SupervisorClient(api, "bench", name, "");
     const pod = { machine: `machine-${index % 50}`, supervisor, runsProgram: true };
     const log = new PodLog(folder, name, console.error, console.error, { isOneOfMany: true });
-    void supervisor.follow(
-      async (output) => (output.length > 0 ? log.write(output) : undefined),
-      AbortSignal.any([signal]),
-    );
+    void supervisor
+      .follow(async (output) => (output.length > 0 ? log.write(output) : undefined), AbortSignal.any([signal]))
+      .then(() => log.close());
     const direct = proxy.transport(name, name);
     const transport = new WatchedTransport({
       node: { name, ...POD_PORTS },

@@ -1,6 +1,7 @@
 /** Plants trouble of the cluster under healthy nodes, on a machine that is added for these tests. None may fail a run. */
 
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, existsSync, writeFileSync } from "node:fs";
 import { createServer } from "node:http";
@@ -14,7 +15,7 @@ import { kubeObject } from "../../lib/host/kubernetes/resources.ts";
 import { processesOfContainers } from "../../lib/host/machine/machine-load.ts";
 import { systemClock } from "../../lib/host/machine/system-clock.ts";
 import { readSystemFile } from "../../lib/host/machine/system-file.ts";
-import { clusterScript, loadImage, withCluster } from "../cluster/cluster.ts";
+import { clusterScript, loadImage, TEST_CLUSTER, withCluster } from "../cluster/cluster.ts";
 import {
   assertGone,
   clusterEntry,
@@ -122,15 +123,40 @@ const TRIALS: Record<string, (t: TestContext) => Promise<void>> = {
     assert.match(stdout, /NR-K8S-CLOCK.*machine-9 is (19|20)\S* ahead/);
   },
 
+  async "a machine whose clock is 6 s ahead is refused"(t) {
+    const library = join(TEST_CLUSTER.state, "clock-ahead.so");
+    execFileSync("cc", ["-shared", "-fPIC", "-o", library, join(import.meta.dirname, "clock-ahead.c")]);
+    const containers = [{ name: "node", env: [{ name: "LD_PRELOAD", value: "/clock.so" }] }];
+    const options = { hostPaths: { "/clock.so": library }, podTemplate: { spec: { containers } } };
+    const { stdout } = await run(t, { calls: `.withKubernetes(${JSON.stringify(options)})` });
+    assert.match(stdout, /NR-K8S-CLOCK.*machine-9 is (5\.\d|6)s ahead/);
+  },
+
+  async "starved pods are named, although their Job can't see the machine's processes"(t) {
+    const greedy = {
+      name: "greedy",
+      image: "localhost/busybox:1",
+      command: ["sh", "-c", "trap exit TERM; while :; do :; done"],
+      resources: { requests: { cpu: "200m" } },
+    };
+    const options = { security: "baseline", podTemplate: { spec: { containers: [greedy] } } };
+    const load = '.wallets(4_000).transactionsWith((txs) => txs.ratePerSecond(300)).withRunDuration("12s")';
+    const calls = `${load}.withKubernetes(${JSON.stringify(options)})`;
+    const { verdict, trouble } = await run(t, { calls, flags: ["--in-cluster"] });
+    assert.match(verdict, /passed|inconclusive/);
+    assert.match(trouble, /too little processor time.*machine-9/);
+  },
+
   async "a gateway that answers 502 is named"(t) {
     const { cluster, fail } = await gateway(t);
     const token = await tokenWithRights(t, await givenNamespace(t));
-    const { verdict, trouble } = await run(t, {
+    const { verdict, trouble, stdout } = await run(t, {
       env: { KUBECONFIG: await kubeconfigOf(scratch(t), { token }, cluster) },
       plant: fail,
     });
     assert.match(verdict, /passed|inconclusive/);
     assert.match(trouble, /API server didn't answer/);
+    assert.doesNotMatch(stdout, /because validator/);
   },
 
   async "a login that fails once does no harm"(t) {
