@@ -1,5 +1,5 @@
 /** The process that makes the runs of a search, one at a time. It stays alive, because warm code runs much faster. */
-import { rmSync } from "node:fs";
+import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
@@ -105,7 +105,8 @@ async function runJob(
   const judged = report.expectations.filter((one) => !isAboutStates(one, customs));
   const isJudged = job.type === "draw" && report.verdict === "inconclusive" && judged.length > 0;
   const { verdict, why } = isJudged ? verdictOf(judged, events) : report;
-  if (verdict !== "failed") rmSync(started.folder, { recursive: true, force: true });
+  // The next run needn't wait for the disk. The search removes whatever is left when it ends.
+  if (verdict !== "failed") void rm(started.folder, { recursive: true }).catch(() => undefined);
   const faults = fixedSchedule(plan, events);
   const run = {
     document: withFaults(documentOf(plan, loaded?.plan.document, parts.registry), faults),
