@@ -99,7 +99,15 @@ export class SupervisorClient {
 
   /** Streams output and state changes until the signal aborts. After a disconnect, resumes where it left off. */
   async follow(receive: (output: Buffer, state: ProgramState) => Promise<void>, signal: AbortSignal): Promise<void> {
-    void this.#findRoute(signal, () => this.updates > 0);
+    // Once the program runs, the requests to it show a blocked route. Until then, only this stream can.
+    const started = new AbortController();
+    let heard = 0;
+    const isSilent = () => {
+      const before = heard;
+      heard = this.updates;
+      return heard === 0 || (heard === before && this.problem === null);
+    };
+    void this.#findRoute(AbortSignal.any([signal, started.signal]), isSilent);
     for (let failures = 0; !signal.aborted; failures++) {
       const path = `/follow?id=${this.place.id}&offset=${this.place.offset}${this.isKept ? "&keep" : ""}`;
       const request = this.#addressed({ path, signal: this.#onRoute(signal) });
@@ -107,6 +115,7 @@ export class SupervisorClient {
         for await (const update of this.#api.stream<Update>(`reach ${this.pod}`, request)) {
           failures = 0;
           this.#note(update);
+          if (update.state.start > 0) started.abort("the program has started");
           await receive(Buffer.from(update.base64, "base64"), update.state);
         }
         this.lose("its supervisor has closed the connection");
@@ -133,11 +142,11 @@ export class SupervisorClient {
   }
 
   /** Compares the routes while a request stays unanswered. A firewall may drop it without any error. */
-  async #findRoute(signal: AbortSignal, isAnswered = () => false): Promise<void> {
+  async #findRoute(signal: AbortSignal, isSilent = () => true): Promise<void> {
     for (;;) {
       await pause(this.#api.clock, PATIENCE_MS, signal);
-      if (signal.aborted || isAnswered()) return;
-      await podRoute(this.#api).compare(this);
+      if (signal.aborted) return;
+      if (isSilent()) await podRoute(this.#api).compare(this);
     }
   }
 

@@ -127,6 +127,26 @@ describe("a supervisor and its runner", () => {
     assert.equal(text, "first");
   });
 
+  it("the runner tries a port-forward if a stream falls silent before its node has started", async (t) => {
+    // A firewall that closes lets the first update through, and drops the rest without an error.
+    const first = { base64: "", place: { id: "", offset: 0 }, state: { start: 0, exit: null } };
+    const port = await listening(
+      t,
+      createServer((_, response) => response.write(`${JSON.stringify(first)}\n`)),
+    );
+    const { server, api } = await gatewayTo(t, port, port);
+    const upgrades: string[] = [];
+    server.on("upgrade", ({ url = "" }, socket) => {
+      upgrades.push(url);
+      socket.destroy();
+    });
+    const over = new AbortController();
+    t.after(() => over.abort());
+    const supervisor = new SupervisorClient(api, "tests", "pod-0", "token");
+    await new Promise<void>((connected) => void supervisor.follow(async () => connected(), over.signal));
+    await eventually("a port-forward", () => assert.match(upgrades.join(), /pod-0\/portforward/), 20_000);
+  });
+
   it("a watched answer is never older than a direct one before it", async (t) => {
     const { node, transport } = await supervised(t);
     const seldom = { ...INFO, watchMs: 2_000 };
