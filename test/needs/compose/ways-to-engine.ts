@@ -144,6 +144,8 @@ export async function sshServer(t: TestContext, settings: readonly string[] = []
   const server = [
     ...[`Port ${port}`, "ListenAddress 127.0.0.1", `HostKey ${at("host")}`, `AuthorizedKeysFile ${at("user.pub")}`],
     ...["StrictModes no", "UsePAM no", "PasswordAuthentication no", "PidFile none", ...settings],
+    // The user's own .bashrc may be slow, or leave a lock behind when a test cuts its login off.
+    `SetEnv HOME=${folder}`,
   ];
   writeFileSync(at("sshd_config"), `${server.join("\n")}\n`);
   const client = [
