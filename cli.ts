@@ -32,12 +32,12 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return 0;
     }
     case "keep-logs": {
-      const { runKeptLogs } = await import("./lib/host/docker/logs/kept-logs.ts");
+      const { runKeptLogs } = await import("./lib/docker/logs/kept-logs.ts");
       await runKeptLogs(rest, termination(), print);
       return 0;
     }
     case "sweep-engine": {
-      const { runSweep } = await import("./lib/host/docker/runs/sweep.ts");
+      const { runSweep } = await import("./lib/docker/runs/sweep.ts");
       return runSweep(rest, print);
     }
     case "hide-secrets": {
@@ -45,12 +45,12 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return runHideSecrets(rest, process.env, print);
     }
     case "supervise": {
-      const { runSupervisor } = await import("./lib/host/supervisor/main.ts");
+      const { runSupervisor } = await import("./lib/kubernetes/supervisor/main.ts");
       await leanHeap();
       return runSupervisor(rest, { env: process.env, folder: process.cwd(), output: process.stdout }, termination());
     }
     case "host-job": {
-      const { runJobHost } = await import("./lib/host/supervisor/job-host.ts");
+      const { runJobHost } = await import("./lib/kubernetes/supervisor/job-host.ts");
       await leanHeap();
       return runJobHost(rest, { env: process.env, output: process.stdout }, termination());
     }
@@ -64,7 +64,7 @@ async function dispatch(argv: readonly string[]): Promise<number> {
       return 0;
     }
     case "sweep-cluster": {
-      const { runClusterSweep } = await import("./lib/host/kubernetes/sweep.ts");
+      const { runClusterSweep } = await import("./lib/kubernetes/sweep.ts");
       return runClusterSweep(rest, process.env, print);
     }
     case "search-worker": {

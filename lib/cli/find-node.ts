@@ -7,8 +7,8 @@ import { CodedError } from "../core/errors.ts";
 import { fetchedNode, type PinnedNode } from "../host/runtime/fetched-node.ts";
 import { isNewEnough } from "../host/runtime/runtime.ts";
 import { renderError } from "../report/error-text.ts";
-import { cacheFolder } from "./cache-folder.ts";
 import { errorExit } from "./exit-codes.ts";
+import { cacheFolder } from "./setup/cache-folder.ts";
 
 /** Node 23 got the features of 22.19 one by one, and has them all only in its last release. */
 const EARLY_23 = /^23\.(\d|10)\./;

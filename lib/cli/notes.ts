@@ -1,5 +1,5 @@
 import { type ConsolaInstance, createConsola } from "consola/core";
-import type { PresentRuns } from "../host/processes/present-runs.ts";
+import type { PresentRuns } from "../deployers/present-runs.ts";
 import { forOutput } from "./own-secrets.ts";
 
 /** Returns a logger for notices (`info`) and warnings (`warn`), which writes each as one line. */

@@ -16,7 +16,7 @@ import { readEnvironment } from "../plan/environment.ts";
 import type { Parts } from "../run/start.ts";
 import { BUILT_IN_WORKLOADS } from "../scenario/workloads.ts";
 import { BUILT_IN_TASKS } from "../tasks/built-in.ts";
-import { taskVariables } from "./task-variables.ts";
+import { taskVariables } from "./setup/task-variables.ts";
 
 /**
  * Returns the built-in backends, node kinds, workloads, expectations and tasks.

@@ -1,14 +1,14 @@
 import { join } from "node:path";
 import { CodedError } from "../core/errors.ts";
 import { isListening } from "../deployers/local/listeners.ts";
-import type { Engine } from "../host/docker/engine/engine.ts";
-import { isGone as isGoneFrom, readItemId } from "../host/docker/runs/things.ts";
+import { type Removal, removeRun } from "../deployers/present-runs.ts";
+import type { Engine } from "../docker/engine/engine.ts";
+import { isGone as isGoneFrom, readItemId } from "../docker/runs/things.ts";
 import { writeFileAtomically } from "../host/files/atomic-files.ts";
-import { connectToPlace, readPlace } from "../host/kubernetes/run-place.ts";
-import { sweepCluster } from "../host/kubernetes/sweep.ts";
 import { systemClock, wallNow } from "../host/machine/system-clock.ts";
-import { type Removal, removeRun } from "../host/processes/present-runs.ts";
 import { lookAt } from "../host/processes/processes.ts";
+import { connectToPlace, readPlace } from "../kubernetes/run-place.ts";
+import { sweepCluster } from "../kubernetes/sweep.ts";
 import type { InventoryItem } from "../model/inventory.ts";
 import { type RunReport, readReport } from "./run-report.ts";
 
@@ -51,9 +51,9 @@ async function engineOf(
   env: Variables,
 ): Promise<{ engine: Engine | null; unreachable?: CodedError }> {
   if (report && report.deployer !== "compose") return { engine: null };
-  const { recordedEngine } = await import("../host/docker/engine/address.ts");
+  const { recordedEngine } = await import("../docker/engine/address.ts");
   const recorded = folder === null ? null : recordedEngine(folder);
-  const { connectEngine, presentEngine } = await import("../host/docker/engine/engine.ts");
+  const { connectEngine, presentEngine } = await import("../docker/engine/engine.ts");
   try {
     if (recorded) return { engine: await connectEngine(recorded, systemClock) };
     // If the run folder doesn't name the engine, the inventory may.

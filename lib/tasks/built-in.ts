@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { CodedError } from "../core/errors.ts";
-import { leftOf, presentRuns, removalText, removeRun } from "../host/processes/present-runs.ts";
+import { leftOf, presentRuns, removalText, removeRun } from "../deployers/present-runs.ts";
 import type { Task } from "../model/task.ts";
 import { task } from "../plan/task.ts";
 import { buildBundle } from "./bundle/build-bundle.ts";

@@ -15,7 +15,7 @@ import { pageScript } from "./report-page.mjs";
 const WHOLE = {
   node: "lib/devnet/io/main.ts",
   guardian: "lib/run/guardian/main.ts",
-  supervisor: "lib/host/supervisor/main.ts",
+  supervisor: "lib/kubernetes/supervisor/main.ts",
   signer: "lib/host/sign-ahead/worker.ts",
   version: "lib/cli/version.ts",
 };
@@ -76,7 +76,7 @@ const LAZY_MODULES = {
   "read-snapshot": "lib/host/snapshots/read-snapshot.ts",
   "snapshot-origin": "lib/run/snapshots/origin.ts",
   "snapshot-store": "lib/run/snapshots/store.ts",
-  "present-runs": "lib/host/processes/present-runs.ts",
+  "present-runs": "lib/deployers/present-runs.ts",
   "real-ask-program": "lib/nodes/real/ask-program.ts",
   "real-time": "lib/nodes/real/time.ts",
   "real-tracing": "lib/nodes/real/tracing.ts",

@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
-import { scenarioModules } from "../../lib/host/scenario-files/modules.ts";
 import * as api from "../../lib/index.ts";
+import { scenarioModules } from "../../lib/loader/modules.ts";
 import type { WrittenPlan } from "../../lib/plan/written.ts";
 
 const SHIPPED = resolve(import.meta.dirname, "../../scenarios");

@@ -2,7 +2,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { COMPILER_OPTIONS } from "../../lib/cli/commands/init.ts";
-import { writeDeclarations } from "../../lib/host/scenario-files/declarations.ts";
+import { writeDeclarations } from "../../lib/loader/declarations.ts";
 
 const ROOT = join(import.meta.dirname, "../..");
 

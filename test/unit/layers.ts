@@ -61,8 +61,15 @@ export const LAYERS: readonly Layer[] = [
   { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
   {
     name: "host",
-    content: "this machine: processes and their guardian, files, Docker, Kubernetes, loading of scenario files",
-    packages: ["@kubernetes/client-node", "dockerode", "get-tsconfig", "tar", "valibot", "yaml", "zx"],
+    content: "this machine: processes and their guardian, files, run folders",
+    packages: ["tar", "zx"],
+  },
+  { name: "loader", content: "finds, compiles and loads scenario files", packages: ["get-tsconfig"] },
+  { name: "docker", content: "the Docker Engine: containers, images, logs", packages: ["dockerode", "tar"] },
+  {
+    name: "kubernetes",
+    content: "a cluster's API, registries of images, and the supervisor in each pod",
+    packages: ["@kubernetes/client-node", "tar", "valibot", "yaml"],
   },
   {
     name: "devnet",

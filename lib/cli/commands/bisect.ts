@@ -5,12 +5,12 @@ import { printable } from "../../report/printable.ts";
 import { identityOf } from "../../search/failure.ts";
 import { inParallel, runsToRuleOut, type Trial } from "../../search/trial.ts";
 import { type Arguments, readFlag } from "../arguments.ts";
-import { readCount } from "../batch.ts";
 import type { CommandDetail } from "../command.ts";
 import { BISECT_SKIP, EXIT, verdictExit } from "../exit-codes.ts";
-import { PLAN_OPTIONS } from "../plan-flags.ts";
+import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
+import { OUT_OPTION } from "../recorded/run-places.ts";
 import { invalidFlag } from "../refusals.ts";
-import { OUT_OPTION } from "../run-places.ts";
+import { readCount } from "../running/batch.ts";
 import { rowsText } from "../search/results.ts";
 import { Session } from "../search/session.ts";
 

@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { orWriteError } from "../../host/files/disk-errors.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
-import { packScenario } from "../../host/scenario-files/bundle.ts";
-import { cacheFolder } from "../cache-folder.ts";
+import { packScenario } from "../../loader/bundle.ts";
 import type { CommandDetail } from "../command.ts";
-import { loadPlan } from "../load-plans.ts";
+import { loadPlan } from "../planning/load-plans.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
 
 const BUNDLE_ENDING = ".scenario.tgz";
 

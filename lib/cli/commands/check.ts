@@ -2,11 +2,11 @@ import { existsSync } from "node:fs";
 import { dirname, relative } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { firstNotPlainUtf8 } from "../../host/files/text-file.ts";
-import { readTarget } from "../../host/scenario-files/loader.ts";
-import { checkTypes, findCompiler, noCompiler } from "../../host/scenario-files/type-check.ts";
+import { readTarget } from "../../loader/loader.ts";
+import { checkTypes, findCompiler, noCompiler } from "../../loader/type-check.ts";
 import { allRefused } from "../../plan/problem.ts";
 import type { CommandDetail } from "../command.ts";
-import { loadPlan } from "../load-plans.ts";
+import { loadPlan } from "../planning/load-plans.ts";
 import type { World } from "../world.ts";
 import { COMPILER_OPTIONS } from "./init.ts";
 

@@ -1,5 +1,5 @@
+import { leftOf, type PresentRun, presentRuns, removalText, removeRun } from "../../deployers/present-runs.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import { leftOf, type PresentRun, presentRuns, removalText, removeRun } from "../../host/processes/present-runs.ts";
 import { nearest } from "../../plan/nearest.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";

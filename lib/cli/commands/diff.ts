@@ -5,12 +5,12 @@ import { showFigure } from "../../report/figures.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
-import { findSide, readTolerances, type Side, samplesOf } from "../baseline.ts";
-import { TOLERANCE_OPTION } from "../batch.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
-import { readRunDocuments } from "../recorded-run.ts";
-import { OUT_OPTION } from "../run-places.ts";
+import { readRunDocuments } from "../recorded/recorded-run.ts";
+import { OUT_OPTION } from "../recorded/run-places.ts";
+import { findSide, readTolerances, type Side, samplesOf } from "../running/baseline.ts";
+import { TOLERANCE_OPTION } from "../running/batch.ts";
 
 /** Compares two recorded runs, or two folders of runs. */
 export const diffCommand: CommandDetail = {

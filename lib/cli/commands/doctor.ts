@@ -9,8 +9,8 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notesTo } from "../notes.ts";
 import type { Output } from "../output.ts";
+import { outFolder } from "../recorded/run-places.ts";
 import { argumentError } from "../refusals.ts";
-import { outFolder } from "../run-places.ts";
 
 /** Checks what each backend needs on this machine, and how to fix what is missing. */
 export const doctorCommand: CommandDetail = {

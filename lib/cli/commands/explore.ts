@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { resolve as absolute } from "node:path";
 import { attempt } from "../../host/files/attempt.ts";
-import { readTarget } from "../../host/scenario-files/loader.ts";
+import { readTarget } from "../../loader/loader.ts";
 import type { Registry } from "../../model/registry.ts";
 import { DEFAULT_NODE_KIND, type Settings } from "../../plan/choose.ts";
 import { problemLine, RefusedPlan } from "../../plan/problem.ts";
@@ -11,21 +11,21 @@ import { printableJson } from "../../report/printable.ts";
 import { documentOf, withFaults } from "../../search/document.ts";
 import { spaceOf } from "../../search/space.ts";
 import type { Arguments } from "../arguments.ts";
-import { readCount } from "../batch.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { loadPlanFor } from "../load-plans.ts";
-import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { nodeBinaryOf } from "../program-flags.ts";
+import { loadPlanFor } from "../planning/load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
+import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { readCount } from "../running/batch.ts";
+import { readShard } from "../running/shard.ts";
 import { Exploration } from "../search/exploring.ts";
 import { exploreResult, exploreText } from "../search/results.ts";
 import { JOBS_OPTION, readBudget, readJobs, Session, usualBudgetMs } from "../search/session.ts";
 import { flagsFor, needsOriginal, openSetting } from "../search/setting.ts";
 import { forgetShardResult, writeShardResult } from "../search/shard-results.ts";
-import { readShard } from "../shard.ts";
 import type { World } from "../world.ts";
 
 /** Runs random variations of a scenario, and saves the smallest form of each failure. */

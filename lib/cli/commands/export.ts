@@ -8,11 +8,11 @@ import { evidenceOf } from "../../run/recheck.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION, without } from "../command.ts";
 import { notesTo } from "../notes.ts";
-import { PLAN_OPTIONS } from "../plan-flags.ts";
-import { readRunSoFar } from "../recorded-run.ts";
+import { PLAN_OPTIONS } from "../planning/plan-flags.ts";
+import { readRunSoFar } from "../recorded/recorded-run.ts";
+import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
 /** Exports a recorded run's tables, or a network definition, for use in other tools. */
 export const exportCommand: CommandDetail = {
@@ -55,7 +55,7 @@ export const exportCommand: CommandDetail = {
         ].find((flag) => args.has(flag.slice(2)))
       : wanted;
     if (conflict !== undefined) throw optionError(`--${format} can't be used with ${conflict}`, "Leave it out.");
-    if (!isTable) return await (await import("../export-network.ts")).exportNetwork(format, args, world);
+    if (!isTable) return await (await import("../planning/export-network.ts")).exportNetwork(format, args, world);
     if (wanted !== undefined && !Object.hasOwn(TABLES, wanted)) {
       throw argumentError(`there is no table ${JSON.stringify(wanted)}`, nearestOrAll(wanted, Object.keys(TABLES)));
     }

@@ -5,11 +5,11 @@ import { systemCode } from "../../core/errors.ts";
 import { attempt } from "../../host/files/attempt.ts";
 import { orWriteError, writeError } from "../../host/files/disk-errors.ts";
 import { foldersAbove, makeFolder } from "../../host/files/paths.ts";
-import { DECLARATIONS_FOLDER, writeDeclarations } from "../../host/scenario-files/declarations.ts";
-import { scenarioFilesIn } from "../../host/scenario-files/folder.ts";
+import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
+import { scenarioFilesIn } from "../../loader/folder.ts";
 import type { CommandDetail } from "../command.ts";
-import { PIPELINES, type Pipeline } from "../pipelines.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
+import { PIPELINES, type Pipeline } from "../setup/pipelines.ts";
 
 /** Prepares a folder for writing scenarios. */
 export const initCommand: CommandDetail = {

@@ -10,8 +10,8 @@ import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { valueError } from "../refusals.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
 
 export const listCommand: CommandDetail = {
   options: [OUT_OPTION, JSON_OPTION],

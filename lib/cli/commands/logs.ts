@@ -7,7 +7,7 @@ import { nearestOrAll } from "../../plan/nearest.ts";
 import { printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
 import { listenForInterrupts } from "../interrupts.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
+import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import type { World } from "../world.ts";
 
 /** Polling interval for `--follow`. */

@@ -8,10 +8,10 @@ import { resolve } from "../../plan/resolve.ts";
 import { withinMemory } from "../../plan/runner-memory.ts";
 import { printableJson, printableOutput } from "../../report/printable.ts";
 import type { CommandDetail } from "../command.ts";
-import { warnOfIdleVariables } from "../idle-variables.ts";
-import { loadPlanFor } from "../load-plans.ts";
-import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { nodeBinaryOf } from "../program-flags.ts";
+import { warnOfIdleVariables } from "../planning/idle-variables.ts";
+import { loadPlanFor } from "../planning/load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
+import { nodeBinaryOf } from "../planning/program-flags.ts";
 import { builtIn } from "../registry.ts";
 
 export const planCommand: CommandDetail = {

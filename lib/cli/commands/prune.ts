@@ -13,9 +13,9 @@ import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import { madeAt } from "../recorded/stored-runs.ts";
 import { invalidFlag, optionError } from "../refusals.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
-import { madeAt } from "../stored-runs.ts";
 
 const DAY_MS = 86_400_000;
 

@@ -1,7 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
-import { shortId } from "../../host/docker/runs/things.ts";
+import { type PresentRun, presentRuns } from "../../deployers/present-runs.ts";
+import { shortId } from "../../docker/runs/things.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
-import { type PresentRun, presentRuns } from "../../host/processes/present-runs.ts";
 import { ageMs } from "../../host/processes/process-usage.ts";
 import { tableText } from "../../report/screen.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";

@@ -17,11 +17,11 @@ import { viewOf } from "../../report/verdict-block.ts";
 import { recheck } from "../../run/recheck.ts";
 import { type CommandDetail, JSON_OPTION, VERBOSE_OPTION } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { readSet } from "../plan-flags.ts";
-import { readRecordedRun } from "../recorded-run.ts";
-import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { readSet } from "../planning/plan-flags.ts";
+import { readRecordedRun } from "../recorded/recorded-run.ts";
+import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
+import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
 /** Judges a recorded run again, from its folder alone. */
 export const recheckCommand: CommandDetail = {

@@ -10,12 +10,12 @@ import { Sources } from "../../plan/sources.ts";
 import type { Customs } from "../../plan/written.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
-import { readPlannedRun, revealedPlan } from "../recorded-run.ts";
-import { recordedScenario, SCENARIO_OPTION } from "../recorded-scenario.ts";
+import { readPlannedRun, revealedPlan } from "../recorded/recorded-run.ts";
+import { recordedScenario, SCENARIO_OPTION } from "../recorded/recorded-scenario.ts";
+import { findRunFolder } from "../recorded/run-places.ts";
 import { builtIn } from "../registry.ts";
-import { runAll } from "../run-all.ts";
-import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
-import { findRunFolder } from "../run-places.ts";
+import { runAll } from "../running/run-all.ts";
+import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
 
 /** Runs a recorded plan again. Its seed gives the same schedule of faults on the same nodes. */
 export const replayCommand: CommandDetail = {

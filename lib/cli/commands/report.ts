@@ -11,10 +11,10 @@ import { printable } from "../../report/printable.ts";
 import type { RunRecord } from "../../run/start.ts";
 import type { CommandDetail } from "../command.ts";
 import { notes } from "../notes.ts";
-import { readRunSoFar } from "../recorded-run.ts";
+import { readRunSoFar } from "../recorded/recorded-run.ts";
+import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 import type { World } from "../world.ts";
 
 /** Writes the HTML report of a recorded run, or a comparison of two. */

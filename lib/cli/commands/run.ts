@@ -1,26 +1,26 @@
-import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
+import { sourcesOf } from "../../loader/kept-sources.ts";
 import { allRefused, RefusedPlan } from "../../plan/problem.ts";
 import { resolve } from "../../plan/resolve.ts";
 import type { Parts } from "../../run/start.ts";
-import { decidingWords, flagWords } from "../again.ts";
 import { type Arguments, readArguments, readFlag } from "../arguments.ts";
-import type { Baseline } from "../baseline.ts";
-import { BATCH_OPTIONS, type Batch, readBatch } from "../batch.ts";
 import type { CommandDetail } from "../command.ts";
-import { IS_CHILD } from "../idle-variables.ts";
-import { forgetLastSuccess, type OwedRun, readLastFailed } from "../last-call.ts";
-import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../load-plans.ts";
 import { notes } from "../notes.ts";
 import { ownSecrets } from "../own-secrets.ts";
-import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { nodeBinaryOf } from "../program-flags.ts";
+import { IS_CHILD } from "../planning/idle-variables.ts";
+import { type LoadedPlan, loadTarget, type Target, targetsOf } from "../planning/load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
+import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { outFolder } from "../recorded/run-places.ts";
 import { argumentError, optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { type PreparedRun, runAll } from "../run-all.ts";
-import { RUN_OPTIONS, runSettings } from "../run-flags.ts";
-import { outFolder } from "../run-places.ts";
-import { readShard, takeShard } from "../shard.ts";
-import { forgetShardRecord } from "../shard-record.ts";
+import { decidingWords, flagWords } from "../running/again.ts";
+import type { Baseline } from "../running/baseline.ts";
+import { BATCH_OPTIONS, type Batch, readBatch } from "../running/batch.ts";
+import { forgetLastSuccess, type OwedRun, readLastFailed } from "../running/last-call.ts";
+import { type PreparedRun, runAll } from "../running/run-all.ts";
+import { RUN_OPTIONS, runSettings } from "../running/run-flags.ts";
+import { readShard, takeShard } from "../running/shard.ts";
+import { forgetShardRecord } from "../running/shard-record.ts";
 import type { World } from "../world.ts";
 
 export const runCommand: CommandDetail = {
@@ -70,7 +70,7 @@ export const runCommand: CommandDetail = {
 };
 
 async function baselineOf(args: Arguments, world: World): Promise<Baseline | undefined> {
-  if (args.has("baseline")) return (await import("../baseline.ts")).readBaseline(args, world);
+  if (args.has("baseline")) return (await import("../running/baseline.ts")).readBaseline(args, world);
   if (!args.has("tolerance")) return undefined;
   throw optionError("--tolerance needs --baseline", "Name the runs to compare with: --baseline RUN.");
 }

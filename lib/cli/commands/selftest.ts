@@ -11,10 +11,10 @@ import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { invalidFlag, valueError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { interruptNotice, startInterruptible } from "../run-all.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 import { SELFTEST_CASES, type SelftestCase, selftestPlan } from "../selftest/cases.ts";
 import type { World } from "../world.ts";
 

@@ -13,15 +13,15 @@ import { readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
-import { SUMMARY_FILE } from "../last-call.ts";
-import { readRunDocuments } from "../recorded-run.ts";
+import { readRunDocuments } from "../recorded/recorded-run.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import { storedIn } from "../recorded/stored-runs.ts";
 import { optionError, unknownRunError } from "../refusals.ts";
-import { openReporting, type Reporting } from "../reporting.ts";
-import { readReporters } from "../run-flags.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { SUMMARY_FILE } from "../running/last-call.ts";
+import { openReporting, type Reporting } from "../running/reporting.ts";
+import { readReporters } from "../running/run-flags.ts";
+import { absentShards, readShardRecord } from "../running/shard-record.ts";
 import { joinSearches } from "../search/shard-results.ts";
-import { absentShards, readShardRecord } from "../shard-record.ts";
-import { storedIn } from "../stored-runs.ts";
 import type { World } from "../world.ts";
 
 /** Joins the results of shards, or of any folders with runs. */

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path";
 import { CodedError } from "../../core/errors.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { cleanRun } from "../../host/processes/runs.ts";
-import { loadTasks, TASKS_FILE, tasksFileBeside } from "../../host/scenario-files/loader.ts";
+import { loadTasks, TASKS_FILE, tasksFileBeside } from "../../loader/loader.ts";
 import type { Task } from "../../model/task.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { printable, printableJson } from "../../report/printable.ts";
@@ -19,14 +19,14 @@ import { BUILT_IN_TASKS } from "../../tasks/built-in.ts";
 import { findTask, stepsOf, taskConfiguration } from "../../tasks/prepare.ts";
 import { runTasks, type TaskOutlook, type TaskRunner, taskOutlooks } from "../../tasks/run-tasks.ts";
 import type { Arguments } from "../arguments.ts";
-import { cacheFolder } from "../cache-folder.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT, SIGNAL_EXIT } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
 import { notes } from "../notes.ts";
 import { argumentError } from "../refusals.ts";
 import { SCENARIO_API } from "../scenario-api.ts";
-import { taskVariables } from "../task-variables.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
+import { taskVariables } from "../setup/task-variables.ts";
 import type { World } from "../world.ts";
 
 /** Runs a task and the tasks that it needs. */

@@ -1,6 +1,6 @@
 import { statSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
-import { DECLARATIONS_FOLDER, writeDeclarations } from "../../host/scenario-files/declarations.ts";
+import { DECLARATIONS_FOLDER, writeDeclarations } from "../../loader/declarations.ts";
 import type { CommandDetail } from "../command.ts";
 import { valueError } from "../refusals.ts";
 

@@ -12,14 +12,14 @@ import type { StartOptions } from "../../run/start.ts";
 import { type CommandDetail, without } from "../command.ts";
 import { verdictExit } from "../exit-codes.ts";
 import { listenForInterrupts } from "../interrupts.ts";
-import { loadPlan } from "../load-plans.ts";
 import { notes } from "../notes.ts";
-import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { nodeBinaryOf } from "../program-flags.ts";
+import { loadPlan } from "../planning/load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
+import { nodeBinaryOf } from "../planning/program-flags.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { optionError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { interruptNotice, startInterruptible } from "../run-all.ts";
-import { OUT_OPTION, outFolder } from "../run-places.ts";
+import { interruptNotice, startInterruptible } from "../running/run-all.ts";
 
 /** Deploys a network that stays up after this program ends. */
 export const upCommand: CommandDetail = {

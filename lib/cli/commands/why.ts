@@ -13,12 +13,12 @@ import { evidenceOf } from "../../run/recheck.ts";
 import { verdictOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
-import { culpritWarnings } from "../culprit-warnings.ts";
 import { notesTo } from "../notes.ts";
-import { readRunSoFar } from "../recorded-run.ts";
+import { culpritWarnings } from "../recorded/culprit-warnings.ts";
+import { readRunSoFar } from "../recorded/recorded-run.ts";
+import { findRunFolder, OUT_OPTION } from "../recorded/run-places.ts";
 import { argumentError } from "../refusals.ts";
 import { builtIn } from "../registry.ts";
-import { findRunFolder, OUT_OPTION } from "../run-places.ts";
 
 /** Explains the verdict of a recorded run, or shows the history of one transaction, blob, block, node or fault. */
 export const whyCommand: CommandDetail = {

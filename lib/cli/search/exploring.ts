@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { counted } from "../../evidence/text.ts";
-import { scenarioFilesIn } from "../../host/scenario-files/folder.ts";
+import { scenarioFilesIn } from "../../loader/folder.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { CoverageTotals, count } from "../../search/coverage.ts";
@@ -10,7 +10,7 @@ import { SEARCH_FALSE_ALARM } from "../../search/false-alarms.ts";
 import { families } from "../../search/families.ts";
 import type { Space } from "../../search/space.ts";
 import { inParallel, type Trial } from "../../search/trial.ts";
-import type { Shard } from "../shard.ts";
+import type { Shard } from "../running/shard.ts";
 import { FailureFile, freePath } from "./failure-file.ts";
 import { asError, type Means, type Shrunk, shrinkInto } from "./shrinking.ts";
 

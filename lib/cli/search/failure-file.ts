@@ -3,15 +3,15 @@ import { dirname, join, relative } from "node:path";
 import { counted, duration } from "../../evidence/text.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
-import { tasksFileBeside } from "../../host/scenario-files/loader.ts";
+import { tasksFileBeside } from "../../loader/loader.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
 import { faultsOf, isChaos } from "../../search/document.ts";
 import { type Failure, identityOf } from "../../search/failure.ts";
 import { type Lender, scenarioSource } from "../../search/print.ts";
-import { commandLine } from "../again.ts";
-import type { LoadedPlan } from "../load-plans.ts";
 import { ownSecrets } from "../own-secrets.ts";
+import type { LoadedPlan } from "../planning/load-plans.ts";
+import { commandLine } from "../running/again.ts";
 import type { Session } from "./session.ts";
 import type { OpenSetting } from "./setting.ts";
 

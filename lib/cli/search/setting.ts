@@ -7,12 +7,12 @@ import { SOURCE_FLAGS } from "../../plan/programs.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { type Customs, writtenPlan } from "../../plan/written.ts";
 import type { Planner } from "../../search/planner.ts";
-import { flagWords } from "../again.ts";
 import { type Arguments, readArguments } from "../arguments.ts";
-import { loadPlan } from "../load-plans.ts";
-import { PLAN_OPTIONS, planSettings } from "../plan-flags.ts";
-import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../program-flags.ts";
+import { loadPlan } from "../planning/load-plans.ts";
+import { PLAN_OPTIONS, planSettings } from "../planning/plan-flags.ts";
+import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf } from "../planning/program-flags.ts";
 import { builtIn } from "../registry.ts";
+import { flagWords } from "../running/again.ts";
 import type { World } from "../world.ts";
 import type { Setting } from "./protocol.ts";
 

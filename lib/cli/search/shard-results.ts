@@ -15,8 +15,8 @@ import { count, neverReached } from "../../search/coverage.ts";
 import { identityOf } from "../../search/failure.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { valueError } from "../refusals.ts";
-import type { Shard } from "../shard.ts";
-import { absentShards, smallCount } from "../shard-record.ts";
+import type { Shard } from "../running/shard.ts";
+import { absentShards, smallCount } from "../running/shard-record.ts";
 import { coverageRows, type ExploreResult, type Row, rowsText, verdictLine } from "./results.ts";
 
 const counts = v.record(v.string(), v.number());

@@ -2,7 +2,7 @@
 import { rm } from "node:fs/promises";
 import { createInterface } from "node:readline";
 import { CodedError, errorText } from "../../core/errors.ts";
-import { sourcesOf } from "../../host/scenario-files/kept-sources.ts";
+import { sourcesOf } from "../../loader/kept-sources.ts";
 import type { RunEvent } from "../../model/events.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import { type ResolvedPlan, resolve } from "../../plan/resolve.ts";
@@ -13,9 +13,9 @@ import { documentOf, fixedSchedule, withFaults } from "../../search/document.ts"
 import { drawScenario } from "../../search/draw.ts";
 import { failuresOf } from "../../search/failure.ts";
 import { falseAlarmOf } from "../../search/false-alarms.ts";
-import { commandLine, flagWords } from "../again.ts";
 import { listenForInterrupts } from "../interrupts.ts";
-import { type LoadedPlan, loadPlan } from "../load-plans.ts";
+import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
+import { commandLine, flagWords } from "../running/again.ts";
 import { processWorld, type World } from "../world.ts";
 import { asLine, CANCEL, type Job, REPLY_MARK, type Reply, type Request } from "./protocol.ts";
 import { type OpenSetting, openSetting } from "./setting.ts";

@@ -1,11 +1,11 @@
 import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
-import type { ContainerExit, NodeContainer, StartedContainer } from "../../host/docker/containers/container.ts";
-import { publishedPorts } from "../../host/docker/containers/container-settings.ts";
-import { fetchState, putState } from "../../host/docker/containers/container-state.ts";
-import type { Engine } from "../../host/docker/engine/engine.ts";
-import { recordInInventory, shortId } from "../../host/docker/runs/things.ts";
+import type { ContainerExit, NodeContainer, StartedContainer } from "../../docker/containers/container.ts";
+import { publishedPorts } from "../../docker/containers/container-settings.ts";
+import { fetchState, putState } from "../../docker/containers/container-state.ts";
+import type { Engine } from "../../docker/engine/engine.ts";
+import { recordInInventory, shortId } from "../../docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";

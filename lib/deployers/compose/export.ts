@@ -1,5 +1,5 @@
-import { engineAddress } from "../../host/docker/engine/address.ts";
-import { connectEngine } from "../../host/docker/engine/engine.ts";
+import { engineAddress } from "../../docker/engine/address.ts";
+import { connectEngine } from "../../docker/engine/engine.ts";
 import { boundNode } from "../../model/binding.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import type { Exported } from "../kubernetes/export.ts";

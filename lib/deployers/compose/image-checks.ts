@@ -1,6 +1,6 @@
 import { CodedError } from "../../core/errors.ts";
-import { engineAddress } from "../../host/docker/engine/address.ts";
-import { sweepArguments, sweepEnvironment } from "../../host/docker/runs/sweep.ts";
+import { engineAddress } from "../../docker/engine/address.ts";
+import { sweepArguments, sweepEnvironment } from "../../docker/runs/sweep.ts";
 import type { ImageChecks } from "../../model/deployer.ts";
 import type { Spawner } from "../../model/spawner.ts";
 import { dockerRunner, type Variables } from "../../nodes/real/ask-program.ts";

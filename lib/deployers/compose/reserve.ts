@@ -1,8 +1,8 @@
 import { CodedError } from "../../core/errors.ts";
-import type { Engine } from "../../host/docker/engine/engine.ts";
-import { publishedHost } from "../../host/docker/engine/ssh.ts";
-import { networkLabels, projectOf } from "../../host/docker/runs/labels.ts";
-import { recordInInventory } from "../../host/docker/runs/things.ts";
+import type { Engine } from "../../docker/engine/engine.ts";
+import { publishedHost } from "../../docker/engine/ssh.ts";
+import { networkLabels, projectOf } from "../../docker/runs/labels.ts";
+import { recordInInventory } from "../../docker/runs/things.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { Inventory } from "../../model/inventory.ts";
 import { firstTaken } from "../local/listeners.ts";

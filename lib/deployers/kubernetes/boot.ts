@@ -1,5 +1,5 @@
 import { gzipSync } from "node:zlib";
-import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
+import { type Boot, type Launch, launchFiles, SUPERVISOR_PORT } from "../../kubernetes/supervisor/protocol.ts";
 import type { Binding } from "../../model/binding.ts";
 import type { RenderedNode } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";

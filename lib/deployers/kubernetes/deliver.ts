@@ -1,6 +1,6 @@
-import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
-import type { KubeObject } from "../../host/kubernetes/resources.ts";
-import type { Launch } from "../../host/supervisor/protocol.ts";
+import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
+import type { KubeObject } from "../../kubernetes/resources.ts";
+import type { Launch } from "../../kubernetes/supervisor/protocol.ts";
 import { boundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext } from "../../model/deployer.ts";

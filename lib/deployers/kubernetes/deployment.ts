@@ -1,9 +1,9 @@
 import type { V1Service } from "@kubernetes/client-node";
 import { CodedError, must } from "../../core/errors.ts";
-import { loadContext } from "../../host/kubernetes/kubeconfig.ts";
-import { usesPodAccount, type Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { kubeObject } from "../../host/kubernetes/resources.ts";
 import { keepHeapLean } from "../../host/runtime/lean-heap.ts";
+import { loadContext } from "../../kubernetes/kubeconfig.ts";
+import { usesPodAccount, type Variables } from "../../kubernetes/kubeconfig-files.ts";
+import { kubeObject } from "../../kubernetes/resources.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { LinkCondition } from "../../model/cluster.ts";
 import type { DeployContext, Deployment } from "../../model/deployer.ts";

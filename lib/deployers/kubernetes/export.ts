@@ -1,10 +1,10 @@
 import { gzipSync } from "node:zlib";
 import yaml from "yaml";
 import { CodedError } from "../../core/errors.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { type KubeObject, kubeObject } from "../../host/kubernetes/resources.ts";
-import { EXPORTED, LISTEN_PLACEHOLDER } from "../../host/supervisor/exported-boot.ts";
-import { differenceFrom } from "../../host/supervisor/shared-text.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
+import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
+import { EXPORTED, LISTEN_PLACEHOLDER } from "../../kubernetes/supervisor/exported-boot.ts";
+import { differenceFrom } from "../../kubernetes/supervisor/shared-text.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PreparedNodes, RenderedFile } from "../../model/node-program.ts";
 import { chainStartAfter } from "../managed/chain-start.ts";

@@ -1,7 +1,7 @@
 import { gzipSync } from "node:zlib";
-import { type KubeObject, kubeObject } from "../../host/kubernetes/resources.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { VERSION } from "../../host/runtime/build-stamp.ts";
+import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
 import type { Plan, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";
 import { MOST_SECRET_BYTES, type Release } from "./objects.ts";

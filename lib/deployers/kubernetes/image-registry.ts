@@ -1,11 +1,11 @@
 import type { Clock } from "../../core/clock.ts";
 import { CodedError } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { encodedLogin, storedLogin, TOKEN_USER } from "../../host/registry/credentials.ts";
-import type { LocalImage } from "../../host/registry/local-image.ts";
-import { hasTag, pushImage } from "../../host/registry/push.ts";
-import { type RegistryAccess, Repository } from "../../host/registry/repository.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
+import { encodedLogin, storedLogin, TOKEN_USER } from "../../kubernetes/registry/credentials.ts";
+import type { LocalImage } from "../../kubernetes/registry/local-image.ts";
+import { hasTag, pushImage } from "../../kubernetes/registry/push.ts";
+import { type RegistryAccess, Repository } from "../../kubernetes/registry/repository.ts";
 import { proxiedFetch } from "../../nodes/client/proxied-fetch.ts";
 
 const PROGRESS_MS = 2_000;

@@ -1,9 +1,9 @@
 import type { V1Secret } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { configError } from "../../host/kubernetes/errors.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { type KubeObject, kubeObject, objectPath } from "../../host/kubernetes/resources.ts";
+import type { KubeApi } from "../../kubernetes/api.ts";
+import { configError } from "../../kubernetes/errors.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
+import { type KubeObject, kubeObject, objectPath } from "../../kubernetes/resources.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { ImageRegistry } from "./image-registry.ts";
 import type { PodImage } from "./node-images.ts";

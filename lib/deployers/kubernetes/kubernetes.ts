@@ -1,4 +1,4 @@
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import { CAPABILITIES } from "../../model/capability.ts";
 import type { Deployer } from "../../model/deployer.ts";

@@ -1,6 +1,6 @@
 import { pause } from "../../core/wait.ts";
-import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
-import { ONLY_METADATA, objectPath, PART_LABEL } from "../../host/kubernetes/resources.ts";
+import { RUN_LABEL } from "../../docker/runs/labels.ts";
+import { ONLY_METADATA, objectPath, PART_LABEL } from "../../kubernetes/resources.ts";
 import type { Leftover } from "../../model/deployer.ts";
 import type { EventSink } from "../../model/events.ts";
 import type { Tenancy } from "./tenancy.ts";

@@ -9,11 +9,11 @@ import type {
   V1StatefulSetSpec,
 } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
-import { IMAGE_HOME, IMAGE_USER } from "../../host/docker/images/root-files.ts";
-import { NODE_LABEL } from "../../host/docker/runs/labels.ts";
-import { type KubeObject, kubeObject, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
+import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
+import { IMAGE_HOME, IMAGE_USER } from "../../docker/images/root-files.ts";
+import { NODE_LABEL } from "../../docker/runs/labels.ts";
+import { type KubeObject, kubeObject, POD_LABEL } from "../../kubernetes/resources.ts";
+import { type Autostart, type Boot, SECRET, SUPERVISOR_PORT } from "../../kubernetes/supervisor/protocol.ts";
 import type { BoundNode } from "../../model/binding.ts";
 import type { PlannedNode, Role } from "../../model/plan.ts";
 import { isService } from "../../model/service.ts";

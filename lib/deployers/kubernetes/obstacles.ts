@@ -1,7 +1,7 @@
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import type { ErrorCode } from "../../core/error-codes.ts";
 import { CodedError } from "../../core/errors.ts";
-import { knownRefusal } from "../../host/kubernetes/errors.ts";
+import { knownRefusal } from "../../kubernetes/errors.ts";
 import type { PodImage } from "./node-images.ts";
 
 /** A problem that prevents a pod from running. */

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { CodedError } from "../../core/errors.ts";
 import { waitFor } from "../../core/wait.ts";
-import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import { type CallResult, type Launch, type ProgramExit } from "../../host/supervisor/protocol.ts";
+import { deleteLabelled, deleteObject, listMetadata, POD_LABEL } from "../../kubernetes/resources.ts";
+import { type CallResult, type Launch, type ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { FilteredPeer, LinkCondition, ProcessObservation, ProcessUsage } from "../../model/cluster.ts";
 import type { NodeConditions } from "../../model/conditions.ts";

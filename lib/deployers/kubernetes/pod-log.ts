@@ -1,4 +1,4 @@
-import { NodeLog } from "../../host/docker/logs/node-log.ts";
+import { NodeLog } from "../../docker/logs/node-log.ts";
 import { cutWarning } from "../../model/log-limit.ts";
 import { nodeLog } from "../managed/node-files.ts";
 

@@ -1,6 +1,6 @@
 import { must } from "../../core/errors.ts";
 import { NO_RELAY_FAULTS, type RelayedNode, type RelayFaults } from "../../host/relay/protocol.ts";
-import type { Launch } from "../../host/supervisor/protocol.ts";
+import type { Launch } from "../../kubernetes/supervisor/protocol.ts";
 import { type Binding, type BoundNode, boundNode } from "../../model/binding.ts";
 import type { FilteredPeer } from "../../model/cluster.ts";
 import type { PlannedNode } from "../../model/plan.ts";

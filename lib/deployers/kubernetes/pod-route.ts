@@ -2,11 +2,11 @@ import { text as readAll } from "node:stream/consumers";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { statusMessage } from "../../host/kubernetes/errors.ts";
-import { type ApiRequest, sendHttp1 } from "../../host/kubernetes/request.ts";
-import { proxyPath } from "../../host/kubernetes/resources.ts";
-import { SUPERVISOR_PORT } from "../../host/supervisor/protocol.ts";
+import type { KubeApi } from "../../kubernetes/api.ts";
+import { statusMessage } from "../../kubernetes/errors.ts";
+import { type ApiRequest, sendHttp1 } from "../../kubernetes/request.ts";
+import { proxyPath } from "../../kubernetes/resources.ts";
+import { SUPERVISOR_PORT } from "../../kubernetes/supervisor/protocol.ts";
 import { POD_PORTS } from "./objects.ts";
 import { PortForwardAgent } from "./port-forward.ts";
 

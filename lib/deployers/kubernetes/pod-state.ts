@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { must } from "../../core/errors.ts";
 import { placeFor, stateFiles } from "../../host/snapshots/state-files.ts";
-import { PIECE_BYTES } from "../../host/supervisor/protocol.ts";
+import { PIECE_BYTES } from "../../kubernetes/supervisor/protocol.ts";
 import { insideFolder } from "../managed/node-files.ts";
 import type { SupervisedPod } from "./supervised-pod.ts";
 

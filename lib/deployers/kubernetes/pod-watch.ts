@@ -1,10 +1,10 @@
 import type { CoreV1Event, V1Pod } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import { NODE_LABEL, RUN_LABEL } from "../../host/docker/runs/labels.ts";
-import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
-import type { RunPlace } from "../../host/kubernetes/run-place.ts";
-import { type WatchListener, watchObjects } from "../../host/kubernetes/watch.ts";
+import { NODE_LABEL, RUN_LABEL } from "../../docker/runs/labels.ts";
+import type { KubeApi } from "../../kubernetes/api.ts";
+import { objectPath, POD_LABEL } from "../../kubernetes/resources.ts";
+import type { RunPlace } from "../../kubernetes/run-place.ts";
+import { type WatchListener, watchObjects } from "../../kubernetes/watch.ts";
 
 /** The events with which the Cluster Autoscaler and Karpenter announce a machine for a pod. */
 const SCALE_UP = ["TriggeredScaleUp", "Nominated"];

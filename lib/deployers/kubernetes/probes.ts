@@ -1,7 +1,7 @@
 import { CodedError } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import { listMetadata } from "../../host/kubernetes/resources.ts";
-import { launchFiles } from "../../host/supervisor/protocol.ts";
+import { listMetadata } from "../../kubernetes/resources.ts";
+import { launchFiles } from "../../kubernetes/supervisor/protocol.ts";
 import type { DeployContext } from "../../model/deployer.ts";
 import type { PreparedNodes, RunInImage } from "../../model/node-program.ts";
 import { ANSWER_MS } from "../../nodes/real/ask-program.ts";

@@ -1,10 +1,10 @@
 import type { V1LimitRange } from "@kubernetes/client-node";
 import { must } from "../../core/errors.ts";
-import { listMetadata, objectPath, ownerReference, patchRequest } from "../../host/kubernetes/resources.ts";
-import { runnerSelector } from "../../host/kubernetes/sweep.ts";
 import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
-import { JOB_HOME, type JobTerms } from "../../host/supervisor/job-host.ts";
-import { launchFiles } from "../../host/supervisor/protocol.ts";
+import { listMetadata, objectPath, ownerReference, patchRequest } from "../../kubernetes/resources.ts";
+import { JOB_HOME, type JobTerms } from "../../kubernetes/supervisor/job-host.ts";
+import { launchFiles } from "../../kubernetes/supervisor/protocol.ts";
+import { runnerSelector } from "../../kubernetes/sweep.ts";
 import type { RenderedFile } from "../../model/node-program.ts";
 import { type PodShape, secretOf } from "./objects.ts";
 import { runnerObjects, runnerResources } from "./runner-objects.ts";

@@ -1,9 +1,9 @@
 import type { V1Container, V1LimitRange, V1ResourceRequirements } from "@kubernetes/client-node";
 import { must } from "../../core/errors.ts";
-import { PROGRAM_PATH } from "../../host/docker/images/node-image.ts";
-import { type KubeObject, kubeObject } from "../../host/kubernetes/resources.ts";
-import { rulesFor } from "../../host/kubernetes/rights.ts";
-import { type JobTerms, WIND_DOWN_MS } from "../../host/supervisor/job-host.ts";
+import { PROGRAM_PATH } from "../../docker/images/node-image.ts";
+import { type KubeObject, kubeObject } from "../../kubernetes/resources.ts";
+import { rulesFor } from "../../kubernetes/rights.ts";
+import { type JobTerms, WIND_DOWN_MS } from "../../kubernetes/supervisor/job-host.ts";
 import { metadataOf, type PodShape, podTemplateOf } from "./objects.ts";
 import type { PodSettings } from "./settings.ts";
 import type { Tenancy } from "./tenancy.ts";

@@ -1,8 +1,8 @@
 import { isIPv6 } from "node:net";
 import { posix, resolve } from "node:path";
 import type { Clock } from "../../core/clock.ts";
-import { configError } from "../../host/kubernetes/errors.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
+import { configError } from "../../kubernetes/errors.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
 import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../../model/kubernetes.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";

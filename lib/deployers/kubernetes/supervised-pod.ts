@@ -3,16 +3,16 @@ import { Changes } from "../../core/changes.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import { RUN_LABEL } from "../../host/docker/runs/labels.ts";
-import { deleteLabelled, type KubeObject, objectPath, POD_LABEL } from "../../host/kubernetes/resources.ts";
+import { RUN_LABEL } from "../../docker/runs/labels.ts";
 import { BUILD, isSameBuild } from "../../host/runtime/build-stamp.ts";
+import { deleteLabelled, type KubeObject, objectPath, POD_LABEL } from "../../kubernetes/resources.ts";
 import {
   type CallBody,
   type CallName,
   type CallResult,
   type ProgramExit,
   type ProgramState,
-} from "../../host/supervisor/protocol.ts";
+} from "../../kubernetes/supervisor/protocol.ts";
 import type { PodImage } from "./node-images.ts";
 import { memberName, type PodShape, pullerName, secretOf, statefulSetOf } from "./objects.ts";
 import { type Obstacle, obstacleOf } from "./obstacles.ts";

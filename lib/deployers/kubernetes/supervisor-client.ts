@@ -3,8 +3,8 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { pause } from "../../core/wait.ts";
-import type { KubeApi } from "../../host/kubernetes/api.ts";
-import { type ApiRequest } from "../../host/kubernetes/request.ts";
+import type { KubeApi } from "../../kubernetes/api.ts";
+import { type ApiRequest } from "../../kubernetes/request.ts";
 import {
   type CallBody,
   type CallName,
@@ -17,7 +17,7 @@ import {
   TOKEN_HEADER,
   type Update,
   type WatchedAnswer,
-} from "../../host/supervisor/protocol.ts";
+} from "../../kubernetes/supervisor/protocol.ts";
 import { podRoute } from "./pod-route.ts";
 
 /** After this long without an answer, the other route is tried. */

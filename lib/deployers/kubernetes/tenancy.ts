@@ -4,10 +4,11 @@ import { appendFileSync } from "node:fs";
 import { join } from "node:path";
 import type { V1OwnerReference } from "@kubernetes/client-node";
 import { CodedError } from "../../core/errors.ts";
-import { FROM_LABEL, RUN_LABEL } from "../../host/docker/runs/labels.ts";
-import { KubeApi } from "../../host/kubernetes/api.ts";
-import type { Variables } from "../../host/kubernetes/kubeconfig-files.ts";
-import { leaseHolder, leaseSpec, renewLease } from "../../host/kubernetes/lease.ts";
+import { FROM_LABEL, RUN_LABEL } from "../../docker/runs/labels.ts";
+import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
+import { KubeApi } from "../../kubernetes/api.ts";
+import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
+import { leaseHolder, leaseSpec, renewLease } from "../../kubernetes/lease.ts";
 import {
   applyObject,
   type KubeObject,
@@ -17,18 +18,10 @@ import {
   ownerReference,
   PART_LABEL,
   type RunPart,
-} from "../../host/kubernetes/resources.ts";
-import { permittedPlace, type Rule } from "../../host/kubernetes/rights.ts";
-import { type PlaceRecord, placeRecord, writePlace } from "../../host/kubernetes/run-place.ts";
-import {
-  kindsOf,
-  type ObjectName,
-  objectId,
-  objectsOf,
-  runnerSelector,
-  sweepCluster,
-} from "../../host/kubernetes/sweep.ts";
-import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
+} from "../../kubernetes/resources.ts";
+import { permittedPlace, type Rule } from "../../kubernetes/rights.ts";
+import { type PlaceRecord, placeRecord, writePlace } from "../../kubernetes/run-place.ts";
+import { kindsOf, type ObjectName, objectId, objectsOf, runnerSelector, sweepCluster } from "../../kubernetes/sweep.ts";
 import type { DeployContext, Leftover } from "../../model/deployer.ts";
 import type { MadeBy } from "../../model/inventory.ts";
 import { readEnvironment } from "../../plan/environment.ts";

@@ -2,7 +2,7 @@ import type { Clock } from "../../core/clock.ts";
 import { formatDuration } from "../../core/duration.ts";
 import { CodedError, must } from "../../core/errors.ts";
 import { withDeadline } from "../../core/wait.ts";
-import type { WatchedAnswer } from "../../host/supervisor/protocol.ts";
+import type { WatchedAnswer } from "../../kubernetes/supervisor/protocol.ts";
 import type { NodeRequest, NodeResponse, OpenResponse, Transport } from "../../model/node-client.ts";
 import type { SupervisorClient } from "./supervisor-client.ts";
 

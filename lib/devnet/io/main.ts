@@ -1,5 +1,5 @@
 import { CodedError } from "../../core/errors.ts";
-import { placeCarried } from "../../host/docker/containers/carried-files.ts";
+import { placeCarried } from "../../docker/containers/carried-files.ts";
 import { loadConfig } from "./config.ts";
 import { serveNode } from "./node.ts";
 

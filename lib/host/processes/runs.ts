@@ -17,6 +17,13 @@ export interface RunOnMachine {
   readonly processes: readonly MarkedProcess[];
 }
 
+/** The result of removing one kind of resource. */
+export interface Removed {
+  readonly removed: number;
+  /** The resources that remain, each with the command that removes it. */
+  readonly left: readonly { readonly what: string; readonly remove: string }[];
+}
+
 /** Lists the runs that have a process on this machine, oldest first. Reads the process table, not files. */
 export function listRuns(): RunOnMachine[] {
   const byRun = Map.groupBy(processTable.marked(), (found) => found.runId);

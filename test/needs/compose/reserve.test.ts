@@ -8,11 +8,11 @@ import { isDeepStrictEqual } from "node:util";
 import { systemCode } from "../../../lib/core/errors.ts";
 import { candidatesOf, MOST_NODES } from "../../../lib/deployers/compose/addresses.ts";
 import { reserveNetworks } from "../../../lib/deployers/compose/reserve.ts";
-import { engineAddress } from "../../../lib/host/docker/engine/address.ts";
-import { connectEngine } from "../../../lib/host/docker/engine/engine.ts";
-import { projectOf } from "../../../lib/host/docker/runs/labels.ts";
-import { sweepEngine } from "../../../lib/host/docker/runs/sweep.ts";
-import { thingsOf } from "../../../lib/host/docker/runs/things.ts";
+import { engineAddress } from "../../../lib/docker/engine/address.ts";
+import { connectEngine } from "../../../lib/docker/engine/engine.ts";
+import { projectOf } from "../../../lib/docker/runs/labels.ts";
+import { sweepEngine } from "../../../lib/docker/runs/sweep.ts";
+import { thingsOf } from "../../../lib/docker/runs/things.ts";
 import { systemClock } from "../../../lib/host/machine/system-clock.ts";
 import type { InventoryItem } from "../../../lib/model/inventory.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { describe, it, type TestContext } from "node:test";
 import { must } from "../../../lib/core/errors.ts";
 import { createKubernetesDeployer } from "../../../lib/deployers/kubernetes/kubernetes.ts";
-import { readPlace } from "../../../lib/host/kubernetes/run-place.ts";
+import { readPlace } from "../../../lib/kubernetes/run-place.ts";
 import type { NodeEnd, RunningNode } from "../../../lib/model/cluster.ts";
 import type { KubernetesSettings } from "../../../lib/model/kubernetes.ts";
 import { KUBERNETES_DEFAULTS } from "../../../lib/model/kubernetes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test, { type TestContext } from "node:test";
-import { culpritWarnings } from "../../../lib/cli/culprit-warnings.ts";
+import { culpritWarnings } from "../../../lib/cli/recorded/culprit-warnings.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
 import { runCulprits } from "../../../lib/diagnosis/culprits.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";

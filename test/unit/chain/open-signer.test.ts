@@ -8,7 +8,7 @@ import fc from "fast-check";
 import { signerOf, verifySignature } from "../../../lib/chain/keys.ts";
 import { openSignerOf } from "../../../lib/chain/open-signer.ts";
 import { walletWithKeys } from "../../../lib/chain/wallet.ts";
-import { readKeys } from "../../../lib/cli/attach-keys.ts";
+import { readKeys } from "../../../lib/cli/attach/attach-keys.ts";
 import { bytesToHex, hexToBytes } from "../../../lib/core/bytes.ts";
 import { scratch } from "../../support/program.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
-import { readKeys } from "../../../lib/cli/attach-keys.ts";
+import { readKeys } from "../../../lib/cli/attach/attach-keys.ts";
 import { CodedError } from "../../../lib/core/errors.ts";
 import { ask } from "../../support/ask.ts";
 import { scratch } from "../../support/program.ts";

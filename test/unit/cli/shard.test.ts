@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import test from "node:test";
 import { builtIn } from "../../../lib/cli/registry.ts";
-import type { PreparedRun } from "../../../lib/cli/run-all.ts";
-import { Schedule, titleOf } from "../../../lib/cli/schedule.ts";
-import { takeShard } from "../../../lib/cli/shard.ts";
+import type { PreparedRun } from "../../../lib/cli/running/run-all.ts";
+import { Schedule, titleOf } from "../../../lib/cli/running/schedule.ts";
+import { takeShard } from "../../../lib/cli/running/shard.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
 import { scenario } from "../../../lib/scenario/scenario.ts";
 

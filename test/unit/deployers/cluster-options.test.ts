@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readSet } from "../../../lib/cli/plan-flags.ts";
+import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { podTemplateOf } from "../../../lib/deployers/kubernetes/objects.ts";
 import { runnerResources } from "../../../lib/deployers/kubernetes/runner-objects.ts";

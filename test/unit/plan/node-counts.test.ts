@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import test from "node:test";
-import { readSet } from "../../../lib/cli/plan-flags.ts";
+import { readSet } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import { RefusedPlan } from "../../../lib/plan/problem.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";

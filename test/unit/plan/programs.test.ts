@@ -3,7 +3,7 @@ import test from "node:test";
 import * as v from "valibot";
 import { readArguments } from "../../../lib/cli/arguments.ts";
 import { planCommand } from "../../../lib/cli/commands/plan.ts";
-import { planSettings } from "../../../lib/cli/plan-flags.ts";
+import { planSettings } from "../../../lib/cli/planning/plan-flags.ts";
 import { builtIn } from "../../../lib/cli/registry.ts";
 import type { Upgrade } from "../../../lib/faults/kinds/upgrade.ts";
 import { ChaosOptionsSchema } from "../../../lib/faults/options.ts";

@@ -1,9 +1,0 @@
-import { join } from "node:path";
-import type { World } from "./world.ts";
-
-/** Returns the cache folder according to the XDG base directory specification; null if there is no home folder. */
-export function cacheFolder(env: World["env"]): string | null {
-  const { XDG_CACHE_HOME: caches, HOME: home } = env;
-  if (caches?.startsWith("/")) return join(caches, "nomos-run");
-  return home?.startsWith("/") ? join(home, ".cache", "nomos-run") : null;
-}

@@ -1,0 +1,135 @@
+import { statSync } from "node:fs";
+import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { CodedError, errorText } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { systemClock } from "../../host/machine/system-clock.ts";
+import { scenarioFilesIn } from "../../loader/folder.ts";
+import { type LoadedScenario, type LoadOptions, loadScenario, loadScenarios, readTarget } from "../../loader/loader.ts";
+import type { Registry } from "../../model/registry.ts";
+import type { Settings } from "../../plan/choose.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import { refusedForAll } from "../../plan/resolve.ts";
+import { forgetOwnSecrets } from "../own-secrets.ts";
+import { SCENARIO_API } from "../scenario-api.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
+import type { World } from "../world.ts";
+
+export interface LoadedPlan extends LoadedScenario {
+  /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
+  readonly scenario: string;
+}
+
+/** Loads the plan that `FILE` or `FILE#name` names. @throws CodedError NR-HOST-SCENARIO-*, or the plan's own errors */
+export async function loadPlan(written: string, world: World): Promise<LoadedPlan> {
+  return withScenario(await guarded(written, world, loadScenario));
+}
+
+function withScenario(loaded: LoadedScenario): LoadedPlan {
+  const { path, name } = loaded;
+  return Object.assign(loaded, { scenario: name === "default" ? path : `${path}#${name}` });
+}
+
+async function guarded<T>(written: string, world: World, loadWith: (options: LoadOptions) => Promise<T>): Promise<T> {
+  // Otherwise a file that calls process.exit(0) while it loads would count as passed.
+  const removeExitHandler = world.onExit(() => endedBy(written));
+  const uncaught = Promise.withResolvers<never>();
+  const removeUncaughtHandler = world.onUncaught((error) => uncaught.reject(uncaughtIn(written, error)));
+  try {
+    const options = {
+      written: await unpacked(written, world),
+      folder: world.folder,
+      api: SCENARIO_API,
+      cacheFolder: cacheFolder(world.env),
+      clock: systemClock,
+    };
+    // Node reports uncaught errors one turn later.
+    const load = async () => {
+      const loaded = await loadWith(options);
+      await setImmediate();
+      return loaded;
+    };
+    return await Promise.race([load(), uncaught.promise]);
+  } finally {
+    forgetOwnSecrets();
+    removeExitHandler();
+    removeUncaughtHandler();
+  }
+}
+
+/** Matches archive names, including duplicate downloads: `chaos.scenario (1).tgz`, `chaos.scenario.tgz.1`. */
+export const ARCHIVE = /\.(tgz|tar|tar\.gz)(\.\d+)?$/i;
+
+/** Unpacks a `FILE.scenario.tgz` and returns the path of its scenario; returns anything else unchanged. */
+async function unpacked(written: string, world: World): Promise<string> {
+  const { path, name } = readTarget(written, world.folder);
+  if (!ARCHIVE.test(path) || !statSync(path, { throwIfNoEntry: false })?.isFile()) return written;
+  // Imported only when needed: few scenarios are packed.
+  const { openBundle } = await import("../../loader/bundle.ts");
+  return `${await openBundle(path, cacheFolder(world.env))}${name === undefined ? "" : `#${name}`}`;
+}
+
+function endedBy(written: string): CodedError {
+  return new CodedError("NR-HOST-SCENARIO-THREW", `${written} ended the program while it was loading`, {
+    hint: "Remove process.exit from the file. nomos-run runs the exported plan after loading it.",
+  });
+}
+
+/** Creates the error for an uncaught exception or an unhandled rejection in a scenario file. */
+function uncaughtIn(written: string, thrown: unknown): CodedError {
+  return new CodedError("NR-HOST-SCENARIO-THREW", `uncaught error while loading ${written}: ${errorText(thrown)}`, {
+    hint: "The error comes from the file's own code, which runs when it is loaded.",
+    cause: thrown,
+  });
+}
+
+/**
+ * Like `loadPlan`. If the scenario's `build()` refuses the plan, the error also lists what is wrong with these
+ * settings.
+ * @throws as `loadPlan`
+ */
+export async function loadPlanFor(
+  written: string,
+  settings: Settings,
+  registry: Registry,
+  world: World,
+): Promise<LoadedPlan> {
+  return await refusedWith(settings, registry, loadPlan(written, world));
+}
+
+/** A file to run. */
+export interface Target {
+  readonly written: string;
+  /** True if the user named its folder. All its plans run then, and not only the default one. */
+  readonly isInFolder: boolean;
+}
+
+/** Returns the scenario files of a folder. Anything else stays as it is, and loading it says what is wrong with it. */
+export function targetsOf(written: string, { folder }: World): readonly Target[] {
+  const { path, name } = readTarget(written, folder);
+  const isFolder = name === undefined && attempt(() => statSync(path))?.isDirectory();
+  const files = isFolder ? scenarioFilesIn(path) : [];
+  if (files.length === 0) return [{ written, isInFolder: false }];
+  // A name that begins with a dash would be a flag in the command that repeats the run.
+  return files.map((file) => ({ written: join(written, file).replace(/^-/, "./-"), isInFolder: true }));
+}
+
+/** Loads the plans of a target, each with the `FILE` or `FILE#name` that selects it. @throws as `loadPlan` */
+export async function loadTarget(
+  { written, isInFolder }: Target,
+  settings: Settings,
+  registry: Registry,
+  world: World,
+): Promise<readonly (readonly [target: string, loaded: LoadedPlan])[]> {
+  if (!isInFolder) return [[written, await loadPlanFor(written, settings, registry, world)]];
+  const all = await refusedWith(settings, registry, guarded(written, world, loadScenarios));
+  return all.map((one) => [one.name === "default" ? written : `${written}#${one.name}`, withScenario(one)]);
+}
+
+async function refusedWith<T>(settings: Settings, registry: Registry, loading: Promise<T>): Promise<T> {
+  try {
+    return await loading;
+  } catch (thrown) {
+    throw thrown instanceof RefusedPlan ? refusedForAll(thrown, settings, registry) : thrown;
+  }
+}

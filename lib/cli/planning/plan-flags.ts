@@ -1,0 +1,79 @@
+import { durationMs } from "../../core/duration.ts";
+import { kindOfFile } from "../../host/programs/kind-of-file.ts";
+import { type SetField, type Settings } from "../../plan/choose.ts";
+import { readEnvironment } from "../../plan/environment.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
+import type { World } from "../world.ts";
+import { filledProgramsOf, nodeBinaryOf, nodeFoldersOf, PROGRAM_OPTIONS } from "./program-flags.ts";
+
+/** Flags that change the plan. */
+export const PLAN_OPTIONS: readonly OptionSpec[] = [
+  { flags: "--duration <time>", summary: "How long to drive the network: 90s, 2m; not scaled by the profile" },
+  { flags: "--seed <text>", summary: "Seed of all random choices; if omitted, a random one is used and printed" },
+  {
+    flags: "--profile <name>",
+    summary: "default, or fast: a quicker chain, with the scenario's durations scaled to match",
+  },
+  { flags: "--deployer <name>", summary: "Backend that the nodes run on; local by default" },
+  { flags: "--node-kind <name>", summary: "Kind of node; by default reference, the embedded node" },
+  ...PROGRAM_OPTIONS,
+  { flags: "--snapshot <folder>", summary: "Start the network from a snapshot, with its chain, keys and wallets" },
+  { flags: "--set <path=value>", summary: "Replace a field of the plan, by its path in plan --json", repeatable: true },
+  { flags: "--strict", summary: "Refuse a scenario that its nodes can't carry, instead of fitting it to them" },
+];
+
+export function planSettings(args: Arguments, { env }: Pick<World, "env">): Settings {
+  const environment = readEnvironment(env);
+  const nodeBinary = nodeBinaryOf(args);
+  return {
+    seed: args.value("seed"),
+    drawnSeed: drawSeed(),
+    profile: args.value("profile"),
+    deployer: args.value("deployer"),
+    nodeKind: args.value("node-kind"),
+    nodeBinary,
+    nodeBinaryKind: nodeBinary === undefined ? undefined : kindOfFile(nodeBinary),
+    programs: filledProgramsOf(args),
+    kindOfFile,
+    ...nodeFoldersOf(args),
+    snapshot: args.value("snapshot"),
+    strict: args.has("strict"),
+    durationMs: readDuration(args.value("duration")),
+    sets: args.values("set").map((written) => readSet(written)),
+    environment,
+  };
+}
+
+/** Returns 12 random hex digits. Seeds aren't secret, and `node:crypto` is slow to load. */
+function drawSeed(): string {
+  return Math.floor(Math.random() * 2 ** 48)
+    .toString(16)
+    .padStart(12, "0");
+}
+
+function readDuration(written: string | undefined): number | undefined {
+  if (written === undefined) return undefined;
+  try {
+    return durationMs(written);
+  } catch (cause) {
+    throw invalidFlag("--duration", written, "Write a number with its unit: 90s, 1500ms, 2m, 1h.", cause);
+  }
+}
+
+/**
+ * Parses `path=value`.
+ * @param flag the flag's name, for error messages
+ * @throws CodedError NR-CLI-VALUE
+ */
+export function readSet(written: string, flag = "--set"): SetField {
+  const equals = written.indexOf("=");
+  if (equals < 1) {
+    throw valueError(
+      `${flag} ${written} has no ${equals < 0 ? "equals sign" : "path"}`,
+      `Write ${flag} path=value; plan --json shows the paths.`,
+    );
+  }
+  return { path: written.slice(0, equals), value: written.slice(equals + 1), at: `${flag} ${written}` };
+}

@@ -1,0 +1,65 @@
+import { existsSync } from "node:fs";
+import { type FilledProgram, SOURCE_FLAGS } from "../../plan/programs.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { invalidFlag, optionError } from "../refusals.ts";
+
+/** Flags that say which programs the nodes run. */
+export const PROGRAM_OPTIONS: readonly OptionSpec[] = [
+  {
+    flags: "--node-bin <file>",
+    summary: "Node binary to run: logos-blockchain-node, nomos-node or nomos-run; name=file for a named program",
+    repeatable: true,
+  },
+  { flags: "--node-image <name=image>", summary: "Image of a program that the scenario names", repeatable: true },
+  { flags: "--node-release <name=version>", summary: "Release to install for a named program", repeatable: true },
+  {
+    flags: "--node-source <folder>",
+    summary: "Built checkout of the node, whose own tool makes the genesis; name=folder for a named program",
+    repeatable: true,
+  },
+  { flags: "--node-files <folder>", summary: "Finished files for real nodes: deployment.yaml, node-1.yaml and so on" },
+];
+
+const NAMED = /^([\w-]+)=(.*)$/s;
+
+/** The path of a file may contain an equals sign too. */
+function isPath(written: string): boolean {
+  return !NAMED.test(written) || existsSync(written);
+}
+
+/** Returns the file of a `--node-bin` without a name. @throws CodedError NR-CLI-OPTION if there are several */
+export function nodeBinaryOf(args: Arguments): string | undefined {
+  return unnamed(args, "node-bin", "FILE");
+}
+
+/** Returns the folders of `--node-files`, and of a `--node-source` without a name. */
+export function nodeFoldersOf(args: Arguments) {
+  return { nodeSource: unnamed(args, "node-source", "FOLDER"), nodeFiles: args.value("node-files") };
+}
+
+function unnamed(args: Arguments, flag: string, value: string): string | undefined {
+  const [path, second] = args.values(flag).filter(isPath);
+  if (second === undefined) return path;
+  const hint = `Give it once, or name the scenario's programs: --${flag} old=${value} --${flag} new=${value}.`;
+  throw optionError(`--${flag} is given twice`, hint);
+}
+
+/** Returns the sources that flags give named programs. @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
+export function filledProgramsOf(args: Arguments): readonly FilledProgram[] {
+  const filled: FilledProgram[] = [];
+  for (const type of ["file", "image", "release", "checkout"] as const) {
+    const flag = SOURCE_FLAGS[type];
+    for (const written of args
+      .values(flag)
+      .filter((value) => type === "image" || type === "release" || !isPath(value))) {
+      const [, name, value] = NAMED.exec(written) ?? [];
+      if (!name || !value) throw invalidFlag(`--${flag}`, written, `Write --${flag} NAME=${type.toUpperCase()}.`);
+      const at = `--${flag} ${written}`;
+      const earlier = filled.find((program) => program.name === name);
+      if (earlier) throw optionError(`${earlier.at} and ${at} both set the program ${name}`, "Keep one of them.");
+      filled.push({ name, source: { type, name: value }, at });
+    }
+  }
+  return filled;
+}

@@ -1,0 +1,101 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { CodedError } from "../../core/errors.ts";
+import { Secrets } from "../../core/secrets.ts";
+import { type KeptSources, sourcesOf } from "../../loader/kept-sources.ts";
+import { readTarget } from "../../loader/loader.ts";
+import { STEPS } from "../../model/steps.ts";
+import type { PlanLock } from "../../plan/lock.ts";
+import type { Customs } from "../../plan/written.ts";
+import { printable } from "../../report/printable.ts";
+import type { OptionSpec } from "../command.ts";
+import { notesTo } from "../notes.ts";
+import { type LoadedPlan, loadPlan } from "../planning/load-plans.ts";
+import type { World } from "../world.ts";
+
+/** The flag for commands that reload a run's custom workloads, expectations and tasks. */
+export const SCENARIO_OPTION: OptionSpec = {
+  flags: "--scenario <file>",
+  summary: "Load custom expectations, workloads and tasks from this file; recheck also accepts a changed file",
+};
+
+export interface RecordedScenario {
+  /** `/absolute/path.scenario.ts#name`, or without `#name` for the default export. */
+  readonly scenario: string;
+  readonly customs: Customs;
+  readonly sources: KeptSources;
+  /** True if the loaded file differs from the one that the run used. */
+  readonly isChanged: boolean;
+}
+
+/** The custom code of a recorded run that a command needs. */
+interface Wanted {
+  readonly folder: string;
+  readonly lock: PlanLock;
+  /** The start of an error message that names the missing code, such as `the expectation x is`. */
+  readonly subject: string;
+  /** The value of `--scenario`. */
+  readonly place: string | undefined;
+  /** Set if the file given with `--scenario` may differ from the one that ran. */
+  readonly allowsChanges?: true;
+}
+
+/**
+ * Loads a run's custom workloads, expectations and tasks: from the given file, else from the original if it is unchanged,
+ * else from the copy in the run folder.
+ * @throws CodedError NR-EVIDENCE-SCENARIO
+ */
+export async function recordedScenario(wanted: Wanted, world: World): Promise<RecordedScenario> {
+  const { folder, lock, place } = wanted;
+  const { plan, environment } = lock;
+  const loaded = await loadOriginal(wanted, world)
+    .catch(async (thrown: unknown) => {
+      const copy = environment.sources && join(folder, environment.sources);
+      if (place !== undefined || !copy || !existsSync(readTarget(copy, folder).path)) throw thrown;
+      notesTo(world.errors).info(
+        printable(`the scenario file is missing or has changed, so its saved copy is used: ${copy}`),
+      );
+      return await loadPlan(copy, world);
+    })
+    .catch((thrown: unknown) => {
+      // A file that reads a secret may fail without it, and the missing variable is then the better message.
+      new Secrets(world.env).reveal(plan, "the run's scenario file");
+      throw thrown;
+    });
+  const { customs } = loaded.plan;
+  const missing = (["expectations", "workloads"] as const)
+    .flatMap((list) => plan[list].filter(({ custom, name }) => custom && !customs[list].has(name)))
+    .find(({ kind }) => kind !== STEPS || !customs.steps);
+  if (missing) {
+    throw new CodedError(
+      "NR-EVIDENCE-SCENARIO",
+      `the plan in ${place ?? loaded.scenario} doesn't define ${missing.name}`,
+      {
+        hint: "Name the plan that the run used: --scenario FILE#NAME.",
+      },
+    );
+  }
+  const isChanged = loaded.digest !== environment.scenarioDigest;
+  return { scenario: loaded.scenario, customs, sources: sourcesOf(loaded, world.env), isChanged };
+}
+
+async function loadOriginal({ lock, subject, place, allowsChanges }: Wanted, world: World): Promise<LoadedPlan> {
+  const { scenario, scenarioDigest } = lock.environment;
+  const file = place ?? scenario;
+  const mayDiffer = allowsChanges && place !== undefined;
+  const refused = (why: string, hint: string, cause?: unknown) =>
+    new CodedError("NR-EVIDENCE-SCENARIO", `${subject} defined in the scenario file, but ${why}`, { hint, cause });
+  if (file === undefined || (scenarioDigest === null && !mayDiffer)) {
+    throw refused("the run doesn't name that file", "Name the file with --scenario FILE.");
+  }
+  const loaded = await loadPlan(file, world).catch((cause: unknown) => {
+    if (!(cause instanceof CodedError) || cause.code !== "NR-HOST-SCENARIO-FILE") throw cause;
+    throw refused(cause.message, "Name the original file with --scenario FILE.", cause);
+  });
+  if (loaded.digest === scenarioDigest || mayDiffer) return loaded;
+  const other = allowsChanges ? ", or judge with the changed one: --scenario FILE" : "";
+  throw refused(
+    `${file} has changed since the run`,
+    `The run used ${scenarioDigest}; the file is now ${loaded.digest}. Restore the original file${other}.`,
+  );
+}

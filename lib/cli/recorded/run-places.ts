@@ -1,0 +1,126 @@
+import { existsSync, readdirSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { systemCode } from "../../core/errors.ts";
+import { archiveFormat } from "../../host/files/archive.ts";
+import { listRuns } from "../../host/processes/runs.ts";
+import { isRunFolder, MADE_FIRST, runsBelow, unpackedArchive } from "../../host/run-folder/copied-runs.ts";
+import { ENVIRONMENT, valueInForce } from "../../plan/environment.ts";
+import { nearestOrAll } from "../../plan/nearest.ts";
+import { RefusedPlan } from "../../plan/problem.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { unknownRunError } from "../refusals.ts";
+import type { World } from "../world.ts";
+
+/** Default folder for runs, relative to the working directory. */
+const DEFAULT_OUT = ".nomos-run";
+
+/** The flag shared by every command that creates or reads run folders. */
+export const OUT_OPTION: OptionSpec = {
+  flags: "--out <folder>",
+  summary: `Folder that stores runs; by default NOMOS_RUN_OUT, else ${DEFAULT_OUT}`,
+};
+
+/** Returns the absolute path of the folder for runs. @throws RefusedPlan if NOMOS_RUN_OUT and its alias conflict */
+export function outFolder(args: Arguments, { env, folder }: World): string {
+  const given = args.value("out");
+  if (given !== undefined) return resolve(folder, given);
+  const variable = ENVIRONMENT.find(({ key }) => key === "out");
+  const found = variable ? valueInForce(variable, env) : null;
+  if (found && "problem" in found) throw new RefusedPlan("the environment", [found.problem]);
+  return resolve(folder, typeof found?.value === "string" ? found.value : DEFAULT_OUT);
+}
+
+/**
+ * Finds a run folder by `latest`, an id, an id prefix or a path. The path may be that of the folder, of one of its
+ * files, or of a folder or archive that has one run somewhere in it.
+ * @throws CodedError NR-CLI-RUN-UNKNOWN when none or several match; NR-HOST-ARCHIVE
+ */
+export function findRunFolder(written: string, args: Arguments, world: World): string {
+  return findIn(outFolder(args, world), written, world.folder);
+}
+
+function findIn(root: string, written: string, folder: string): string {
+  const runs = join(root, "runs");
+  // Probably an unset shell variable; as a prefix it would match every run.
+  if (written === "") throw unknownRunError("the run's name is empty", "nomos-run list shows all runs.");
+  if (written === "latest") {
+    const latest = join(root, "latest");
+    if (isFolder(latest)) return realpathSync(latest);
+    if (isRunFolder(resolve(folder, written))) return resolve(folder, written);
+    throw unknownRunError(
+      "there is no latest run",
+      `Nothing has run in ${root} yet; use --out to look in a different folder.`,
+    );
+  }
+  const asPath = resolve(folder, written);
+  if (!written.includes("/") && written !== ".." && written !== "." && isFolder(join(runs, written))) {
+    return join(runs, written);
+  }
+  const ids = isFolder(runs) ? readdirSync(runs) : [];
+  const matches = ids.filter((id) => id.startsWith(written));
+  // A project's own folder, such as `sim`, must not hide the runs whose ids begin with its name.
+  if (existsSync(asPath) && (matches.length === 0 || isRunFolder(asPath))) return runAt(root, written, folder);
+  if (matches.length === 1) return join(runs, matches[0] as string);
+  if (matches.length > 1) {
+    throw unknownRunError(
+      `${matches.length} runs begin with ${JSON.stringify(written)}`,
+      `Choose one of ${matches.join(", ")}.`,
+    );
+  }
+  const hint = ids.length === 0 ? "That folder has no runs." : nearestOrAll(written, ids.toReversed());
+  throw unknownRunError(
+    `there is no run ${JSON.stringify(written)} in ${root}`,
+    `${hint} Use --out to look in a different folder.`,
+  );
+}
+
+/** An error lists at most this many runs. */
+const MOST_LISTED = 10;
+
+/** Returns the run at a path that exists. */
+function runAt(root: string, written: string, folder: string): string {
+  const path = resolve(folder, written);
+  const isArchive = archiveFormat(path) !== null;
+  if (!isArchive && !isFolder(path)) {
+    if (isRunFolder(dirname(path))) return dirname(path);
+    const hint =
+      basename(path) === "run.json"
+        ? `Its folder has no ${MADE_FIRST.join(" and no ")}. Copy the whole folder of the run.`
+        : "Give the folder of a run, its run.json, or a zip or tar.gz archive of it.";
+    throw unknownRunError(`${written} is neither an archive nor a file in the folder of a run`, hint);
+  }
+  if (isRunFolder(path)) return path;
+  const top = isArchive ? unpackedArchive(path, join(root, "unpacked")) : path;
+  // A folder above the current one is no copy of a run, whatever lies somewhere below it.
+  const found = /^\.\.(\/\.\.)*$/.test(relative(folder, path)) ? [] : runsBelow(top);
+  const [only] = found;
+  if (only === undefined) {
+    const what = isArchive ? "has no run in it" : "is not the folder of a run";
+    throw unknownRunError(`${written} ${what}`, `It has no ${MADE_FIRST.join(" and no ")}.`);
+  }
+  if (found.length === 1) return only;
+  const listed = found.slice(0, MOST_LISTED).map((run) => relative(folder, run));
+  const more = found.length > MOST_LISTED ? ", ..." : ".";
+  throw unknownRunError(`${written} has ${found.length} runs in it`, `Choose one of ${listed.join(", ")}${more}`);
+}
+
+/**
+ * Like {@link findRunFolder}, but `latest` is the newest run whose network is still up. Runs that attached to that
+ * network are newer, but have no network themselves.
+ */
+export function findNetworkFolder(root: string, written: string, folder: string): string {
+  const folderOf = (runId: string) => join(root, "runs", runId);
+  const kept = written === "latest" ? listRuns().filter(({ state }) => state === "kept") : [];
+  const newest = kept.findLast(({ runId }) => isFolder(folderOf(runId)));
+  return newest ? realpathSync(folderOf(newest.runId)) : findIn(root, written, folder);
+}
+
+function isFolder(path: string): boolean {
+  try {
+    return statSync(path).isDirectory();
+  } catch (error) {
+    if (["ENOENT", "ENOTDIR"].includes(systemCode(error) ?? "")) return false;
+    throw error;
+  }
+}

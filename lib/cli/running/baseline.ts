@@ -1,0 +1,138 @@
+import { existsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { counted } from "../../evidence/text.ts";
+import { readEventsSoFar } from "../../host/run-folder/event-file.ts";
+import type { Outcome } from "../../model/verdict.ts";
+import { nearestOrAll } from "../../plan/nearest.ts";
+import { compareRuns, outcomeOf, type Sample, type Tolerances } from "../../report/comparison.ts";
+import { comparisonTables, comparisonVerdict } from "../../report/comparison-text.ts";
+import { type KeyFigure, keyFigures } from "../../report/figures.ts";
+import { printable } from "../../report/printable.ts";
+import type { CallReporter } from "../../report/reporter.ts";
+import type { Screen } from "../../report/screen.ts";
+import { readReport } from "../../run/run-report.ts";
+import type { Arguments } from "../arguments.ts";
+import { notes } from "../notes.ts";
+import { readRunDocuments } from "../recorded/recorded-run.ts";
+import { findRunFolder, outFolder } from "../recorded/run-places.ts";
+import { madeAt, storedIn } from "../recorded/stored-runs.ts";
+import { invalidFlag, valueError } from "../refusals.ts";
+import type { World } from "../world.ts";
+
+const FIGURES: readonly KeyFigure["id"][] = ["blocks", "throughput", "p50", "p95", "p99", "recovery"];
+/** The tolerance of `--baseline` without `--tolerance`, in per cent. */
+const DEFAULT_TOLERANCE = 10;
+
+function forAll(percent: number): Tolerances {
+  return Object.fromEntries(FIGURES.map((id) => [id, percent]));
+}
+
+/** Reads `--tolerance 10%` and `--tolerance p99=30%`; undefined if there is none. @throws CodedError NR-CLI-VALUE */
+export function readTolerances(args: Arguments): Tolerances | undefined {
+  const given = args.values("tolerance").map((written) => {
+    const [, name, percent] = /^(?:([^=]+)=)?(\d+(?:\.\d+)?) ?%?$/.exec(written) ?? [];
+    if (percent === undefined) {
+      throw invalidFlag("--tolerance", written, "Write per cent, for all figures or for one: 10%, or p99=30%.");
+    }
+    const id = FIGURES.find((each) => each === name);
+    if (name !== undefined && !id) throw valueError(`--tolerance has no figure ${name}`, nearestOrAll(name, FIGURES));
+    return { id, percent: Number(percent) };
+  });
+  if (given.length === 0) return undefined;
+  const general = given.findLast(({ id }) => id === undefined);
+  const own = given.flatMap(({ id, percent }) => (id ? [[id, percent] as const] : []));
+  return { ...(general && forAll(general.percent)), ...Object.fromEntries(own) };
+}
+
+/** One side of a comparison: a run, or all runs in a folder. */
+export interface Side {
+  /** The run folders, oldest first. */
+  readonly folders: readonly string[];
+  /** True if the user named one run, and no folder of runs. */
+  readonly isRun: boolean;
+}
+
+/** @throws CodedError NR-CLI-RUN-UNKNOWN */
+export function findSide(written: string, args: Arguments, world: World): Side {
+  const path = resolve(world.folder, written);
+  const isId = written === "" || written === "latest" || existsSync(join(outFolder(args, world), "runs", written));
+  const runs = isId && !/[./]/.test(written) ? [] : storedIn(path).runs.filter((run) => run !== path);
+  if (runs.length === 0) return { folders: [findRunFolder(written, args, world)], isRun: true };
+  return { folders: runs.toSorted((a, b) => madeAt(a) - madeAt(b)), isRun: false };
+}
+
+/**
+ * Reads the key figures of runs. Leaves out runs that broke off, because their figures cover only a part of the plan.
+ * @throws CodedError NR-EVIDENCE-*, NR-PLAN-LOCK-*
+ */
+export function samplesOf({ folders, isRun }: Side): Sample[] {
+  const samples = folders.flatMap((folder): Sample[] => {
+    if (!isRun && readReport(folder) === null) return [];
+    const { lock, report } = readRunDocuments(folder);
+    const { runId, verdict } = report;
+    if (verdict === "error" || verdict === "interrupted") return [];
+    // A baseline in a repository can do without its large event stream, and then has fewer figures.
+    const stream = join(folder, "events.ndjson");
+    const events = existsSync(stream) ? readEventsSoFar(stream).events : [];
+    return [{ runId, verdict, plan: lock.plan, figures: keyFigures(report, events) }];
+  });
+  const left = folders.length - samples.length;
+  if (left > 0 && !isRun) notes.warn(`the comparison leaves out ${counted(left, "run")} that broke off`);
+  return samples;
+}
+
+/** The runs that a command compares its own with. */
+export interface Baseline {
+  /** The seed of all its runs, if they have only one. */
+  readonly seed: string | undefined;
+  /** @throws CodedError NR-CLI-VALUE if the baseline has none of these scenarios */
+  check(names: readonly string[]): void;
+  /** Compares the runs of the command, and tells its reporters. Returns undefined if the baseline has none of them. */
+  compare(runs: readonly { readonly folder: string }[], reporter: CallReporter): Compared | undefined;
+}
+
+interface Compared {
+  readonly outcome: Outcome;
+  print(screen: Screen): void;
+}
+
+/** Reads the baseline before any run starts, so `latest` is the run before this command. @throws CodedError */
+export function readBaseline(args: Arguments, world: World): Baseline {
+  const tolerances = readTolerances(args) ?? forAll(DEFAULT_TOLERANCE);
+  const samples: Sample[] = [];
+  for (const written of args.values("baseline")) {
+    const found = samplesOf(findSide(written, args, world));
+    if (found.length === 0) {
+      throw valueError(
+        `--baseline ${written} has no run that was judged`,
+        "Name a run that passed, or a folder of them.",
+      );
+    }
+    samples.push(...found);
+  }
+  const seeds = new Set(samples.map(({ plan }) => plan.seed));
+  const known = new Set(samples.map(({ plan }) => plan.name));
+  return {
+    seed: seeds.size === 1 ? [...seeds][0] : undefined,
+    check(names) {
+      if (names.some((name) => known.has(name))) return;
+      const message = `the baseline has runs of ${[...known].join(", ")}, but none of ${[...new Set(names)].join(", ")}`;
+      throw valueError(printable(message), "Name runs of the same scenario. nomos-run diff compares any two runs.");
+    },
+    compare(ended, reporter) {
+      const runs = samplesOf({ folders: ended.map(({ folder }) => folder), isRun: false });
+      // A shard may have only scenarios that are newer than the baseline.
+      if (!runs.some(({ plan }) => known.has(plan.name))) {
+        if (runs.length > 0) notes.warn("the baseline has none of these scenarios, so nothing was compared");
+        return undefined;
+      }
+      const comparisons = compareRuns(samples, runs, tolerances);
+      reporter.compared?.(comparisons);
+      return {
+        outcome: outcomeOf(comparisons),
+        print: (screen) =>
+          screen.write(`\n${comparisonTables(comparisons)}\n${comparisonVerdict(comparisons, screen)}`),
+      };
+    },
+  };
+}

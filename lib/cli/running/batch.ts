@@ -1,0 +1,88 @@
+import type { SetField } from "../../plan/choose.ts";
+import type { Arguments } from "../arguments.ts";
+import type { OptionSpec } from "../command.ts";
+import { readSet } from "../planning/plan-flags.ts";
+import { invalidFlag, optionError, valueError } from "../refusals.ts";
+
+export const TOLERANCE_OPTION: OptionSpec = {
+  flags: "--tolerance <percent>",
+  summary: "Exit with 1 if a key figure is worse by more than this: 10%, or for one figure p99=30%",
+  repeatable: true,
+};
+
+/** Flags that run one plan several times. */
+export const BATCH_OPTIONS: readonly OptionSpec[] = [
+  { flags: "--repeat <n>", summary: "Run n times, each with its own seed: <seed>-1, <seed>-2 ..." },
+  { flags: "--until-failure", summary: "Repeat until a run doesn't pass, at most --repeat times if given" },
+  {
+    flags: "--matrix <path=values>",
+    summary: "Run once per value of a plan field: nodes=3,10; several flags give all combinations",
+    repeatable: true,
+  },
+  { flags: "--jobs <n>", summary: "Run up to n scenarios concurrently, at most one per processor" },
+  { flags: "--last-failed", summary: "Repeat the previous command's runs that didn't pass or finish; takes no files" },
+  { flags: "--shard <i/n>", summary: "Make only part i of n of the runs; the command summary joins the parts" },
+  {
+    flags: "--baseline <run>",
+    summary: "Compare the key figures with a run or a folder of runs; the tolerance is 10% by default",
+    repeatable: true,
+  },
+  TOLERANCE_OPTION,
+];
+
+/** Describes how often each plan runs, and with which variations. */
+export interface Batch {
+  /** Combinations of field values to run; one empty combination without a matrix. */
+  readonly cells: readonly (readonly SetField[])[];
+  /** Number of runs per combination; infinite for `--until-failure` without `--repeat`. */
+  readonly times: number;
+  readonly untilFailure: boolean;
+  /** Maximum number of concurrent runs. */
+  readonly jobs: number;
+}
+
+/** A larger number of runs is probably a typo. */
+const MOST_RUNS = 100_000;
+
+/** @throws CodedError NR-CLI-VALUE, NR-CLI-OPTION */
+export function readBatch(args: Arguments): Batch {
+  const untilFailure = args.has("until-failure");
+  const times = readCount(args, "repeat") ?? (untilFailure ? Number.POSITIVE_INFINITY : 1);
+  const axes = args.values("matrix").map(readAxis);
+  const twice = axes.find(([first], i) => axes.slice(0, i).some(([other]) => other?.path === first?.path));
+  if (twice) {
+    throw optionError(
+      `--matrix ${twice[0]?.path} is given twice`,
+      "Give it once with all its values, separated by commas.",
+    );
+  }
+  const count = axes.reduce((product, axis) => product * axis.length, 1);
+  if (count > MOST_RUNS) throw optionError(`the matrix has ${count} combinations`, `The limit is ${MOST_RUNS}.`);
+  let cells: Batch["cells"] = [[]];
+  for (const axis of axes) cells = cells.flatMap((cell) => axis.map((field) => [...cell, field]));
+  return { cells, times, untilFailure, jobs: readCount(args, "jobs") ?? 1 };
+}
+
+export function readCount(args: Arguments, flag: string): number | undefined {
+  const written = args.value(flag);
+  if (written === undefined) return undefined;
+  const times = /^\d{1,6}$/.test(written) ? Number(written) : 0;
+  if (times >= 1 && times <= MOST_RUNS) return times;
+  throw invalidFlag(`--${flag}`, written, `It must be a whole number from 1 to ${MOST_RUNS}.`);
+}
+
+function readAxis(written: string): readonly SetField[] {
+  const { path, value } = readSet(written, "--matrix");
+  const values = value.split(",");
+  if (values.some((each) => each === "")) {
+    throw valueError(`--matrix ${written} has an empty value`, "Write --matrix path=value,value.");
+  }
+  const duplicate = values.find((each, i) => values.indexOf(each) < i);
+  if (duplicate !== undefined) {
+    throw valueError(
+      `--matrix ${written} has the value ${duplicate} twice`,
+      "To run a plan several times, use --repeat.",
+    );
+  }
+  return values.map((each) => ({ path, value: each, at: `--matrix ${path}=${each}` }));
+}

@@ -1,0 +1,109 @@
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { CodedError, errorText, systemCode } from "../../core/errors.ts";
+import { orAbort } from "../../core/wait.ts";
+import { MEMORY_HINT, type RunningJob } from "../../deployers/kubernetes/running-job.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { logLines } from "../../host/run-folder/log-lines.ts";
+import type { ProgramExit } from "../../kubernetes/supervisor/protocol.ts";
+import { sweepCluster } from "../../kubernetes/sweep.ts";
+import type { RunEvent } from "../../model/events.ts";
+import { printable, printableOutput } from "../../report/printable.ts";
+import type { RunReport } from "../../run/run-report.ts";
+import type { Interrupts } from "../interrupts.ts";
+import { notesTo } from "../notes.ts";
+import { readRunDocuments } from "../recorded/recorded-run.ts";
+import type { World } from "../world.ts";
+
+interface Follower {
+  readonly folder: string;
+  readonly world: World;
+  readonly interrupts: Interrupts;
+  /** The signals that interrupt the run. Any other ends only this client. */
+  readonly interruptsOn: readonly Interrupts["signal"][];
+  onEvent(event: RunEvent): Promise<void> | void;
+}
+
+/**
+ * Reports the events of a Job, fetches its run folder, and then removes the run from the cluster.
+ * @throws CodedError NR-RUN-DETACHED if the Job stays in the cluster; NR-RUN-JOB, NR-RUN-LEFTOVER, NR-K8S-*
+ */
+export async function followJob(job: RunningJob, follower: Follower): Promise<RunReport> {
+  const { folder, interrupts } = follower;
+  const remove = () => orAbort(removeJob(job), interrupts.second);
+  const exit = await receiveRun(job, follower).catch(async (cause: unknown) => {
+    if (systemCode(cause) === "NR-K8S-REMOVED") {
+      await remove();
+      throw cause;
+    }
+    const hint = `Get its verdict and its folder with: nomos-run follow ${job.place.runId}`;
+    throw new CodedError("NR-RUN-DETACHED", `the run stays in the cluster: ${errorText(cause)}`, { hint, cause });
+  });
+  await remove();
+  if (existsSync(join(folder, "run.json"))) return readRunDocuments(folder).report;
+  const how = exit.outOfMemory ? "out of memory" : (exit.signal ?? `exit code ${exit.code}`);
+  throw new CodedError("NR-RUN-JOB", `the runner in the cluster ended without a verdict: ${how}`, {
+    hint: exit.outOfMemory
+      ? MEMORY_HINT
+      : "The Job receives only the scenario file and its imports. Pack other files with nomos-run bundle --asset.",
+  });
+}
+
+async function receiveRun(job: RunningJob, follower: Follower): Promise<ProgramExit> {
+  const { folder, interrupts, interruptsOn, world } = follower;
+  const leave = new AbortController();
+  const signal = AbortSignal.any([leave.signal, interrupts.second]);
+  const onSignal = () => {
+    if (!interruptsOn.includes(interrupts.signal)) return leave.abort(interrupts.first.reason);
+    job.interrupt(signal).catch((thrown: unknown) => leave.abort(thrown));
+  };
+  if (interrupts.first.aborted) onSignal();
+  interrupts.first.addEventListener("abort", onSignal);
+  const notes = notesTo(world.errors);
+  const away = (problem: string | null) =>
+    problem === null
+      ? notes.info("the connection to the Job is back")
+      : notes.warn(`waiting for the Job, which goes on by itself: ${printable(problem)}`);
+  try {
+    const exit = await job.follow({ line: lineReader(job, follower, signal), away }, signal);
+    await job.fetchFolder(folder, signal);
+    return exit;
+  } finally {
+    interrupts.first.removeEventListener("abort", onSignal);
+  }
+}
+
+/** Passes on each event once and in order. The pod keeps only its latest output, so older events come from their file. */
+function lineReader(job: RunningJob, { folder, world, onEvent }: Follower, signal: AbortSignal) {
+  let next = 0;
+  const pass = async (event: RunEvent | null) => {
+    if (!event || event.seq < next) return;
+    next = event.seq + 1;
+    await onEvent(event);
+  };
+  return async (line: string) => {
+    const event = eventOf(line);
+    if (event && event.seq > next) {
+      await job.fetchFile("events.ndjson", folder, signal);
+      for (const older of logLines(join(folder, "events.ndjson"))) await pass(eventOf(older));
+    }
+    if (event) await pass(event);
+    else if (!line.startsWith('{"type":"result"')) world.errors.write(`${printableOutput(line)}\n`);
+  };
+}
+
+function eventOf(line: string): RunEvent | null {
+  return line.startsWith('{"v":1,"seq":') ? (jsonOrNull(line) as RunEvent | null) : null;
+}
+
+async function removeJob({ api, place }: RunningJob): Promise<void> {
+  checkRemoved((await sweepCluster(api, place)).left.map(({ what }) => what));
+}
+
+/** @throws CodedError NR-RUN-LEFTOVER */
+export function checkRemoved(left: readonly string[]): void {
+  if (left.length === 0) return;
+  throw new CodedError("NR-RUN-LEFTOVER", `the teardown failed to remove ${left.join(", ")}`, {
+    hint: "Remove the leftovers with: nomos-run clean",
+  });
+}

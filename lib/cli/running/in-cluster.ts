@@ -1,0 +1,173 @@
+import { mkdtemp, readFile, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { hiddenVariables, Secrets } from "../../core/secrets.ts";
+import { orAbort } from "../../core/wait.ts";
+import { checkSettings } from "../../deployers/kubernetes/deployment.ts";
+import { type RunnerJob, startRunnerJob } from "../../deployers/kubernetes/runner-job.ts";
+import { Tenancy, type TenancyOptions } from "../../deployers/kubernetes/tenancy.ts";
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import { createRunFolder, newRunId } from "../../host/run-folder/run-folder.ts";
+import { packScenario } from "../../loader/bundle.ts";
+import { readTarget } from "../../loader/loader.ts";
+import type { EventSink, RunEvent } from "../../model/events.ts";
+import type { Plan } from "../../model/plan.ts";
+import { ENVIRONMENT, readEnvironment } from "../../plan/environment.ts";
+import { printable } from "../../report/printable.ts";
+import { InventoryBook } from "../../run/inventory.ts";
+import { endGuardian, startGuardianIn } from "../../run/part-from-guardian.ts";
+import type { StartOptions } from "../../run/start.ts";
+import { notesTo } from "../notes.ts";
+import { ARCHIVE, loadPlan } from "../planning/load-plans.ts";
+import { optionError } from "../refusals.ts";
+import { cacheFolder } from "../setup/cache-folder.ts";
+import type { World } from "../world.ts";
+import { checkRemoved, followJob } from "./follow-job.ts";
+import type { Call, Outcome, PreparedRun } from "./run-all.ts";
+import type { RunSettings } from "./run-flags.ts";
+
+const BUNDLE = "packed.scenario.tgz";
+/** Variables that only make sense on this machine, and so aren't passed to the runner's pod. */
+const LOCAL_ONLY = [
+  "out",
+  "keep",
+  "keepPods",
+  "context",
+  "deniedContexts",
+  "printEndpoints",
+  "tracesUrl",
+  "nodeBinary",
+  "validatorBinary",
+];
+
+/** Refuses flags and plans that need the runner to be on this machine. @throws CodedError NR-CLI-OPTION */
+export function checkInCluster(
+  runs: readonly PreparedRun[],
+  { keep, ui }: RunSettings,
+  jobs: number,
+  { env }: World,
+): void {
+  const flag = keep !== "never" ? "--keep" : ui ? "--ui" : jobs > 1 ? "--jobs" : null;
+  if (flag) throw optionError(`--in-cluster can't be used with ${flag}`, "Omit one of the two flags.");
+  for (const { resolved } of runs) checkNodes(resolved.plan, env);
+  const other = runs.find(({ resolved }) => !resolved.plan.kubernetes)?.resolved.plan;
+  if (other)
+    throw optionError(
+      `--in-cluster needs the backend k8s, but ${other.name} uses ${other.deployer}`,
+      "Add --deployer k8s.",
+    );
+}
+
+function checkNodes({ nodeKind, nodeSource, nodeFiles, programs = [] }: Plan, env: World["env"]): void {
+  if (nodeKind === "nomos") {
+    const message = "--in-cluster can't run nomos nodes, which need this machine's prover";
+    throw optionError(message, "Leave out --in-cluster.");
+  }
+  const folder = nodeSource ?? nodeFiles;
+  if (folder !== undefined)
+    throw optionError(`--in-cluster can't use ${folder}, which is on this machine`, "Leave out --in-cluster.");
+  const local = programs.find(({ source }) => source && source.type !== "image");
+  if (local) {
+    const message = `--in-cluster can't use the program ${local.name}, which is on this machine`;
+    throw optionError(message, "Give it as an image, or leave out --in-cluster.");
+  }
+  const hasImages = programs.length > 0 && programs.every(({ source }) => source);
+  if (nodeKind === "logos" && !hasImages && readEnvironment(env).values.nodeImage === undefined) {
+    const message = "--in-cluster can't use a node binary from this machine";
+    throw optionError(message, "Set LOGOS_BLOCKCHAIN_NODE_IMAGE instead.");
+  }
+}
+
+/**
+ * Executes one run with its runner in the cluster. This process reports the events and then receives the run folder.
+ * @throws CodedError NR-K8S-*, NR-RUN-JOB, NR-RUN-DETACHED
+ */
+export async function runInCluster(
+  { resolved: { plan }, again }: PreparedRun,
+  { settings, interrupts, world }: Call,
+  onStart: StartOptions["onStart"],
+): Promise<Outcome> {
+  const { env, errors } = world;
+  checkSettings(env);
+  const [, target = "", ...flags] = again;
+  const { content, name } = await packed(target, world);
+  const { runId, path: folder } = await createRunFolder({ root: settings.out, nextId: () => newRunId(wallNow()) });
+  const guardian = await startGuardianIn(folder, runId);
+  // The Job records the run's events; the ones emitted here are only printed.
+  const events: EventSink = {
+    emit: (_type, data) => "text" in data && notesTo(errors).info(`kubernetes: ${printable(data.text)}`),
+  };
+  let listener: ReturnType<typeof onStart> | undefined;
+  const onEvent = (event: RunEvent) => {
+    listener ??= onStart({ runId, folder });
+    listener(event);
+  };
+  const inventory = new InventoryBook(events);
+  const options = { runId, plan, folder, clock: systemClock, spawner: guardian, inventory, events, env };
+  let parted: Promise<void> | undefined;
+  const dismissGuardian = () => (parted ??= endGuardian(guardian));
+  const runner: RunnerJob = {
+    args: ["run", name, ...flags, "--reporter", "json", ...(settings.page ? [] : ["--no-report"])],
+    files: [{ path: BUNDLE, content }],
+    // The runner in the Job can hide only the secrets that it knows.
+    env: { ...jobVariables(env), ...secretsAmong(flags, env) },
+    durationMs: plan.durationMs,
+    // A guardian that ended later would kill the runner too, if the cluster is on this machine.
+    onTakeOver: dismissGuardian,
+  };
+  const start = async () => {
+    try {
+      return await startJob({ ...options, part: "runner" }, runner, interrupts.first);
+    } finally {
+      await dismissGuardian();
+    }
+  };
+  // After a second signal, the guardian removes the run.
+  const job = await orAbort(start(), interrupts.second);
+  notesTo(errors).info(`if this command is cut off, continue with: nomos-run follow ${runId}`);
+  // A terminal that closes sends SIGHUP, which must not end a long run.
+  const report = await followJob(job, { folder, world, interrupts, interruptsOn: ["SIGINT", "SIGTERM"], onEvent });
+  return { report, folder };
+}
+
+/** Starts the Job and lets go of it. Removes all that it has created if the Job doesn't start. */
+async function startJob(options: TenancyOptions, runner: RunnerJob, interrupt: AbortSignal) {
+  const tenancy = await orAbort(Tenancy.connect(options), interrupt);
+  try {
+    return await orAbort(startRunnerJob(tenancy, runner), interrupt);
+  } catch (thrown) {
+    checkRemoved((await tenancy.sweep()).map(({ id }) => id));
+    throw thrown;
+  } finally {
+    tenancy.leave();
+  }
+}
+
+function jobVariables(env: World["env"]): Record<string, string> {
+  const { from } = readEnvironment(env);
+  const passed = ENVIRONMENT.filter(({ key }) => from[key] !== undefined && !LOCAL_ONLY.includes(key));
+  return Object.fromEntries(passed.map(({ key, name }) => [name, env[from[key] ?? name] ?? ""]));
+}
+
+/**
+ * Packs a scenario unless it is already an archive. Returns the archive, and the name that the Job uses for the plan.
+ */
+async function packed(target: string, world: World): Promise<{ content: Uint8Array; name: string }> {
+  const written = readTarget(target, world.folder);
+  const name = written.name === undefined ? BUNDLE : `${BUNDLE}#${written.name}`;
+  if (ARCHIVE.test(written.path)) return { content: await readFile(written.path), name };
+  const { path, files } = await loadPlan(target, world);
+  const scratch = await mkdtemp(join(tmpdir(), "nomos-run-job-"));
+  try {
+    await packScenario({ path, files, assets: [], out: join(scratch, BUNDLE), cacheFolder: cacheFolder(world.env) });
+    return { content: await readFile(join(scratch, BUNDLE)), name };
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Returns the secret variables whose values are in these arguments. */
+function secretsAmong(args: readonly string[], env: World["env"]): Readonly<Record<string, string>> {
+  const used = hiddenVariables(new Secrets(env).hide(args));
+  return Object.fromEntries(used.map((name) => [name, env[name] ?? ""]));
+}

@@ -1,0 +1,51 @@
+import { appendFileSync, closeSync, ftruncateSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
+import { writeError } from "../../host/files/disk-errors.ts";
+import type { JobSummary } from "../../report/github.ts";
+import { notesTo } from "../notes.ts";
+import type { World } from "../world.ts";
+
+/** Opens the job summary of GitHub Actions; null outside of it. Other programs of the step write to the same file. */
+export function openJobSummary({ env, errors }: World): JobSummary | null {
+  const path = env["GITHUB_STEP_SUMMARY"];
+  if (path === undefined || path === "") return null;
+  let hasFailed = false;
+  const attempt = <T>(act: () => T): T | undefined => {
+    try {
+      return hasFailed ? undefined : act();
+    } catch (error) {
+      hasFailed = true;
+      notesTo(errors).warn(`the job summary wasn't written: ${writeError(path, error, "file").message}`);
+      return undefined;
+    }
+  };
+  const stats = () => attempt(() => statSync(path, { throwIfNoEntry: false }));
+  // Nothing can be taken back from a pipe or a device, so these get only the last notice.
+  const isRewritable = stats()?.isFile() ?? true;
+  let notice = "";
+  return {
+    size: () => stats()?.size ?? 0,
+    append: (markdown) => attempt(() => appendFileSync(path, markdown)),
+    setNotice(markdown, isLast) {
+      if (!isRewritable && !isLast) return;
+      // The new notice comes before the old one goes, so that the file has one whenever this process is killed.
+      attempt(() => appendFileSync(path, markdown));
+      if (notice !== "") attempt(() => cutOut(path, notice));
+      notice = markdown;
+    },
+  };
+}
+
+/** Removes the first occurrence of a text from a file. */
+function cutOut(path: string, text: string): void {
+  const file = openSync(path, "r+");
+  try {
+    const content = readFileSync(file);
+    const at = content.indexOf(text);
+    if (at < 0) return;
+    const rest = content.subarray(at + Buffer.byteLength(text));
+    writeSync(file, rest, 0, rest.length, at);
+    ftruncateSync(file, at + rest.length);
+  } finally {
+    closeSync(file);
+  }
+}

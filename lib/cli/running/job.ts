@@ -1,0 +1,57 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { createInterface } from "node:readline";
+import { CodedError } from "../../core/errors.ts";
+import { selfCommand } from "../../host/runtime/self.ts";
+import type { RunReport } from "../../run/run-report.ts";
+import { IS_CHILD } from "../planning/idle-variables.ts";
+import type { Call, Outcome } from "./run-all.ts";
+
+const KEEP_FLAGS = { always: ["--keep"], "on-failure": ["--keep-on-failure"], "on-success": [], never: [] };
+const RESULT = '{"type":"result"';
+
+/**
+ * Executes one run in a child process, because runs that share an event loop would disturb each other's timing.
+ * @param words the arguments that describe the run
+ * @throws CodedError NR-RUN-JOB if the process ends without a verdict
+ */
+export async function runAsJob(words: readonly string[], { settings, interrupts, world }: Call): Promise<Outcome> {
+  const { out, keep, page } = settings;
+  const flags = ["--out", out, "--reporter", "json", ...KEEP_FLAGS[keep], ...(page ? [] : ["--no-report"])];
+  const { command, args } = selfCommand([...words, ...flags, ...(settings.debug ? ["--debug"] : [])]);
+  // The child gets a separate session, so it receives only the signals that this process forwards.
+  const job = spawn(command, args, {
+    cwd: world.folder,
+    env: { ...world.env, [IS_CHILD]: "1" },
+    detached: true,
+    stdio: ["ignore", "pipe", "inherit"],
+  });
+  const over = new AbortController();
+  for (const signal of [interrupts.first, interrupts.second])
+    signal.addEventListener("abort", () => job.kill("SIGINT"), { signal: over.signal });
+  let result = "";
+  createInterface({ input: job.stdout }).on("line", (line) => {
+    // A scenario's own code may print too.
+    if (line.includes(RESULT)) result = line.slice(line.indexOf(RESULT));
+  });
+  const [code, signal] = await once(job, "close").finally(() => over.abort());
+  if (!result.endsWith("}")) {
+    const how = signal ?? `exit code ${code}`;
+    throw new CodedError("NR-RUN-JOB", `nomos-run ${words.join(" ")} ended without a verdict: ${how}`, {
+      hint: "Run that command alone. If the machine ran out of memory, use fewer --jobs.",
+    });
+  }
+  const { type: _, ...report } = JSON.parse(result) as RunReport & { readonly type: string };
+  return { report, folder: newestFolder(join(out, "runs", report.runId)) };
+}
+
+/** Identical simulations share a run id, so the folders of later ones have a numeric suffix. */
+function newestFolder(first: string): string {
+  let newest = first;
+  for (let n = 2; existsSync(join(`${first}-${n}`, "plan.lock.json")); n++) {
+    if (existsSync(join(`${first}-${n}`, "run.json"))) newest = `${first}-${n}`;
+  }
+  return newest;
+}

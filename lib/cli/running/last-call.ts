@@ -1,0 +1,65 @@
+import { readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import type { Fields } from "../../report/summary.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import { unknownRunError } from "../refusals.ts";
+
+const FILE = "last-failed.json";
+export const SUMMARY_FILE = "summary.html";
+
+const round = v.pipe(v.number(), v.integer(), v.minValue(1));
+const schema = v.array(
+  v.object({
+    again: v.array(v.string()),
+    fields: v.array(v.tuple([v.string(), v.string()])),
+    title: v.optional(v.string()),
+    rounds: v.optional(v.tuple([round, round])),
+  }),
+);
+
+/** A run that hasn't passed: it has another verdict, or none. */
+export interface OwedRun {
+  /** The command-line arguments that repeat just this run. */
+  readonly again: readonly string[];
+  /** The settings that distinguish it from the command's other runs. */
+  readonly fields: Fields;
+  /** Its name for build servers, if that isn't the plan's name with the fields. */
+  readonly title?: string | undefined;
+  /** Set if this stands for several repeats, which derive their seeds from that in `again`. */
+  readonly rounds?: readonly [first: number, last: number] | undefined;
+}
+
+/** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export function writeLastFailed(out: string, runs: readonly OwedRun[]): void {
+  writeFileAtomicallySync(join(out, FILE), `${withoutUrlPasswords(JSON.stringify(ownSecrets().hide(runs)))}\n`);
+}
+
+/** @throws CodedError NR-CLI-RUN-UNKNOWN */
+export function readLastFailed(out: string): readonly OwedRun[] {
+  try {
+    return v.parse(schema, JSON.parse(readFileSync(join(out, FILE), "utf8")));
+  } catch (cause) {
+    throw unknownRunError(
+      `${out} has no readable record of a previous command`,
+      "Run scenario files first; use --out to look in a different folder.",
+      cause,
+    );
+  }
+}
+
+export function forgetLastFailed(out: string): void {
+  attempt(() => rmSync(join(out, FILE)));
+}
+
+/**
+ * Removes the files that could pass an earlier command's success off as that of a new one, which may be refused or
+ * killed before it writes its own. A list of failed runs stays, so that a typing error doesn't lose it.
+ */
+export function forgetLastSuccess(out: string): void {
+  attempt(() => rmSync(join(out, SUMMARY_FILE)));
+  if (attempt(() => readFileSync(join(out, FILE), "utf8"))?.trim() === "[]") forgetLastFailed(out);
+}

@@ -1,0 +1,173 @@
+import { closeSync, constants, openSync, type Stats, statSync, writeFileSync, writeSync } from "node:fs";
+import { dirname } from "node:path";
+import { CodedError, systemCode } from "../../core/errors.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { writeError } from "../../host/files/disk-errors.ts";
+import { foldersAbove, makeFolderSync } from "../../host/files/paths.ts";
+import type { Output } from "../output.ts";
+import { valueError } from "../refusals.ts";
+import type { World } from "../world.ts";
+
+/** The destination of a reporter that writes to a file. */
+export interface ReportTarget {
+  append(text: string): void;
+  /** Replaces the document. A pipe can't be rewritten, so it receives only the final version, on close. */
+  replace(text: string): void;
+  /** @throws CodedError the first error of any write */
+  close(): void;
+}
+
+/** Returns the standard stream that a path refers to; null for any other file. */
+export function ownOutput(path: string): "output" | "errors" | null {
+  if (/^\/dev\/(stdout|fd\/1)$|^\/proc\/self\/fd\/1$/.test(path)) return "output";
+  return /^\/dev\/(stderr|fd\/2)$|^\/proc\/self\/fd\/2$/.test(path) ? "errors" : null;
+}
+
+/** Matches the path of a file descriptor that the shell opened for this program, as with `3>events.ndjson`. */
+const DESCRIPTOR = /^\/(?:dev|proc\/self)\/fd\/(\d+)$/;
+
+/**
+ * Checks that a report can be written to a path: a new file, a pipe, a device or a file that the caller opened.
+ * @param shown the flag, for messages
+ * @throws CodedError NR-CLI-VALUE
+ */
+export function checkTarget(path: string, shown: string): void {
+  if (ownOutput(path)) return;
+  const blocker = foldersAbove(path).find((folder) => attempt(() => statSync(folder))?.isFile());
+  if (blocker !== undefined) throw valueError(`${shown}: ${blocker} is a file`, "Choose a path in a folder.");
+  const stats = statSync(path, { throwIfNoEntry: false });
+  const descriptor = DESCRIPTOR.exec(path)?.[1];
+  const refuse = (message: string, hint: string) => valueError(`${shown}: ${message}`, hint);
+  if (descriptor !== undefined && !(stats && (stats.isFile() || isStream(stats)))) {
+    throw refuse(`file descriptor ${descriptor} is not open`, `Open it for the command: ${descriptor}>FILE.`);
+  }
+  if (!stats || isStream(stats) || descriptor !== undefined) return;
+  if (stats.isDirectory()) throw refuse("it is a folder", "Name a file in it.");
+  throw refuse("the file already exists", "Reports don't overwrite files: delete it, or choose a different name.");
+}
+
+function isStream(stats: Stats): boolean {
+  return stats.isFIFO() || stats.isCharacterDevice();
+}
+
+/**
+ * Opens a path that passed {@link checkTarget}, or standard output for null. Creates the folders of a new file.
+ * @throws CodedError NR-HOST-WRITE if the file can't be created
+ */
+export function openTarget(path: string | null, world: World): ReportTarget {
+  const ofOutput = (output: Output) => lastDocument({ append: (text) => output.write(text), close: () => undefined });
+  if (path === null) return ofOutput(world.output);
+  const own = ownOutput(path);
+  if (own) return ofOutput(world[own]);
+  return statSync(path, { throwIfNoEntry: false }) ? lastDocument(new StreamTarget(path)) : openNewFile(path);
+}
+
+function openNewFile(path: string): ReportTarget {
+  let failure: CodedError | undefined;
+  const tryTo = (write: () => void) => {
+    try {
+      if (!failure) write();
+    } catch (error) {
+      failure = writeError(path, error, "file");
+    }
+  };
+  let file: number;
+  try {
+    makeFolderSync(dirname(path));
+    file = openSync(path, "wx");
+  } catch (error) {
+    throw writeError(path, error, "file");
+  }
+  return {
+    append: (text) => tryTo(() => writeSync(file, text)),
+    replace: (text) => tryTo(() => writeFileSync(path, text)),
+    close() {
+      closeSync(file);
+      if (failure) throw failure;
+    },
+  };
+}
+
+function lastDocument(stream: Omit<ReportTarget, "replace">): ReportTarget {
+  let document = "";
+  return {
+    append: (text) => stream.append(text),
+    replace(text) {
+      document = text;
+    },
+    close() {
+      if (document !== "") stream.append(document);
+      stream.close();
+    },
+  };
+}
+
+const MAX_BUFFERED_BYTES = 64 * 1_024 * 1_024;
+/** How long `close` waits for a reader that makes no progress. */
+const STALL_TIMEOUT_MS = 5_000;
+const POLL_MS = 10;
+
+/** A pipe or device. Writes are buffered, so a late or slow reader never blocks the run. */
+class StreamTarget {
+  readonly #path: string;
+  readonly #waiting: Buffer[] = [];
+  #bytes = 0;
+  #file: number | undefined;
+  #failure: CodedError | undefined;
+  /** True once the reader has closed the pipe. */
+  #isClosed = false;
+
+  constructor(path: string) {
+    this.#path = path;
+  }
+
+  append(text: string): void {
+    if (this.#failure || this.#isClosed) return;
+    const bytes = Buffer.from(text);
+    this.#waiting.push(bytes);
+    this.#bytes += bytes.length;
+    this.#flush();
+    if (this.#bytes > MAX_BUFFERED_BYTES) this.#failure = this.#unread();
+  }
+
+  /** @throws CodedError the first error of any write */
+  close(): void {
+    let before = this.#bytes;
+    for (let waited = 0; this.#bytes > 0 && !this.#failure; waited += POLL_MS) {
+      this.#flush();
+      if (this.#bytes < before) waited = 0;
+      before = this.#bytes;
+      if (waited >= STALL_TIMEOUT_MS) this.#failure = this.#unread();
+      // Blocking is fine here: the program has nothing else left to do.
+      if (before > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
+    }
+    if (this.#file !== undefined) closeSync(this.#file);
+    if (this.#failure) throw this.#failure;
+  }
+
+  /** Writes as much as the pipe accepts without blocking. */
+  #flush(): void {
+    try {
+      this.#file ??= openSync(this.#path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_APPEND);
+      for (let next = this.#waiting[0]; next; next = this.#waiting[0]) {
+        const length = writeSync(this.#file, next);
+        this.#bytes -= length;
+        if (length === next.length) this.#waiting.shift();
+        else this.#waiting[0] = next.subarray(length);
+      }
+    } catch (error) {
+      const code = systemCode(error);
+      // The pipe has no reader yet, or is full.
+      if (code === "ENXIO" || code === "EAGAIN") return;
+      if (code === "EPIPE") this.#isClosed = true;
+      else this.#failure = writeError(this.#path, error, "file");
+      this.#waiting.length = 0;
+      this.#bytes = 0;
+    }
+  }
+
+  #unread(): CodedError {
+    const message = `nothing is reading ${this.#path}: ${this.#bytes} bytes of the report weren't written`;
+    return new CodedError("NR-HOST-WRITE", message, { hint: "Start the reader before the run, or write to a file." });
+  }
+}

@@ -1,0 +1,129 @@
+import { relative } from "node:path";
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import { createReporter, type ReporterName } from "../../report/create.ts";
+import { createGithubReporter } from "../../report/github.ts";
+import { createJunitReporter } from "../../report/junit.ts";
+import { type CallReporter, countRuns, type Reporter, type RunHeader } from "../../report/reporter.ts";
+import { isDumb } from "../../report/screen.ts";
+import type { World } from "../world.ts";
+import { openJobSummary } from "./job-summary.ts";
+import { checkTarget, openTarget, ownOutput } from "./report-target.ts";
+
+/** One `--reporter NAME` or `--reporter NAME=FILE`. */
+export interface ReporterRequest {
+  readonly name: ReporterName;
+  /** Absolute path of the file; null for standard output. */
+  readonly file: string | null;
+}
+
+/** The reporters that all runs of one command share. */
+export interface Reporting extends CallReporter {
+  /** True if standard output carries JSON or XML, which other text would corrupt. */
+  readonly isDocument: boolean;
+}
+
+/** Width of reports in files. */
+const FILE_COLUMNS = 120;
+
+/**
+ * Opens the outputs of the reporters.
+ * @throws CodedError NR-CLI-VALUE if a file exists, NR-HOST-WRITE if one can't be created
+ */
+export function openReporting(asked: readonly ReporterRequest[], world: World): Reporting {
+  const requests = withNamedOutput(asked);
+  for (const { name, file } of requests) {
+    if (file !== null) checkTarget(file, `--reporter ${name}=${relativeTo(world.folder, file)}`);
+  }
+  const channels = requests.map((request) => openChannel(request, world));
+  return {
+    isDocument: requests.some(({ name, file }) => file === null && (name === "json" || name === "junit")),
+    open: (header) => together(channels.map((channel) => channel.open(header))),
+    compared(comparisons) {
+      for (const channel of channels) channel.compared?.(comparisons);
+    },
+    progress(unfinished) {
+      for (const channel of channels) channel.progress(unfinished);
+    },
+    close() {
+      for (const channel of channels) channel.close();
+    },
+  };
+}
+
+/** Treats `json=/dev/stdout` as `json`, so that no other reporter writes to standard output. */
+function withNamedOutput(asked: readonly ReporterRequest[]): readonly ReporterRequest[] {
+  const named = asked.filter(({ file }) => file !== null && ownOutput(file) === "output");
+  if (named.length === 0) return asked;
+  const others = asked.filter(
+    (request) => !named.includes(request) && (request.file !== null || request.name === "github"),
+  );
+  return [...named.map(({ name }) => ({ name, file: null })), ...others];
+}
+
+/** Makes a path relative to the folder if it is inside it. */
+function relativeTo(folder: string, path: string): string {
+  const written = relative(folder, path);
+  return written === "" || written.startsWith("..") ? path : written;
+}
+
+function openChannel({ name, file }: ReporterRequest, world: World): CallReporter {
+  const { append, replace, close } = openTarget(file, world);
+  if (name === "junit") {
+    const junit = createJunitReporter(replace, wallNow);
+    return { ...junit, open: (header) => junit.open(withRelativeSites(header, world)), close };
+  }
+  if (name === "github") {
+    const github = createGithubReporter(append, openJobSummary(world));
+    return {
+      ...github,
+      open: (header) => github.open(withRelativeSites(header, world)),
+      close() {
+        github.close();
+        close();
+      },
+    };
+  }
+  const screen = file === null ? world.output : { write: append, columns: () => FILE_COLUMNS, color: false };
+  // The panel needs a terminal that can move its cursor.
+  const drawn = name === "tty" && isDumb(world.env) ? "plain" : name;
+  let hasBegun = false;
+  return {
+    open(header) {
+      hasBegun = true;
+      return createReporter(drawn, header, screen, systemClock);
+    },
+    progress(unfinished) {
+      // Programs take a result in the last line for the end of the command.
+      if (name !== "json" || !hasBegun || unfinished.length === 0) return;
+      screen.write(`${JSON.stringify({ type: "unfinished", runs: countRuns(unfinished) })}\n`);
+    },
+    close,
+  };
+}
+
+/** Makes source paths relative to the checkout, as build servers need them. */
+function withRelativeSites(header: RunHeader, { env, folder }: World): RunHeader {
+  const root = env["GITHUB_WORKSPACE"] || folder;
+  const pathOf = (file: string) => (file.startsWith("/") ? relative(root, file) : file);
+  return {
+    ...header,
+    pathOf,
+    siteOf(expectation) {
+      const site = header.siteOf?.(expectation);
+      return site && pathOf(site);
+    },
+  };
+}
+
+/** Combines several reporters into one. */
+export function together(reporters: readonly Reporter[]): Reporter {
+  const each = (act: (reporter: Reporter) => void) => {
+    for (const reporter of reporters) act(reporter);
+  };
+  return {
+    event: (event) => each((reporter) => reporter.event(event)),
+    note: (text) => each((reporter) => reporter.note(text)),
+    end: (report) => each((reporter) => reporter.end(report)),
+    abandon: () => each((reporter) => reporter.abandon()),
+  };
+}

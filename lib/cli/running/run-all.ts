@@ -1,0 +1,278 @@
+import { once } from "node:events";
+import { join } from "node:path";
+import { CodedError, errorText, must } from "../../core/errors.ts";
+import { systemClock, wallNow } from "../../host/machine/system-clock.ts";
+import { cleanRun } from "../../host/processes/runs.ts";
+import { logLines } from "../../host/run-folder/log-lines.ts";
+import { JOB_RUN_ID } from "../../host/run-folder/run-id.ts";
+import { type Verdict, worstVerdict } from "../../model/verdict.ts";
+import { readEnvironment } from "../../plan/environment.ts";
+import { renderError } from "../../report/error-text.ts";
+import type { PageServer } from "../../report/page/server.ts";
+import { printable } from "../../report/printable.ts";
+import type { Outlet, Reporter } from "../../report/reporter.ts";
+import { type Ended, type Fields, headlinesOf, labelled, summaryText } from "../../report/summary.ts";
+import type { RunReport } from "../../run/run-report.ts";
+import { type Parts, type RunPlace, type StartedRun, type StartOptions, startRun } from "../../run/start.ts";
+import { isCi } from "../ci.ts";
+import { type EndSignal, verdictExit } from "../exit-codes.ts";
+import { type Interrupts, listenForInterrupts } from "../interrupts.ts";
+import { notes, notesTo } from "../notes.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import { warnOfIdleVariables } from "../planning/idle-variables.ts";
+import type { World } from "../world.ts";
+import { commandLine } from "./again.ts";
+import type { Baseline } from "./baseline.ts";
+import type { Batch } from "./batch.ts";
+import { type CallRecord, openCallRecord } from "./call-record.ts";
+import { runAsJob } from "./job.ts";
+import type { OwedRun } from "./last-call.ts";
+import { openOutlets } from "./outlets.ts";
+import { openReporting, type Reporting, together } from "./reporting.ts";
+import { askPrometheus, checkSimulated, jobsFor } from "./run-checks.ts";
+import type { RunSettings } from "./run-flags.ts";
+import { Schedule, titleOf } from "./schedule.ts";
+import type { ChosenShard } from "./shard.ts";
+
+/** A plan that is ready to run. */
+export interface PreparedRun
+  extends Pick<StartOptions, "resolved" | "scenarioDigest" | "scenario" | "secrets" | "sources">,
+    Pick<OwedRun, "again" | "title" | "rounds"> {
+  readonly fields?: Fields;
+  /** Resolves the same plan with another seed, for repeats. */
+  withSeed?(seed: string): Pick<PreparedRun, "resolved" | "again">;
+}
+
+/** How often to run the plans, and how many to run concurrently. */
+interface Rounds extends Omit<Batch, "cells"> {
+  readonly shard?: ChosenShard | undefined;
+  readonly baseline?: Baseline | undefined;
+}
+const ONCE: Rounds = { times: 1, untilFailure: false, jobs: 1 };
+
+/** State that all runs of one command share. */
+export interface Call {
+  readonly settings: RunSettings;
+  readonly parts: Parts;
+  readonly world: World;
+  readonly interrupts: Interrupts;
+  readonly reporting: Reporting;
+  readonly outlets: readonly Outlet[];
+  /** Null for commands that make a single run. */
+  readonly record: CallRecord | null;
+  /** The reporter of the run in progress in this process. */
+  watched: Reporter | null;
+}
+
+/** The report of a run that has ended, and the folder with its evidence. */
+export interface Outcome {
+  readonly report: RunReport;
+  readonly folder: string;
+}
+
+/**
+ * Grace period for writing the report after a second signal. Writing takes a second or two on an idle machine.
+ */
+const FORCED_MS = 10_000;
+
+/**
+ * Runs plans round by round. Stops when one is interrupted or, with `untilFailure`, doesn't pass. Resolves with the exit
+ * code of the worst verdict.
+ * @param batch absent for commands that make a single run, which `--last-failed` doesn't repeat
+ */
+export async function runAll(
+  prepared: readonly PreparedRun[],
+  settings: RunSettings,
+  parts: Parts,
+  world: World,
+  batch?: Rounds,
+): Promise<number> {
+  checkSimulated(prepared, settings, parts);
+  await warnOfIdleVariables(
+    world.env,
+    prepared.map(({ resolved }) => resolved.plan),
+  );
+  const rounds = batch ?? ONCE;
+  if (settings.inCluster) (await import("./in-cluster.ts")).checkInCluster(prepared, settings, rounds.jobs, world);
+  const schedule = new Schedule(prepared, rounds.times);
+  const { planned } = schedule;
+  const jobs = jobsFor(Math.min(rounds.jobs, planned) || 1, settings);
+  await askPrometheus(prepared, settings, world);
+  const reporting = openReporting(settings.reporters, world);
+  reporting.progress(schedule.unfinished());
+  const record = batch ? openCallRecord(settings, schedule, jobs > 1, batch.shard) : null;
+  // With --jobs, each child process sends its traces itself.
+  const others = jobs > 1 ? [] : await openOutlets(settings, world, reporting.isDocument ? world.errors : world.output);
+  const server = settings.ui ? await serve(parts, world) : null;
+  const outlets = server ? [...others, server] : others;
+  const interrupts = listenForInterrupts(world, (signal) => {
+    if (settings.inCluster && signal === "SIGHUP") return;
+    const text = interruptNotice(signal);
+    if (call.watched && !reporting.isDocument) call.watched.note(text);
+    else notes.warn(text);
+  });
+  const call: Call = { settings, parts, world, interrupts, reporting, outlets, record, watched: null };
+  const { ended, verdict, failure } = await runRounds(schedule, { ...rounds, jobs }, call).finally(interrupts.release);
+  const page = await record?.writeSummary(ended);
+  const compared = verdict === "interrupted" ? undefined : rounds.baseline?.compare(ended, reporting);
+  try {
+    reporting.close();
+  } catch (thrown) {
+    if (!failure) throw thrown;
+    notes.warn(errorText(thrown));
+  }
+  if (page && !reporting.isDocument) world.output.write(`\nsummary: ${printable(page)}\n`);
+  if (planned > 1 && ended.length > 0 && !reporting.isDocument) world.output.write(summaryText(ended, planned));
+  compared?.print(reporting.isDocument ? world.errors : world.output);
+  if (failure) throw failure.reason;
+  server?.finish();
+  if (server && !interrupts.first.aborted && !isCi(world.env))
+    await untilSignal(`the report is available at ${server.url} until Ctrl-C`, world);
+  for (const outlet of outlets) await outlet.close();
+  return verdictExit(worstVerdict([verdict, compared?.outcome ?? "passed"]), interrupts.signal);
+}
+
+async function serve({ registry }: Parts, { errors }: World): Promise<PageServer> {
+  const { servePage } = await import("../../report/page/server.ts");
+  const server = await servePage(registry, systemClock);
+  notesTo(errors).info(`watch the run at ${server.url}`);
+  return server;
+}
+
+async function untilSignal(text: string, world: World): Promise<void> {
+  const { first, release } = listenForInterrupts(world);
+  notes.info(text);
+  await once(first, "abort").finally(release);
+}
+
+/** `failure` is the first error that left a run without a verdict. No run begins after it. */
+async function runRounds(
+  schedule: Schedule,
+  rounds: Rounds,
+  call: Call,
+): Promise<{
+  readonly ended: Ended[];
+  readonly verdict: Verdict;
+  readonly failure?: PromiseRejectedResult | undefined;
+}> {
+  const { interrupts, record, reporting, world } = call;
+  const verdicts: Verdict[] = [];
+  const started: Promise<Ended>[] = [];
+  let isStopped = false;
+  const work = async () => {
+    while (!isStopped && !interrupts.first.aborted) {
+      const run = schedule.take();
+      if (!run) return;
+      const running = rounds.jobs > 1 ? runConcurrently(run, call) : runHere(run, call);
+      started.push(running);
+      const ended = await running;
+      const { verdict } = ended;
+      verdicts.push(verdict);
+      schedule.end(run, verdict);
+      isStopped ||= rounds.untilFailure && verdict !== "passed";
+      if (rounds.untilFailure && verdict !== "passed" && verdict !== "interrupted") schedule.dropLaterRounds();
+      reporting.progress(schedule.unfinished());
+      record?.save({ ...ended, title: titleOf(run) });
+    }
+  };
+  const stop = () => {
+    isStopped = true;
+  };
+  const workers = await Promise.allSettled(Array.from({ length: rounds.jobs }, () => work().finally(stop)));
+  const errors = workers.filter((worker) => worker.status === "rejected");
+  const failure = interrupts.signal ? undefined : errors.shift();
+  for (const { reason } of errors) world.errors.write(renderError(reason, { debug: false }));
+  if (interrupts.first.aborted && schedule.unfinished().length > 0)
+    verdicts.push(interrupts.signal ? "interrupted" : "error");
+  const ended = (await Promise.allSettled(started)).flatMap((run) => (run.status === "fulfilled" ? [run.value] : []));
+  return { ended, verdict: worstVerdict(verdicts), failure };
+}
+
+/** Opens the reporters of a run, and labels its name with the settings that distinguish it from the other runs. */
+function reporterOf(run: PreparedRun, place: RunPlace, begunAt: number, call: Call): Reporter {
+  const { reporting, outlets, settings, world } = call;
+  const { resolved } = run;
+  const { sources } = resolved;
+  const { plan, fields = [] } = ownSecrets().hide({ plan: resolved.plan, fields: run.fields });
+  const siteOf = (expectation: string) => sources.at(`expectations.${expectation}`);
+  const header = { ...place, plan, siteOf, title: titleOf(run), begunAt, command: commandOf(run, call) };
+  const shown = { forecast: resolved.forecast, cwd: world.folder, verbose: settings.verbose };
+  const reporter = together([reporting, ...outlets].map((each) => each.open({ ...header, ...shown })));
+  return { ...reporter, end: (report) => reporter.end({ ...report, name: labelled(report.name, fields) }) };
+}
+
+/** Returns the command that repeats a run. The arguments in `again` lack --in-cluster, because the Job gets them too. */
+function commandOf({ again }: PreparedRun, { settings, world }: Call): string {
+  return commandLine(settings.inCluster ? [...again, "--in-cluster"] : again, world.env);
+}
+
+function finished(run: PreparedRun, report: RunReport, folder: string, call: Call): Ended {
+  const { fields = [] } = run;
+  const { name, verdict, why, seed } = report;
+  const command = commandOf(run, call);
+  return { name, verdict, why, seed, folder, fields, command, headlines: headlinesOf(report) };
+}
+
+async function runHere(run: PreparedRun, call: Call): Promise<Ended> {
+  const { settings, parts, world } = call;
+  const begunAt = wallNow();
+  const onStart: StartOptions["onStart"] = (place) => {
+    call.record?.save();
+    call.watched = reporterOf(run, place, begunAt, call);
+    return call.watched.event;
+  };
+  const here = async () => {
+    const keep = run.resolved.plan.kubernetes && readEnvironment(world.env).values.keepPods ? "always" : settings.keep;
+    const command = commandLine(run.again, world.env);
+    const options = { ...run, ...settings, keep, parts, command, onStart, runId: world.env[JOB_RUN_ID] };
+    const { report, folder } = await startInterruptible(options, call.interrupts);
+    return { report: await report, folder };
+  };
+  const there = async () => (await import("./in-cluster.ts")).runInCluster(run, call, onStart);
+  try {
+    const { report, folder } = await (settings.inCluster ? there() : here());
+    must(call.watched, "the reporter of a run").end(report);
+    return finished(run, report, folder, call);
+  } catch (thrown) {
+    call.watched?.abandon();
+    throw thrown;
+  } finally {
+    call.watched = null;
+  }
+}
+
+/**
+ * Executes a run in a child process. Its events are replayed after it ends, so that the output of concurrent runs
+ * doesn't interleave.
+ */
+async function runConcurrently(run: PreparedRun, call: Call): Promise<Ended> {
+  const { world } = call;
+  notes.info(`started: ${printable(commandLine(run.again, world.env))}`);
+  const begunAt = wallNow();
+  const { report, folder } = await runAsJob(run.again, call);
+  const reporter = reporterOf(run, { runId: report.runId, folder, program: report.nodeProgram }, begunAt, call);
+  for (const line of logLines(join(folder, "events.ndjson"))) if (line.endsWith("}")) reporter.event(JSON.parse(line));
+  reporter.end(report);
+  return finished(run, report, folder, call);
+}
+
+export function interruptNotice(signal: EndSignal): string {
+  return `${signal}: taking everything down; a second signal exits immediately`;
+}
+
+/** Starts a run that stops on the first signal. After a second one, its report may reject with NR-RUN-FORCED. */
+export async function startInterruptible(
+  options: Omit<StartOptions, "interrupt">,
+  { first, second }: Interrupts,
+): Promise<StartedRun> {
+  const run = await startRun({ ...options, interrupt: first });
+  return { ...run, report: Promise.race([run.report, forced(run.runId, second)]) };
+}
+
+/** Waits for a second signal, kills the run's processes on this machine and gives the run a moment to record that. */
+async function forced(runId: string, second: AbortSignal): Promise<never> {
+  await once(second, "abort");
+  await cleanRun({ runId, clock: systemClock, graceMs: 0 });
+  await systemClock.sleep(FORCED_MS);
+  throw new CodedError("NR-RUN-FORCED", `run ${runId} was cut short by a second signal before its report was written`);
+}

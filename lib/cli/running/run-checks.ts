@@ -1,0 +1,51 @@
+/** The checks that a command makes before its first run. */
+
+import { availableParallelism } from "node:os";
+import { printable } from "../../report/printable.ts";
+import type { Parts } from "../../run/start.ts";
+import { notes } from "../notes.ts";
+import { IS_CHILD } from "../planning/idle-variables.ts";
+import { optionError } from "../refusals.ts";
+import type { World } from "../world.ts";
+import type { PreparedRun } from "./run-all.ts";
+import type { RunSettings } from "./run-flags.ts";
+
+/** @throws RefusedPlan if Prometheus refuses a query or the login */
+export async function askPrometheus(
+  prepared: readonly PreparedRun[],
+  { inCluster }: RunSettings,
+  { env }: World,
+): Promise<void> {
+  const plans = prepared.map(({ resolved }) => resolved).filter(({ plan }) => plan.observability?.metricsQueryUrl);
+  // A runner in the cluster asks by itself, and the parent of a job has already asked.
+  if (plans.length === 0 || inCluster || env[IS_CHILD] !== undefined) return;
+  const { checkQueries } = await import("../../run/telemetry/check-queries.ts");
+  for (const warning of await checkQueries(plans, env)) notes.warn(printable(warning));
+}
+
+/** @throws CodedError NR-CLI-OPTION */
+export function jobsFor(wanted: number, { ui, metrics }: RunSettings): number {
+  if (wanted === 1) return 1;
+  if (ui || metrics) {
+    const flag = ui ? "--ui" : "--metrics-port";
+    throw optionError(`${flag} shows one run at a time`, `Leave out --jobs or ${flag}.`);
+  }
+  const most = availableParallelism();
+  if (wanted > most) notes.warn(`--jobs was reduced to ${most}, the number of processors on this machine`);
+  return Math.min(wanted, most);
+}
+
+/**
+ * Refuses to keep simulated nodes after their run.
+ * @throws CodedError NR-CLI-OPTION
+ */
+export function checkSimulated(prepared: readonly PreparedRun[], { keep }: RunSettings, { deployers }: Parts): void {
+  for (const { resolved } of prepared) {
+    const { name, deployer } = resolved.plan;
+    if (keep === "never" || !deployers.get(deployer)?.simulate) continue;
+    throw optionError(
+      `the simulated nodes of ${name} can't be kept`,
+      "They exist only within the run. Omit --keep, or use --deployer local.",
+    );
+  }
+}

@@ -1,0 +1,117 @@
+import { resolve } from "node:path";
+import { type Environment, readEnvironment } from "../../plan/environment.ts";
+import { REPORTERS } from "../../report/create.ts";
+import type { Keep } from "../../run/run.ts";
+import type { Arguments } from "../arguments.ts";
+import { isCi } from "../ci.ts";
+import { type OptionSpec, VERBOSE_OPTION } from "../command.ts";
+import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import { invalidFlag, optionError } from "../refusals.ts";
+import type { World } from "../world.ts";
+import type { ReporterRequest } from "./reporting.ts";
+
+/** Flags that control a run but don't change its plan. */
+export const RUN_OPTIONS: readonly OptionSpec[] = [
+  OUT_OPTION,
+  { flags: "--keep", summary: "Leave the nodes up after the run" },
+  { flags: "--keep-on-failure", summary: "Leave the nodes up after a run that doesn't pass" },
+  {
+    flags: "--reporter <name[=file]>",
+    summary: "tty, plain, json, junit or github; by default tty on a terminal, else plain. To a file: junit=report.xml",
+    repeatable: true,
+  },
+  VERBOSE_OPTION,
+  { flags: "--no-report", summary: "Write neither report.html nor summary.html" },
+  { flags: "--ui", summary: "Serve a live report during the run, and afterwards until Ctrl-C, except in CI" },
+  { flags: "--metrics-port <port>", summary: "Serve this program's metrics on 127.0.0.1; or give ADDRESS:PORT" },
+];
+
+export interface RunSettings {
+  /** Absolute path of the folder that stores runs. */
+  readonly out: string;
+  readonly keep: Keep;
+  /** True if each run gets an HTML report. */
+  readonly page: boolean;
+  readonly ui: boolean;
+  readonly debug: boolean;
+  readonly verbose: boolean;
+  /** True if the runner is a Job in the nodes' cluster. */
+  readonly inCluster: boolean;
+  /** The address to serve this program's metrics on. */
+  readonly metrics: { readonly host: string; readonly port: number } | null;
+  readonly reporters: readonly ReporterRequest[];
+}
+
+export function runSettings(args: Arguments, world: World): RunSettings {
+  const environment = readEnvironment(world.env);
+  if (args.has("keep") && args.has("keep-on-failure")) {
+    throw optionError(
+      "--keep and --keep-on-failure can't be used together",
+      "--keep leaves the nodes up regardless of the verdict.",
+    );
+  }
+  return {
+    out: outFolder(args, world),
+    keep: keepOf(args, environment),
+    page: !args.has("no-report"),
+    inCluster: args.has("in-cluster"),
+    ui: args.has("ui"),
+    debug: args.has("debug"),
+    verbose: args.has("verbose"),
+    metrics: readMetricsPort(args.value("metrics-port")),
+    reporters: readReporters(args.values("reporter"), world),
+  };
+}
+
+function readMetricsPort(written: string | undefined): RunSettings["metrics"] {
+  if (written === undefined) return null;
+  const [, name, ipv6, port] = /^(?:([\w.-]+):|\[([\da-f:.]+)\]:)?(\d+)$/i.exec(written) ?? [];
+  if (Number(port) <= 65_535) return { host: name ?? ipv6 ?? "127.0.0.1", port: Number(port) };
+  throw invalidFlag("--metrics-port", written, "Write a port up to 65535, such as 9464, 0.0.0.0:9464 or [::1]:9464.");
+}
+
+function keepOf(args: Arguments, environment: Environment): Keep {
+  if (args.has("keep")) return "always";
+  if (args.has("keep-on-failure")) return "on-failure";
+  return environment.values.keep ? "always" : "never";
+}
+
+/** Returns the requested reporters. Adds the default one if none of them writes to standard output. */
+export function readReporters(written: readonly string[], world: World): readonly ReporterRequest[] {
+  const asked = written.map((text) => readReporter(text, world));
+  const repeated = asked.find(({ file }, i) => file !== null && asked.findIndex((other) => other.file === file) < i);
+  if (repeated) throw optionError(`two reporters write to ${repeated.file}`, "Give each reporter its own file.");
+  const onOutput = asked.filter(({ file }) => file === null).map(({ name }) => name);
+  const conflict = (one: string, other: string, hint: string) =>
+    optionError(`--reporter ${one} and --reporter ${other} both write to standard output`, hint);
+  const [first, second] = onOutput.filter((name) => name !== "github");
+  if (first && second) throw conflict(first, second, `Write one to a file: --reporter ${second}=FILE.`);
+  if (onOutput.includes("github") && (first === "json" || first === "junit")) {
+    throw conflict("github", first, `Write the document to a file: --reporter ${first}=FILE.`);
+  }
+  // CI systems often provide a terminal, but their logs can't redraw the live panel.
+  const isWatched = world.output.isTerminal && !isCi(world.env);
+  return first ? asked : [{ name: isWatched ? "tty" : "plain", file: null }, ...asked];
+}
+
+function readReporter(text: string, { folder }: World): ReporterRequest {
+  const equals = text.indexOf("=");
+  const word = equals < 0 ? text : text.slice(0, equals);
+  const name = REPORTERS.find((each) => each === word);
+  if (name === undefined) {
+    throw invalidFlag(
+      "--reporter",
+      text,
+      `Use one of ${REPORTERS.join(", ")}, optionally with a file: junit=report.xml.`,
+    );
+  }
+  if (equals < 0) return { name, file: null };
+  const file = text.slice(equals + 1);
+  if (file === "" || name === "tty") {
+    const hint =
+      name === "tty" ? "The tty reporter needs a terminal; use plain=FILE." : `Write --reporter ${name}=FILE.`;
+    throw invalidFlag("--reporter", text, hint);
+  }
+  // "-" means standard output, as in most programs.
+  return { name, file: file === "-" ? null : resolve(folder, file) };
+}

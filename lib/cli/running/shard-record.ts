@@ -1,0 +1,78 @@
+import { rmSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { withoutUrlPasswords } from "../../core/redaction.ts";
+import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
+import { attempt } from "../../host/files/attempt.ts";
+import { readRunFile } from "../../run/run-report.ts";
+import { ownSecrets } from "../own-secrets.ts";
+import { valueError } from "../refusals.ts";
+import type { Shard } from "./shard.ts";
+
+export const SHARD_FILE = /^shard-\d+-of-\d+\.json$/;
+
+export const smallCount = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(100_000));
+const schema = v.object({
+  v: v.literal(1),
+  index: smallCount,
+  count: smallCount,
+  of: v.string(),
+  runs: v.array(
+    v.object({
+      /** The name of its folder in `runs`, beside the record. */
+      run: v.pipe(v.string(), v.regex(/^[\w-]+$/)),
+      title: v.string(),
+      fields: v.array(v.tuple([v.string(), v.string()])),
+      command: v.string(),
+    }),
+  ),
+  unfinished: v.array(v.object({ title: v.string(), runs: smallCount })),
+});
+
+/** Lists what a shard has done and what it still owes, so that `summary` can tell if work is missing. */
+export type ShardRecord = v.InferOutput<typeof schema>;
+
+function pathOf(out: string, { index, count }: Shard): string {
+  return join(out, `shard-${index}-of-${count}.json`);
+}
+
+/** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export function writeShardRecord(out: string, record: ShardRecord): void {
+  const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(record), null, 2));
+  writeFileAtomicallySync(pathOf(out, record), `${text}\n`);
+}
+
+/** Removes an earlier record, which would stand in for a command that is refused or killed before it writes its own. */
+export function forgetShardRecord(out: string, shard: Shard): void {
+  attempt(() => rmSync(pathOf(out, shard)));
+}
+
+/** @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED */
+export function readShardRecord(path: string): ShardRecord {
+  const record = v.safeParse(schema, readRunFile(path));
+  if (record.success && record.output.index <= record.output.count) return record.output;
+  throw valueError(`${path} is not the record of a shard`, "Copy the shard's folder again, or run the shard again.");
+}
+
+/**
+ * Returns the names of the shards that left no record.
+ * @param shards sorted by their index
+ * @throws CodedError NR-CLI-VALUE if the shards don't belong together
+ */
+export function absentShards(
+  shards: readonly (Shard & { readonly path: string; readonly of: string })[],
+): readonly string[] {
+  const [first] = shards;
+  for (const [i, { path, index, count, of }] of shards.entries()) {
+    if (first && (of !== first.of || count !== first.count)) {
+      const hint = "Give all shards the same scenarios and flags, and remove the records of earlier commands.";
+      throw valueError(`${first.path} and ${path} are shards of different commands`, hint);
+    }
+    const twin = shards[i - 1];
+    if (twin?.index === index) throw valueError(`${twin.path} and ${path} are the same shard`, "Remove one of them.");
+  }
+  const count = first?.count ?? 0;
+  return Array.from({ length: count }, (_, i) => i + 1)
+    .filter((index) => !shards.some((shard) => shard.index === index))
+    .map((index) => `shard ${index}/${count}`);
+}

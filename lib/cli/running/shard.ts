@@ -1,0 +1,57 @@
+import { digestOf } from "../../core/canonical-json.ts";
+import type { Arguments } from "../arguments.ts";
+import { invalidFlag } from "../refusals.ts";
+import type { PreparedRun } from "./run-all.ts";
+import { titleOf } from "./schedule.ts";
+
+/** One of several parts of a command, each for its own machine. */
+export interface Shard {
+  /** Counts from 1. */
+  readonly index: number;
+  readonly count: number;
+}
+
+/** A shard, with the list of runs that it is a part of. */
+export interface ChosenShard extends Shard {
+  /** The digest of the whole command's runs. Shards belong together only if it is equal. */
+  readonly of: string;
+}
+
+const MOST_SHARDS = 1_000;
+
+/** @throws CodedError NR-CLI-VALUE */
+export function readShard(args: Arguments): Shard | undefined {
+  const written = args.value("shard");
+  if (written === undefined) return undefined;
+  const [, index = 0, count = 0] = /^(\d+)\/(\d+)$/.exec(written)?.map(Number) ?? [];
+  if (index >= 1 && index <= count && count <= MOST_SHARDS) return { index, count };
+  throw invalidFlag(
+    "--shard",
+    written,
+    `Write i/n, such as 2/4: i counts from 1 to n, and n is at most ${MOST_SHARDS}.`,
+  );
+}
+
+/**
+ * Returns a shard's part of the runs. Each run belongs to exactly one shard, and the shards' numbers of runs differ by
+ * at most one.
+ * @param times the number of rounds of each plan
+ */
+export function takeShard(
+  prepared: readonly PreparedRun[],
+  times: number,
+  { index, count }: Shard,
+): { readonly runs: readonly PreparedRun[]; readonly shard: ChosenShard } {
+  // An endless search can't be divided, so each of its plans goes to one shard.
+  const parts = Number.isFinite(times) ? times : 1;
+  /** Counts how many of the first `runs` runs the first `shards` shards get, if they are dealt like cards. */
+  const dealt = (runs: number, shards: number) => Math.floor(runs / count) * shards + Math.min(runs % count, shards);
+  const runs = prepared.flatMap((run, i): PreparedRun[] => {
+    const upTo = (shards: number) => dealt((i + 1) * parts, shards) - dealt(i * parts, shards);
+    const [first, last] = [upTo(index - 1) + 1, upTo(index)];
+    if (first > last) return [];
+    return [parts === 1 ? run : { ...run, rounds: [first, last] }];
+  });
+  const of = digestOf([count, String(times), ...prepared.map((run) => titleOf(run))]);
+  return { runs, shard: { index, count, of } };
+}

@@ -1,0 +1,177 @@
+/** The pipelines that `init --ci` writes. */
+
+import { quoteWord } from "../../host/programs/command-words.ts";
+
+/** A file for a CI service. */
+export interface Pipeline {
+  /** Its path, relative to the root of the repository. */
+  readonly file: string;
+  /** @param scenarios the folder of the scenarios, relative to the root of the repository */
+  text(scenarios: string): string;
+  /** The path to use if the repository has another `file` already, and the way to switch it on there. */
+  readonly beside?: { readonly file: string; readonly advice: string };
+}
+
+const RESULTS = "nomos-results";
+
+/** Never takes nomos-run from a registry by its name alone, because anyone could publish a package of that name. */
+const INSTALL = `if [ -n "\${NOMOS_RUN_URL:-}" ]; then
+  mkdir -p .nomos/bin
+  curl --fail --silent --show-error --location --output .nomos/bin/nomos-run "$NOMOS_RUN_URL"
+  chmod +x .nomos/bin/nomos-run
+elif [ -f package-lock.json ]; then
+  npm ci
+fi
+export PATH="$PWD/.nomos/bin:$PWD/node_modules/.bin:$PATH"
+if ! command -v nomos-run; then
+  echo "nomos-run is missing: add it to package.json, or set NOMOS_RUN_URL to the address of its executable" >&2
+  exit 1
+fi`;
+
+const HEAD = `# Runs all scenarios in two shards, keeps their run folders, and joins the results.
+# nomos-run comes from the address in the variable NOMOS_RUN_URL, or else from package.json or the runner's PATH.`;
+
+function indented(text: string, blanks: number): string {
+  return text.replace(/^/gm, " ".repeat(blanks));
+}
+
+/** Quotes a folder for the shell, so that neither the shell nor the CI service reads its name as code. */
+function folderWord(folder: string): string {
+  return quoteWord(folder.replace(/^-/, "./-")).replaceAll("${{", () => "$''{{");
+}
+
+const GITHUB_INSTALL = `      - uses: actions/checkout@v5
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 24
+          package-manager-cache: false
+      - name: Install nomos-run
+        run: |
+${indented(INSTALL, 10)}
+          dirname "$(command -v nomos-run)" >>"$GITHUB_PATH"`;
+
+function github(scenarios: string): string {
+  return `${HEAD}
+name: nomos-run
+
+on:
+  push:
+    branches: [main, master]
+  pull_request:
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  NOMOS_RUN_URL: \${{ vars.NOMOS_RUN_URL }}
+
+jobs:
+  scenarios:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2] # add numbers for more shards
+    env:
+      SHARD: \${{ matrix.shard }}
+    steps:
+${GITHUB_INSTALL}
+      - name: Run the scenarios
+        env:
+          SHARDS: \${{ strategy.job-total }}
+        run: |
+          nomos-run run ${folderWord(scenarios)} --shard "$SHARD/$SHARDS" --out "${RESULTS}/shard-$SHARD" --reporter github
+      - name: Keep the run folders
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: shard-\${{ matrix.shard }}
+          path: |
+            ${RESULTS}/shard-\${{ matrix.shard }}
+            !${RESULTS}/shard-\${{ matrix.shard }}/latest
+          overwrite: true
+          retention-days: 14
+
+  summary:
+    needs: scenarios
+    if: \${{ !cancelled() }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+${GITHUB_INSTALL}
+      - uses: actions/download-artifact@v5
+        with:
+          pattern: shard-*
+          path: ${RESULTS}
+      - name: Join the shards
+        run: nomos-run summary ${RESULTS} --reporter junit=${RESULTS}/junit.xml
+      - name: Show the JUnit report
+        if: always()
+        uses: mikepenz/action-junit-report@v5
+        with:
+          report_paths: ${RESULTS}/junit.xml
+          annotate_only: true # needs no permission to write
+          detailed_summary: true
+          include_passed: true
+      - name: Keep the summary
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: ${RESULTS}
+          path: ${RESULTS}
+          overwrite: true
+          retention-days: 14
+`;
+}
+
+function gitlab(scenarios: string): string {
+  return `${HEAD}
+.nomos-run:
+  image: node:24
+  before_script:
+    - |
+${indented(INSTALL, 6)}
+
+nomos-run:scenarios:
+  extends: .nomos-run
+  parallel: 2 # the number of shards
+  timeout: 1h
+  script:
+    - |
+      shard="\${CI_NODE_INDEX:-1}"
+      nomos-run run ${folderWord(scenarios)} --shard "$shard/\${CI_NODE_TOTAL:-1}" --out "${RESULTS}/shard-$shard"
+  artifacts:
+    when: always
+    expire_in: 14 days
+    paths: [${RESULTS}]
+
+nomos-run:summary:
+  extends: .nomos-run
+  needs: ["nomos-run:scenarios"]
+  when: always
+  script:
+    - nomos-run summary ${RESULTS} --reporter junit=${RESULTS}/junit.xml
+  artifacts:
+    when: always
+    expire_in: 14 days
+    paths: [${RESULTS}]
+    reports:
+      junit: ${RESULTS}/junit.xml
+`;
+}
+
+const INCLUDED = "nomos-run.gitlab-ci.yml";
+
+export const PIPELINES: ReadonlyMap<string, Pipeline> = new Map([
+  ["github", { file: ".github/workflows/nomos-run.yml", text: github }],
+  [
+    "gitlab",
+    {
+      file: ".gitlab-ci.yml",
+      text: gitlab,
+      beside: { file: INCLUDED, advice: `to run it, add to .gitlab-ci.yml: include: [{ local: ${INCLUDED} }]` },
+    },
+  ],
+]);

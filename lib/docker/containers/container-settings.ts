@@ -1,0 +1,66 @@
+import { createHash } from "node:crypto";
+import type Docker from "dockerode";
+import type { BoundNode } from "../../model/binding.ts";
+import { IMAGE_HOME } from "../images/root-files.ts";
+import { containerLabels } from "../runs/labels.ts";
+import type { ContainerSpec } from "./container.ts";
+
+/** Settings of every node's container, whether this program or the compose tools start it. */
+export const CONTAINER_SETTINGS = {
+  droppedCapabilities: ["ALL"],
+  securityOptions: ["no-new-privileges"],
+  /** These limits affect only `docker logs`; the run folder has the complete log. */
+  log: { driver: "json-file", options: { "max-size": "16m", "max-file": "2" } },
+} as const;
+
+/** The security settings of all our containers, with the field names of the engine's API. */
+export const UNPRIVILEGED = {
+  CapDrop: [...CONTAINER_SETTINGS.droppedCapabilities],
+  SecurityOpt: [...CONTAINER_SETTINGS.securityOptions],
+};
+
+/** Returns a node's published ports; none if the runner uses the same address as the node's peers. */
+export function publishedPorts({ apiPort, testingPort, reach }: BoundNode) {
+  if (!reach) return [];
+  // A remote engine must publish the port on all interfaces.
+  const hostIp = ["127.0.0.1", "localhost"].includes(reach.host) ? "127.0.0.1" : "0.0.0.0";
+  return [
+    { containerPort: apiPort, hostIp, hostPort: reach.apiPort },
+    { containerPort: testingPort, hostIp, hostPort: reach.testingPort },
+  ];
+}
+
+/** Returns the options for creating a node's container. @param carried variables that contain its files */
+export function containerOptions(spec: ContainerSpec, name: string, carried: Readonly<Record<string, string>>) {
+  const { runId, bound, networks, image, entrypoint, args, stopSignal, folder, memoryBytes, cpus } = spec;
+  const env = { ...spec.env, ...carried };
+  const { log } = CONTAINER_SETTINGS;
+  const ports = publishedPorts(bound).map(
+    ({ containerPort, hostIp, hostPort }) =>
+      [`${containerPort}/tcp`, [{ HostIp: hostIp, HostPort: String(hostPort) }]] as const,
+  );
+  const options = {
+    Image: image,
+    ...(entrypoint && { Entrypoint: [...entrypoint] }),
+    Cmd: [...args],
+    Env: Object.entries(env).map(([key, value]) => `${key}=${value}`),
+    WorkingDir: IMAGE_HOME,
+    Hostname: bound.name,
+    ...(stopSignal && { StopSignal: stopSignal }),
+    ...(spec.takesInput && { OpenStdin: true }),
+    ExposedPorts: Object.fromEntries(ports.map(([port]) => [port, {}])),
+    HostConfig: {
+      NetworkMode: networks.control,
+      PortBindings: Object.fromEntries(ports),
+      Memory: memoryBytes,
+      MemorySwap: memoryBytes,
+      ...(cpus !== undefined && { NanoCpus: Math.round(cpus * 1e9) }),
+      ...UNPRIVILEGED,
+      LogConfig: { Type: log.driver, Config: log.options },
+    },
+  };
+  const configHash = createHash("sha256").update(JSON.stringify(options)).digest("hex");
+  const body = { ...options, Labels: containerLabels(runId, bound.name, { folder, configHash }) };
+  // Without `_query` and `_body`, the library also puts the whole body into the URL, including the node's files.
+  return { name, _query: { name }, _body: body satisfies Docker.ContainerCreateOptions };
+}
