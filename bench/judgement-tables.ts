@@ -1,5 +1,5 @@
 /**
- * Generates the tables of docs/judgement.md between its `<!-- table: name -->` marks.
+ * Generates the tables of docs/background/judgement.md between its `<!-- table: name -->` marks.
  *
  *   node bench/judgement-tables.ts            rewrites them
  *   node bench/judgement-tables.ts --check    exits with 1 when they are stale
@@ -12,7 +12,7 @@ import { longestSafePartition } from "../lib/evidence/judgement/partition.ts";
 import { fillTables } from "../scripts/generate/marked-tables.ts";
 import { type Network, simulate } from "../test/unit/expectations/judgement/network-simulator.ts";
 
-const DOCUMENT = new URL("../docs/judgement.md", import.meta.url);
+const DOCUMENT = new URL("../docs/background/judgement.md", import.meta.url);
 const F = 0.9;
 const K = 10;
 
@@ -160,11 +160,11 @@ function scientific(value: number): string {
 }
 
 const written = readFileSync(DOCUMENT, "utf8");
-const current = fillTables("docs/judgement.md", written, TABLES);
+const current = fillTables("docs/background/judgement.md", written, TABLES);
 if (!process.argv.includes("--check")) {
   writeFileSync(DOCUMENT, current);
-  console.log(`docs/judgement.md: tables for a false alarm of ${LIVENESS_PROMISE.falseAlarm} written`);
+  console.log(`docs/background/judgement.md: tables for a false alarm of ${LIVENESS_PROMISE.falseAlarm} written`);
 } else if (current !== written) {
-  console.error("docs/judgement.md is stale: run `node bench/judgement-tables.ts` and commit the result");
+  console.error("docs/background/judgement.md is stale: run `node bench/judgement-tables.ts` and commit the result");
   process.exitCode = 1;
 }

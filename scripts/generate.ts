@@ -24,9 +24,9 @@ const stale: string[] = [];
 for (const [path, content] of [
   ...schemaFiles(),
   contributingPage(),
-  ["docs/commands.md", await commandsPage()] as const,
-  ["docs/environment.md", environmentPage()] as const,
-  ["docs/errors.md", errorsPage()] as const,
+  ["docs/reference/commands.md", await commandsPage()] as const,
+  ["docs/reference/environment.md", environmentPage()] as const,
+  ["docs/reference/errors.md", errorsPage()] as const,
   expectationsPage(),
   faultsPage(),
   selftestPage(),

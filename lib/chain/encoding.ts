@@ -2,7 +2,7 @@ import { CodedError } from "../core/errors.ts";
 import type { Commitments, Header, Hex32, MantleTx, NoteId, NotePublicKey, Op, SignedTx } from "./types.ts";
 
 /**
- * The binary formats that are hashed. All are little-endian and the same as the real node's (docs/chain.md).
+ * The binary formats that are hashed. All are little-endian and the same as the real node's (docs/background/chain.md).
  * `binary.ts` decodes them and adds the formats that are sent but never hashed.
  */
 

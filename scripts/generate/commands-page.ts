@@ -4,7 +4,7 @@ import { COMMANDS } from "../../lib/cli/commands.ts";
 /** Flags used by at least this many commands are listed once, in a shared table. */
 const SHARED_FROM = 3;
 
-/** Returns `docs/commands.md`: every command with its flags and examples, as `--help` shows them. */
+/** Returns `docs/reference/commands.md`: every command with its flags and examples, as `--help` shows them. */
 export async function commandsPage(): Promise<string> {
   const commands = await Promise.all(COMMANDS.map(loadCommand));
   const uses = Map.groupBy(
@@ -18,7 +18,7 @@ export async function commandsPage(): Promise<string> {
     "<!-- Made by scripts/generate.ts from lib/cli/commands.ts and lib/cli/commands/. -->",
     "# Commands",
     "",
-    "`nomos-run COMMAND --help` prints the same text. See also [exit codes](verdicts.md#verdicts), [reporters](reporters.md) and",
+    "`nomos-run COMMAND --help` prints the same text. See also [exit codes](../verdicts.md#verdicts), [reporters](../reporters.md) and",
     "[environment variables](environment.md), which flags override.",
     "",
     "| Command | |",

@@ -3,7 +3,7 @@ import { ENVIRONMENT } from "../../lib/plan/environment.ts";
 import { ORIGINAL_VARIABLES } from "../../lib/plan/original-variables.ts";
 import { taskVariables } from "./tasks-page.ts";
 
-/** Returns `docs/environment.md`. */
+/** Returns `docs/reference/environment.md`. */
 export function environmentPage(): string {
   const ofTasks = taskVariables();
   const fates = Map.groupBy(
@@ -25,7 +25,7 @@ export function environmentPage(): string {
       ({ name, meaning, form }) => `| \`${name}\` | ${meaning} | ${form} |`,
     ),
     "",
-    "Options of [tasks](tasks.md) have variables too.",
+    "Options of [tasks](../tasks.md) have variables too.",
     "",
     "Each name that begins with `NOMOS_` has a twin that begins with `LOGOS_BLOCKCHAIN_`, the node's prefix since 2026. Different",
     "values for both are refused.",

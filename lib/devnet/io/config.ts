@@ -15,7 +15,7 @@ const positive = v.pipe(v.number(), v.gtValue(0));
 const count = v.pipe(v.number(), v.integer(), v.minValue(1));
 const name = v.pipe(v.string(), v.nonEmpty(), v.maxLength(200));
 
-/** The embedded node's configuration file. docs/embedded-node.md describes every field. */
+/** The embedded node's configuration file. docs/background/embedded-node.md describes every field. */
 export const NodeConfigSchema = v.strictObject({
   version: v.literal(1),
   name,
@@ -145,5 +145,7 @@ async function readJson(path: string): Promise<unknown> {
 }
 
 function invalid(where: string, what: string): CodedError {
-  return new CodedError("NR-NODE-CONFIG", `${where}: ${what}`, { hint: "See docs/embedded-node.md for all fields." });
+  return new CodedError("NR-NODE-CONFIG", `${where}: ${what}`, {
+    hint: "See docs/background/embedded-node.md for all fields.",
+  });
 }

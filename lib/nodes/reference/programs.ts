@@ -70,6 +70,6 @@ function wrongValue(patch: Json): ReturnType<typeof checkPatch> {
   return {
     field: v.getDotPath(issue) ?? "",
     message: issue.message,
-    hint: "See docs/embedded-node.md for all fields.",
+    hint: "See docs/background/embedded-node.md for all fields.",
   };
 }

@@ -94,14 +94,14 @@ const FIELDS = Object.keys(NodeConfigSchema.entries);
 export function checkPatch(patch: Json): { field: string; message: string; hint: string } | null {
   const unknown = Object.keys(isObject(patch) ? patch : {}).find((field) => !FIELDS.includes(field));
   if (unknown !== undefined) {
-    const hint = `${nearestOrAll(unknown, FIELDS)} See docs/embedded-node.md for all fields.`;
+    const hint = `${nearestOrAll(unknown, FIELDS)} See docs/background/embedded-node.md for all fields.`;
     return { field: unknown, message: "the embedded node has no such field", hint };
   }
   const misbehave = isObject(patch) ? patch["misbehave"] : undefined;
   const fault = misbehave === undefined ? null : misbehaviourDefect(misbehave);
   if (!fault) return null;
   const field = fault.field === "" ? "misbehave" : `misbehave.${fault.field}`;
-  const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/embedded-node.md for their options.`;
+  const hint = `The kinds are ${MISBEHAVIOURS.join(", ")}. See docs/background/embedded-node.md for their options.`;
   return { field, message: fault.message, hint };
 }
 

@@ -62,7 +62,8 @@ export function nodeRoutes(tools: StepTools, name: string): NodeRoutes {
   const refused = (request: NodeRequest, { status, text }: NodeResponse) => {
     const [route = ""] = request.path.split("?");
     if (tools.ctx.nodeKind.name === DEFAULT_NODE_KIND && text === REFUSALS.noRoute.text(route)) {
-      const hint = "Correct the path, or run real nodes with --node-bin. docs/embedded-node.md lists the routes.";
+      const hint =
+        "Correct the path, or run real nodes with --node-bin. docs/background/embedded-node.md lists the routes.";
       return wrongUse(`${DEFAULT_NODE_KIND} nodes such as ${name} have no route ${route}`, hint);
     }
     return failure(

@@ -17,7 +17,7 @@ interface Block extends Code {
 
 /** Every page of the documentation. */
 export function pages(): string[] {
-  return ["README.md", "CONTRIBUTING.md", ...globSync("docs/*.md", { cwd: ROOT }).toSorted()];
+  return ["README.md", "CONTRIBUTING.md", ...globSync("docs/**/*.md", { cwd: ROOT }).toSorted()];
 }
 
 /** Fenced and indented blocks of a page. */

@@ -39,7 +39,7 @@ test("README has a link to every page of docs", () => {
 
 test("every page named in the sources exists", () => {
   const named = globSync("lib/**/*.ts", { cwd: ROOT }).flatMap((file) =>
-    [...readFileSync(join(ROOT, file), "utf8").matchAll(/docs\/[\w-]+\.md/g)].map(([page]) => page),
+    [...readFileSync(join(ROOT, file), "utf8").matchAll(/docs\/[\w/-]+\.md/g)].map(([page]) => page),
   );
   assert.ok(named.length > 0);
   assert.deepEqual(

@@ -31,7 +31,7 @@ const CHAOS = [
 const PLAIN = [".topologyWith((t) => t.validators(2)", "  .slotDuration('1500ms'))"];
 
 const MISBEHAVIOURS =
-  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/embedded-node.md for their options.";
+  "The kinds are withhold-blocks, drop-transactions, equivocate, serve-old-tip, lie-about-height, accept-double-spends, lose-shares, corrupt-shares, withhold-shares, stall, ban-peers-after-pause, skip-storing-download, leak-import-workers. See docs/background/embedded-node.md for their options.";
 
 const cases: readonly Case[] = [
   {
@@ -58,8 +58,8 @@ const cases: readonly Case[] = [
       "  .nodeConfigPatch(1, { dispersalTimeoutSecs: 20 }))",
     ],
     problems: [
-      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | Did you mean logLevel? See docs/embedded-node.md for all fields.",
-      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | Available: version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/embedded-node.md for all fields.",
+      ":4 NR-PLAN-VALUE nodeConfigPatch(0, ...) for validator-0: loglevel: the embedded node has no such field | Did you mean logLevel? See docs/background/embedded-node.md for all fields.",
+      ":5 NR-PLAN-VALUE nodeConfigPatch(1, ...) for validator-1: dispersalTimeoutSecs: the embedded node has no such field | Available: version, name, role, leaderSecret, genesis, genesisId, consensus, da, chainStartMs, clockOffsetMs, http, peers and 5 more. See docs/background/embedded-node.md for all fields.",
     ],
   },
   {

@@ -5,10 +5,10 @@ import { BindingSchema } from "../../../lib/model/binding.ts";
 import { EVENT_SCHEMAS } from "../../../lib/model/events.ts";
 import { report } from "./fixture.ts";
 
-const page = readFileSync(new URL("../../../docs/run-folder.md", import.meta.url), "utf8");
-const events = readFileSync(new URL("../../../docs/events.md", import.meta.url), "utf8");
+const page = readFileSync(new URL("../../../docs/reference/run-folder.md", import.meta.url), "utf8");
+const events = readFileSync(new URL("../../../docs/reference/events.md", import.meta.url), "utf8");
 
-test("docs/events.md lists exactly the existing event types, with every field", () => {
+test("docs/reference/events.md lists exactly the existing event types, with every field", () => {
   const rows = events.split("\n");
   for (const [type, schema] of Object.entries(EVENT_SCHEMAS)) {
     const row = rows.find((line) => line.startsWith("|") && line.split("|")[1]?.includes(`\`${type}\``));
@@ -24,7 +24,7 @@ test("docs/events.md lists exactly the existing event types, with every field", 
   );
 });
 
-test("docs/run-folder.md lists every field of run.json and binding.json", () => {
+test("docs/reference/run-folder.md lists every field of run.json and binding.json", () => {
   const fields = [
     ...Object.keys(report),
     ...Object.keys(report.forecast),

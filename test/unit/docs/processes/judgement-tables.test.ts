@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import test from "node:test";
 import { fileURLToPath } from "node:url";
 
-test("the tables in docs/judgement.md match the code", () => {
+test("the tables in docs/background/judgement.md match the code", () => {
   const script = fileURLToPath(new URL("../../../../bench/judgement-tables.ts", import.meta.url));
   const { status, stderr } = spawnSync(process.execPath, [script, "--check"], { encoding: "utf8", timeout: 300_000 });
   assert.equal(status, 0, stderr);
