@@ -2,7 +2,7 @@ import { findWindow, type Window } from "../evidence/folds/window.ts";
 import type { Evidence, Suspicion } from "../model/expectation.ts";
 import type { Judgement, Outcome } from "../model/verdict.ts";
 
-const MAX_FINDINGS = 20;
+export const MAX_FINDINGS = 20;
 
 /** Returns at most 20 findings. If there are more, the last line says how many. */
 export function listed(findings: readonly string[]): readonly string[] {
@@ -15,6 +15,11 @@ export function listed(findings: readonly string[]): readonly string[] {
 
 export function undecided(why: string): Judgement {
   return { outcome: "inconclusive", summary: why, figures: {}, limits: {}, findings: [] };
+}
+
+/** Returns the judgement of a check that had nothing to examine. Unlike {@link undecided}, it leaves the verdict alone. */
+export function notJudged(why: string, figures: Judgement["figures"] = {}): Judgement {
+  return { outcome: "passed", notJudged: true, summary: why, figures, limits: {}, findings: [] };
 }
 
 /** Wraps a judge that needs the judged window. If the run has no window, the result is inconclusive and says why. */

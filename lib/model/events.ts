@@ -6,12 +6,23 @@ const ms = v.number();
 const int = v.pipe(v.number(), v.integer());
 const figure = v.union([v.string(), v.number(), v.boolean(), v.null()]);
 const figures = v.record(v.string(), figure);
+const finding = v.object({
+  kind: v.string(),
+  text: v.string(),
+  node: v.optional(v.string()),
+  atMs: v.optional(ms),
+  lateSinceMs: v.optional(ms),
+  fields: figures,
+});
 const judgement = {
   outcome: v.picklist(["passed", "failed", "inconclusive"]),
   summary: v.string(),
   figures,
   limits: figures,
   findings: v.array(v.string()),
+  notJudged: v.optional(v.literal(true)),
+  violations: v.optional(v.pipe(v.array(finding), v.readonly())),
+  warnings: v.optional(v.pipe(v.array(finding), v.readonly())),
 };
 
 /** Schema of the value that an expectation's `judge` returns. */

@@ -52,10 +52,10 @@ export interface ExpectationKind<Schema extends OptionsSchema = OptionsSchema, O
   /** Schema of its options, with their defaults. Unless their type says otherwise, functions get checked options. */
   readonly options: Schema;
   /**
-   * When a plan gets this expectation: always, with node control, with several programs, with the workload that adds it,
-   * or on request. A scenario can request any expectation except one that belongs to a workload that it lacks.
+   * When a plan gets this expectation: always, with node control, with wallets, with several programs, with the workload
+   * that adds it, or on request. A scenario can request any expectation except one of a workload that it lacks.
    */
-  readonly comes: "always" | "with-control" | "with-programs" | "with-workload" | "on-request";
+  readonly comes: "always" | "with-control" | "with-wallets" | "with-programs" | "with-workload" | "on-request";
   /** Set if a custom expectation of the same name replaces it, because older scenarios may already use the name. */
   readonly isReplaceable?: true;
   /** True if it judges the blockchain. Nodes without one can't have it. */

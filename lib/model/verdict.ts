@@ -23,6 +23,28 @@ export interface Judgement {
   readonly limits: Readonly<Record<string, Figure>>;
   /** Details that name nodes, blocks and transactions, the worst first, at most 20. */
   readonly findings: readonly string[];
+  /**
+   * Set if the check had nothing to examine, and the summary says why. The outcome is then `passed`, so that the verdict
+   * doesn't change, but no output counts the check as passed.
+   */
+  readonly notJudged?: true | undefined;
+  /** The broken rules that made it fail, as values, at most 20. */
+  readonly violations?: readonly Finding[] | undefined;
+  /** Things that the reader should see although they fail nothing. */
+  readonly warnings?: readonly Finding[] | undefined;
+}
+
+/** One thing that a check found. Code reads `kind` and the fields, and people read `text`. */
+export interface Finding {
+  /** Names the rule or symptom, such as `final-block-fell-back`. Users' lists of known faults refer to it. */
+  readonly kind: string;
+  readonly text: string;
+  readonly node?: string | undefined;
+  /** When it first showed, in ms on the run's clock. */
+  readonly atMs?: number | undefined;
+  /** Set if something was late since this time, which a busy machine can explain. Absent for a proof. */
+  readonly lateSinceMs?: number | undefined;
+  readonly fields: Readonly<Record<string, Figure>>;
 }
 
 /** The section of a run's history in which to look for the cause of a figure. */
