@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
+import type { Finding } from "./verdict.ts";
 
 const id = v.string();
 const ms = v.number();
@@ -14,6 +15,7 @@ const finding = v.object({
   lateSinceMs: v.optional(ms),
   fields: figures,
 });
+const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
 const judgement = {
   outcome: v.picklist(["passed", "failed", "inconclusive"]),
   summary: v.string(),
@@ -21,8 +23,8 @@ const judgement = {
   limits: figures,
   findings: v.array(v.string()),
   notJudged: v.optional(v.literal(true)),
-  violations: v.optional(v.pipe(v.array(finding), v.readonly())),
-  warnings: v.optional(v.pipe(v.array(finding), v.readonly())),
+  violations: v.optional(findings),
+  warnings: v.optional(findings),
 };
 
 /** Schema of the value that an expectation's `judge` returns. */
