@@ -117,8 +117,8 @@ function checkCopies(report: RunReport, events: readonly RunEvent[], at: string)
   };
   const judged = events.flatMap((event) => {
     if (event.type !== "expectation.judged") return [];
-    const { expectation, kind, outcome, summary, figures, limits, findings, source } = event;
-    return [{ expectation, kind, outcome, summary, figures, limits, findings, ...(source && { source }) }];
+    const { v: _v, seq: _seq, t: _t, type: _type, ...judgement } = event;
+    return [judgement];
   });
   const errors = events
     .filter((event) => event.type === "error")
