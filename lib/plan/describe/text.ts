@@ -1,3 +1,4 @@
+import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import { counted } from "../../evidence/text.ts";
 import type { FoundProgram } from "../../model/node-program.ts";
@@ -240,7 +241,15 @@ function workloadEntries({ plan, forecast, customs }: ResolvedPlan, registry: Re
 function expectationEntries({ plan, forecast }: ResolvedPlan, registry: Registry): Entry[] {
   const known = knownExpectations(plan, registry);
   const described = new Map(known.map(({ piece, kind, options }) => [piece, kind.describe(options, plan, forecast)]));
-  return plan.expectations.map((piece) => [piece.name, described.get(piece) ?? [customText(piece)]]);
+  // Standing checks that are the same in every plan share a line, so that the plan fits on one screen.
+  const usual = known
+    .filter(({ kind }) => (kind.comes === "always" || kind.comes === "with-wallets") && !kind.defaults)
+    .filter(({ kind, options }) => JSON.stringify(options) === JSON.stringify(v.parse(kind.options, {})))
+    .map(({ piece }) => piece);
+  const own = plan.expectations
+    .filter((piece) => !usual.includes(piece))
+    .map((piece): Entry => [piece.name, described.get(piece) ?? [customText(piece)]]);
+  return usual.length === 0 ? own : [["standing checks", [usual.map(({ name }) => name).join(", ")]], ...own];
 }
 
 function customText(piece: Pick<PlannedPiece, "options">): string {
