@@ -14,6 +14,7 @@ import type { Evidence } from "../model/expectation.ts";
 import { buildText } from "../model/programs.ts";
 import type { RunContext } from "../model/run-context.ts";
 import { hasSteps } from "../model/steps.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -86,7 +87,7 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   const starts = foldProgramStarts(events, window.closedSeq);
   const changes = starts.filter(isChange);
   const exchanges = foldExchanges(evidence, window, { blocks, starts }, rejoinMs);
-  const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
+  const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const defects = [
     ...changes.flatMap((change) => failedStart(change, window) ?? lostFinalBlock(change, events, blocks, window) ?? []),
     ...(diverges ? [] : exchanges.flatMap((exchange) => refusal(exchange, maxMissed, events) ?? [])),

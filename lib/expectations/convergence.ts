@@ -6,6 +6,7 @@ import { atTime, counted, duration, names } from "../evidence/text.ts";
 import { aftermathOf } from "../faults/aftermath.ts";
 import { slownessMs } from "../faults/slowness.ts";
 import type { Plan } from "../model/plan.ts";
+import { isWorkloadThat } from "../model/traits.ts";
 import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -126,7 +127,7 @@ function keepsTies({ consensus }: Plan): boolean {
 }
 
 function makesFaults({ workloads }: Plan): boolean {
-  return workloads.some(({ kind, custom }) => custom || kind === "chaos");
+  return workloads.some((piece) => piece.custom || isWorkloadThat("injectsFaults")(piece));
 }
 
 /** Formats a time in slots: `5.2 slots`. */

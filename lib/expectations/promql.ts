@@ -8,6 +8,7 @@ import type { EventData, EventOf } from "../model/events.ts";
 import type { Plan } from "../model/plan.ts";
 import type { PrometheusAnswer, PrometheusSample } from "../model/prometheus.ts";
 import type { RunContext } from "../model/run-context.ts";
+import { runsIn } from "../model/traits.ts";
 import type { Outcome } from "../model/verdict.ts";
 import type { Objection } from "../model/workload.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
@@ -57,7 +58,7 @@ export const promql: BuiltInExpectation<typeof schema> = {
     ];
     if (rules.length === 0)
       return refuse("promql has no query", 'Call expectPromql("up", "==", 1), or remove the expectation.');
-    if (deployer === "sim")
+    if (runsIn(deployer, "virtual time"))
       return refuse(
         "Prometheus can't follow the virtual time of a simulation",
         "Use expectThreshold, or another backend.",

@@ -5,6 +5,7 @@ import type { Window } from "../evidence/folds/window.ts";
 import { atTime } from "../evidence/text.ts";
 import type { Evidence } from "../model/expectation.ts";
 import type { Json } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Figure, Outcome, Topic } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
@@ -116,7 +117,7 @@ export function createThresholds(
       // The resources expectation already records the usage, if the plan has it.
       const needsUsage =
         subjects.some(({ kind }) => kind === "usage") &&
-        !ctx.plan.expectations.some(({ kind }) => kind === "resources");
+        !ctx.plan.expectations.some(isExpectationThat("measuresNodes"));
       await Promise.all([metrics.length > 0 && recordMetrics(ctx, metrics), needsUsage && recordUsage(ctx)]);
     },
 

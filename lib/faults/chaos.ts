@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { formatDuration } from "../core/duration.ts";
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
+import { isExpectationThat, isWorkloadThat } from "../model/traits.ts";
 import type { Objection, WorkloadKind } from "../model/workload.ts";
 import { within } from "../plan/problem.ts";
 import { delaysOverHops } from "./checks/delays.ts";
@@ -117,7 +118,7 @@ function checkFirstRestart({ restart }: ChaosOptions, { durationMs, consensus }:
 
 /** Warns if so many faults will be skipped that the run will be inconclusive. */
 function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
-  const judged = plan.expectations.find(({ kind }) => kind === "coverage");
+  const judged = plan.expectations.find(isExpectationThat("countsSkippedFaults"));
   if (!judged) return [];
   const maxSkippedPercent = Number(judged.options["maxSkippedPercent"]);
   const skipped = foreseen.flatMap((fault) => fault.skipped ?? []);
@@ -133,8 +134,8 @@ function skippedFaults({ foreseen }: PlannedChaos, plan: Plan): Objection[] {
 /** Warns if disk wipes destroy so many shares that blobs from early in the run can't be recovered. */
 function lostBlobs({ schedule }: PlannedChaos, plan: Plan): Objection[] {
   const { da, expectations, workloads } = plan;
-  const judged = expectations.find(({ kind }) => kind === "data-availability");
-  if (!da || !judged || !workloads.some(({ kind }) => kind === "data-availability")) return [];
+  const judged = expectations.find(isExpectationThat("judgesBlobs"));
+  if (!da || !judged || !workloads.some(isWorkloadThat("sendsBlobs"))) return [];
   if (Number(judged.options["minReadPercent"]) < 100) return [];
   const wipes = schedule.filter((fault) => kindOf(fault).needs.includes("disk.wipe"));
   // A blob loses a share if it was sent before the last holder of that share lost its disk.

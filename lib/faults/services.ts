@@ -1,6 +1,7 @@
 /** Faults of services. A service has no stake and no links, so the rules of the quorum don't apply to it. */
 
 import type { PlannedService } from "../model/plan.ts";
+import { faultHas } from "../model/traits.ts";
 import type { Objection, RosterEntry } from "../model/workload.ts";
 import type { FaultName } from "./kinds.ts";
 import type { FaultOptions } from "./options.ts";
@@ -44,7 +45,7 @@ export function checkServiceTargets(fault: FaultOptions, services: readonly Plan
     const hint = "Use one fault for services and another for nodes. They can start at the same time.";
     return objection(`${kind} names the service ${first.name}, and ${other}, which is no service`, hint);
   }
-  const stateless = kind === "wipe" && hit.find(({ state }) => state.length === 0);
+  const stateless = faultHas(kind, "erasesState") && hit.find(({ state }) => state.length === 0);
   if (!stateless) return [];
   return objection(`${stateless.name} declares no state to wipe`, 'Give the service a list such as state: ["data"].');
 }

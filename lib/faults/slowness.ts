@@ -1,5 +1,6 @@
 import type { NodeKind } from "../model/node-kind.ts";
 import type { Plan } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import { occupancyOf, rareBlocksMs } from "../plan/forecast.ts";
 
 /**
@@ -11,7 +12,7 @@ export function slownessMs(plan: Plan, nodeKind: NodeKind): number {
   if (!nodeKind.chain) return 0;
   const { nodes } = plan.topology;
   // A node that has diverged for good may have to make its blocks alone.
-  const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
+  const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const makers = diverges
     ? nodes
         .filter(({ stake }) => stake > 0)

@@ -1,4 +1,5 @@
 import type { Plan } from "../model/plan.ts";
+import { nodeKindHas } from "../model/traits.ts";
 import { type Environment, isOn, readEnvironment } from "./environment.ts";
 import { ORIGINAL_VARIABLES, twinOf } from "./original-variables.ts";
 
@@ -17,7 +18,7 @@ interface Conditional {
   readonly advice: string;
 }
 
-const hasRealNodes = ({ nodeKind }: Used) => nodeKind === "logos" || nodeKind === "nomos";
+const hasRealNodes = ({ nodeKind }: Used) => nodeKindHas(nodeKind, "isReal");
 const LOG_LEVEL = 'Only real nodes read it; embedded ones take nodeConfigPatch(i, { logLevel: "DEBUG" }).';
 
 const CONDITIONAL: readonly Conditional[] = [
@@ -30,12 +31,12 @@ const CONDITIONAL: readonly Conditional[] = [
   },
   {
     key: "kzgFile",
-    usedBy: ({ nodeKind, setup = [] }) => nodeKind === "nomos" || setup.length > 0,
+    usedBy: ({ nodeKind, setup = [] }) => nodeKindHas(nodeKind, "needsProver") || setup.length > 0,
     advice: "Only nomos nodes and the task build-image read it; other nodes need no KZG parameters.",
   },
   {
     key: "sdpTriggerDelayMs",
-    usedBy: ({ nodeKind }) => nodeKind === "nomos",
+    usedBy: ({ nodeKind }) => nodeKindHas(nodeKind, "samplesBlobs"),
     advice: "Only nomos nodes wait before they sample a blob.",
   },
 ];

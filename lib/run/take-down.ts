@@ -10,6 +10,7 @@ import { lookAt } from "../host/processes/processes.ts";
 import { connectToPlace, readPlace } from "../kubernetes/run-place.ts";
 import { sweepCluster } from "../kubernetes/sweep.ts";
 import type { InventoryItem } from "../model/inventory.ts";
+import { runsIn } from "../model/traits.ts";
 import { type RunReport, readReport } from "./run-report.ts";
 
 type Variables = Readonly<Record<string, string | undefined>>;
@@ -50,7 +51,7 @@ async function engineOf(
   folder: string | null,
   env: Variables,
 ): Promise<{ engine: Engine | null; unreachable?: CodedError }> {
-  if (report && report.deployer !== "compose") return { engine: null };
+  if (report && !runsIn(report.deployer, "containers")) return { engine: null };
   const { recordedEngine } = await import("../docker/engine/address.ts");
   const recorded = folder === null ? null : recordedEngine(folder);
   const { connectEngine, presentEngine } = await import("../docker/engine/engine.ts");

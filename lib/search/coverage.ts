@@ -3,6 +3,7 @@ import { foldFaults } from "../evidence/folds/faults.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { chaosIn } from "../faults/foresee.ts";
 import type { Evidence } from "../model/expectation.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { Customs } from "../plan/written.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { chaosOf } from "./document.ts";
@@ -26,7 +27,7 @@ export interface Coverage {
 /** Returns true if an expectation only asks for states, so that it is judged over the whole search. */
 export function isAboutStates({ kind, expectation }: JudgedExpectation, customs: Customs): boolean {
   // Only the trials that draw an upgrade can show that programs are compatible.
-  return kind === "sometimes" || kind === "compatibility" || customs.expectations.get(expectation)?.isState === true;
+  return isExpectationThat("namesStates")({ kind }) || customs.expectations.get(expectation)?.isState === true;
 }
 
 export function coverageOf(
@@ -54,7 +55,7 @@ export function coverageOf(
 }
 
 function statesIn({ kind, expectation, outcome, figures, limits }: JudgedExpectation): [string, boolean][] {
-  if (kind !== "sometimes") return [[expectation, outcome === "passed"]];
+  if (!isExpectationThat("hasSeveralStates")({ kind })) return [[expectation, outcome === "passed"]];
   return Object.entries(limits).map(([name, least]) => [name, Number(figures[name]) >= Number(least)]);
 }
 

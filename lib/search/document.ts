@@ -1,4 +1,5 @@
 /** Turns a plan back into a scenario's document, which is what a search changes, runs and prints. */
+
 import * as v from "valibot";
 import { canonicalJson } from "../core/canonical-json.ts";
 import { chaosIn, type ForeseenFault } from "../faults/foresee.ts";
@@ -6,6 +7,7 @@ import { type ChaosOptions, ChaosOptionsSchema, type FaultOptions, FaultSchema }
 import type { RunEvent } from "../model/events.ts";
 import type { Plan, PlannedPiece } from "../model/plan.ts";
 import type { Registry } from "../model/registry.ts";
+import { isWorkloadThat } from "../model/traits.ts";
 import { DEFAULT_STAKE } from "../plan/bounds.ts";
 import { defaultConsensus } from "../plan/choose.ts";
 import { PieceResolver } from "../plan/pieces.ts";
@@ -100,7 +102,7 @@ export function isEqual(a: unknown, b: unknown): boolean {
 }
 
 export function isChaos({ kind, custom }: Pick<WrittenPiece, "kind" | "custom">): boolean {
-  return kind === "chaos" && !custom;
+  return isWorkloadThat("injectsFaults")({ kind, custom });
 }
 
 export function chaosOf({ workloads }: WrittenDocument | Plan): ChaosOptions {

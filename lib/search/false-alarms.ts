@@ -1,5 +1,6 @@
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { Plan } from "../model/plan.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import type { WrittenDocument, WrittenPiece } from "../plan/written.ts";
 
@@ -29,6 +30,6 @@ export function falseAlarmOf({ plan, forecast }: ResolvedPlan, faults: number): 
   // An expectation makes at most two tests, or one for each node.
   const tests = Math.max(2, plan.topology.nodes.length);
   const each = plan.expectations.filter(isStatistical).map(({ options }) => Number(options["falseAlarm"] ?? USUAL));
-  const conflict = plan.expectations.some(({ kind }) => kind === "agreement") ? forecast.naturalConflict : 0;
+  const conflict = plan.expectations.some(isExpectationThat("forbidsForks")) ? forecast.naturalConflict : 0;
   return each.reduce((sum, one) => sum + tests * one, conflict + faults * TRIAL_FALSE_ALARM);
 }

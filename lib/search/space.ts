@@ -2,6 +2,7 @@ import { randomStream } from "../core/random.ts";
 import { FAULT_KINDS, type FaultName, faultMethod, kindOf } from "../faults/kinds.ts";
 import { LAYOUTS } from "../model/plan.ts";
 import { hasSteps } from "../model/steps.ts";
+import { isExpectationThat } from "../model/traits.ts";
 import { RefusedPlan } from "../plan/problem.ts";
 import type { ResolvedPlan } from "../plan/resolve.ts";
 import { chance } from "../plan/shown.ts";
@@ -68,7 +69,7 @@ function controlsNodes({ plan, customs }: ResolvedPlan): boolean {
 
 /** @throws RefusedPlan if a few trials would use up the probability of a false alarm */
 function checkAgreement({ plan, sources, forecast: { naturalConflict } }: ResolvedPlan): void {
-  if (naturalConflict <= SEARCH_FALSE_ALARM / 10 || !plan.expectations.some(({ kind }) => kind === "agreement")) return;
+  if (naturalConflict <= SEARCH_FALSE_ALARM / 10 || !plan.expectations.some(isExpectationThat("forbidsForks"))) return;
   const message = `healthy nodes disagree about a final block in ${chance(naturalConflict)} of these runs, so a search would find just that`;
   const hint = "Use a larger securityParam.";
   throw new RefusedPlan("the search", [sources.locate({ code: "NR-PLAN-FORKS", path: "consensus.k", message, hint })]);

@@ -4,6 +4,7 @@ import { ATTACHED, createAttachedDeployer } from "../../deployers/attached/attac
 import { systemClock } from "../../host/machine/system-clock.ts";
 import { sourcesOf } from "../../loader/kept-sources.ts";
 import { genesisOf } from "../../model/node-kind.ts";
+import { runsIn } from "../../model/traits.ts";
 import { createUndiciTransport } from "../../nodes/client/undici-transport.ts";
 import { attachObjections } from "../../plan/checks/expectations.ts";
 import type { SetField, Settings } from "../../plan/choose.ts";
@@ -71,7 +72,7 @@ export const attachCommand: CommandDetail = {
     const keys = keysFile === undefined ? [] : readKeys(resolvePath(world.folder, keysFile));
     const parts = builtIn();
     const allowWrites = args.has("allow-writes");
-    const hasProcesses = up?.lock.plan.deployer === "local";
+    const hasProcesses = runsIn(up?.lock.plan.deployer, "processes");
 
     const deployerFor = (wallets: typeof keys) =>
       createAttachedDeployer({

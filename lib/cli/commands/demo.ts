@@ -1,4 +1,5 @@
 import { must } from "../../core/errors.ts";
+import { nodeKindHas, runsIn } from "../../model/traits.ts";
 import { TESTNET_IMAGE } from "../../nodes/nomos/places.ts";
 import { withNamedProgram } from "../../plan/check-program.ts";
 import type { Settings } from "../../plan/choose.ts";
@@ -67,7 +68,7 @@ export const demoCommand: CommandDetail = {
     const nodeKind = must(registry.nodeKinds.get(plain.plan.nodeKind), "the demo's node kind");
     const tasks = (await nodeKind.program.tasksFor?.(plain.plan)) ?? [];
     const resolved = resolve(
-      demoPlan(validators, executors, tasks, plain.plan.nodeKind === "nomos" ? image : null),
+      demoPlan(validators, executors, tasks, nodeKindHas(plain.plan.nodeKind, "needsProver") ? image : null),
       settings,
       registry,
     );
@@ -81,7 +82,7 @@ export const demoCommand: CommandDetail = {
 /** Returns the image to build from a bundle and to load into a local cluster; null if the demo needs none. */
 function imageToLoad(args: Arguments, env: World["env"]): string | null {
   const { binariesTar, testnetImage, deployer } = readEnvironment(env).values;
-  const needsImage = (args.positionals[0] ?? deployer) === "k8s" && binariesTar !== undefined;
+  const needsImage = runsIn(args.positionals[0] ?? deployer, "pods") && binariesTar !== undefined;
   return needsImage && testnetImage === undefined && !args.has("node-bin") ? TESTNET_IMAGE : null;
 }
 

@@ -10,6 +10,7 @@ import { systemClock } from "../../host/machine/system-clock.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
 import { providersOf } from "../../model/chain-definition.ts";
 import { genesisOf } from "../../model/node-kind.ts";
+import { runsIn } from "../../model/traits.ts";
 import { withCustomNodeKind } from "../../plan/custom-node-kind.ts";
 import { readEnvironment } from "../../plan/environment.ts";
 import { kubernetesSettings } from "../../plan/kubernetes.ts";
@@ -59,7 +60,7 @@ export async function exportNetwork(format: keyof typeof FORMATS, args: Argument
     throw optionError("a network that starts from a snapshot can't be exported", "Use nomos-run up.");
   }
   const nodeKind = must(registry.nodeKinds.get(plan.nodeKind), `node kind ${plan.nodeKind}`);
-  if (deployer === "k8s" && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
+  if (runsIn(deployer, "pods") && (nodeKind.program.genesisHasAddresses || providersOf(plan).length > 0)) {
     throw optionError(
       `${nodeKind.name} nodes can't be exported for Kubernetes: their genesis needs their addresses`,
       "Use nomos-run up with --deployer k8s.",

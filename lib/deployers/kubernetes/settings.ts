@@ -5,6 +5,7 @@ import { configError } from "../../kubernetes/errors.ts";
 import type { Variables } from "../../kubernetes/kubeconfig-files.ts";
 import { KUBERNETES_DEFAULTS, type KubernetesSettings } from "../../model/kubernetes.ts";
 import type { NodeLimits, Plan } from "../../model/plan.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { IN_IMAGES, KZG_FILE } from "../../nodes/nomos/places.ts";
 import { DEFAULT_NODE_KIND } from "../../plan/choose.ts";
 import { readEnvironment } from "../../plan/environment.ts";
@@ -46,7 +47,7 @@ export async function podSettings(plan: PodPlan, env: Variables, clock: Clock): 
     // Large networks get more time, because a cluster creates only about four pods a second by default.
     timeoutMs: settings.timeoutMs + 250 * Math.max(0, plan.topology.nodes.length - 100),
     limits: plan.topology.limits ?? {},
-    hostPaths: { ...(plan.nodeKind === "nomos" && kzgPaths(env)), ...settings.hostPaths },
+    hostPaths: { ...(nodeKindHas(plan.nodeKind, "needsProver") && kzgPaths(env)), ...settings.hostPaths },
     ownImage: await ownImage(settings, clock),
     ...(JSON.parse(env[JOB_SETTINGS] ?? "{}") as object),
   };
@@ -67,7 +68,7 @@ function kzgPaths(env: Variables): Readonly<Record<string, string>> {
 
 /** @throws CodedError NR-K8S-CONFIG if the plan's nodes can't use the address of their Service */
 export function checkAddress({ nodeKind }: Pick<Plan, "nodeKind">, address: string): void {
-  if (!isIPv6(address) || !["logos", "nomos"].includes(nodeKind)) return;
+  if (!isIPv6(address) || !nodeKindHas(nodeKind, "lacksIPv6")) return;
   throw configError(
     `${nodeKind} nodes can't listen on IPv6, but the cluster gave a Service the address ${address}`,
     "Use a cluster whose Services get IPv4 addresses, or embedded nodes.",

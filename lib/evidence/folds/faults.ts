@@ -1,4 +1,5 @@
 import type { RunEvent } from "../../model/events.ts";
+import { faultHas } from "../../model/traits.ts";
 import type { Span } from "./away.ts";
 import type { Draft } from "./start.ts";
 
@@ -60,7 +61,7 @@ export function foldWipes(events: readonly RunEvent[]): readonly Wipe[] {
     event.type === "node.restored" ? [{ node: event.node, from: event.t, to: event.t, isRestore: true as const }] : [],
   );
   const wipes = events.flatMap((event) =>
-    event.type === "fault.started" && event.kind === "wipe"
+    event.type === "fault.started" && faultHas(event.kind, "erasesState")
       ? (event.targets ?? []).map((node) => ({
           node,
           from: event.t,

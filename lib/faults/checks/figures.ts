@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
@@ -37,7 +38,7 @@ const LISTED_PEERS = 5;
  */
 export function checkFaultFigures(planned: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
   const { options, schedule, joins } = planned;
-  const diverges = plan.expectations.some(({ kind }) => kind === "divergence");
+  const diverges = plan.expectations.some(isExpectationThat("expectsForks"));
   const cuts = (faults: readonly PlannedFault[]) =>
     diverges ? [] : [...checkSilence(faults, plan, nodeKind), ...checkCuts(faults, plan, nodeKind)];
   const random = schedule.filter((fault) => fault.options === undefined);
@@ -127,7 +128,7 @@ function hasNoTarget({ options, targets }: PlannedFault): boolean {
 function checkHolders(plan: Plan): Objection[] {
   const { da, topology, workloads } = plan;
   const late = new Set(topology.nodes.flatMap(({ name, joinsLate }) => (joinsLate ? [name] : [])));
-  if (!da || late.size === 0 || !workloads.some(({ kind }) => kind === "data-availability")) return [];
+  if (!da || late.size === 0 || !workloads.some(isWorkloadThat("sendsBlobs"))) return [];
   const code = "NR-PLAN-IMPOSSIBLE";
   const executors = topology.nodes.filter(({ role }) => role === "executor");
   if (executors.length > 0 && executors.every(({ name }) => late.has(name))) {

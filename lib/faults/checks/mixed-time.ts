@@ -1,6 +1,7 @@
 import { formatDuration } from "../../core/duration.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { chance } from "../../plan/shown.ts";
@@ -15,7 +16,9 @@ const PAUSES_MS = Array.from({ length: 120 }, (_, i) => 5_000 * (i + 1));
 /** Warns if a rolling upgrade may be over before old and new nodes have exchanged a block. */
 export function briefUpgrades({ options, schedule }: PlannedChaos, plan: Plan, nodeKind: NodeKind): Objection[] {
   const turns = schedule.filter(({ program }) => program !== undefined);
-  const isJudged = plan.expectations.some((one) => one.kind === "compatibility" && one.options["minAccepted"] !== 0);
+  const isJudged = plan.expectations.some(
+    (one) => isExpectationThat("judgesVersions")(one) && one.options["minAccepted"] !== 0,
+  );
   if (!isJudged || !turns.some(({ follows }) => follows)) return [];
   const expected = fewestBlocks(turns, 0, plan, nodeKind);
   if (expected >= ENOUGH_BLOCKS) return [];

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { formatDuration } from "../../core/duration.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isWorkloadThat } from "../../model/traits.ts";
 import type { Fit, Objection } from "../../model/workload.ts";
 import { longerDrive } from "../../plan/fit.ts";
 import { within } from "../../plan/problem.ts";
@@ -17,7 +18,7 @@ import { healAllowanceMs } from "./figures.ts";
  * @param restartMs the usual time from the stop of a node until it follows the chain again
  */
 export function spaceRestarts(plan: Plan, restartMs: number): Objection[] {
-  const workload = plan.workloads.find(({ kind, custom }) => kind === "chaos" && !custom);
+  const workload = plan.workloads.find(isWorkloadThat("injectsFaults"));
   const read = v.safeParse(ChaosOptionsSchema, workload?.options);
   if (!workload || !read.success) return [];
   const { restart, faults, maxUnavailable } = read.output;

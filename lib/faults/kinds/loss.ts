@@ -4,6 +4,7 @@ import { lossyChainConflict } from "../../evidence/judgement/lossy-chain.ts";
 import { partitionConflict } from "../../evidence/judgement/partition.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import { fraction, type Plan, type PlannedNode } from "../../model/plan.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { occupancyOf } from "../../plan/forecast.ts";
 import { isNot, type Read } from "../../plan/read.ts";
@@ -34,7 +35,7 @@ export const loss: FaultKind<Options> = {
   takesDown: false,
   links,
   warn: (options, plan, nodeKind) =>
-    options.loss < 1 && plan.expectations.some(({ kind }) => kind === "agreement")
+    options.loss < 1 && plan.expectations.some(isExpectationThat("forbidsForks"))
       ? heavyLoss(options, plan, nodeKind)
       : [],
   size: (options) => `${figure(100 * options.loss)} %`,

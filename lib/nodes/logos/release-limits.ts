@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { readSubject } from "../../expectations/threshold.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { unsupported } from "../real/restrictions.ts";
 import type { Tracing } from "../real/tracing.ts";
@@ -36,7 +37,7 @@ export function releaseLimits(
 function inscriptionObjections({ workloads }: Plan, release: string): Objection[] {
   const message = `${release} can't write inscriptions, because its wallet has no route that pays for them`;
   return workloads
-    .filter(({ kind, custom }) => kind === "inscriptions" && !custom)
+    .filter(isWorkloadThat("sendsTexts"))
     .map(({ name }) => unsupported(`workloads.${name}`, message, `Remove the workload, or ${NEWER}.`));
 }
 
@@ -44,7 +45,7 @@ const thresholdsSchema = v.object({ limits: v.array(v.object({ subject: v.string
 
 function thresholdObjections({ expectations }: Plan, lack: string): Objection[] {
   return expectations.flatMap(({ kind, name, options, custom }) => {
-    if (kind !== "thresholds" || custom || !v.is(thresholdsSchema, options)) return [];
+    if (!isExpectationThat("limitsFigures")({ kind, custom }) || !v.is(thresholdsSchema, options)) return [];
     return options.limits.flatMap(({ subject }, i) => {
       const read = readSubject(subject);
       if (!("kind" in read) || read.kind !== "metric") return [];

@@ -3,6 +3,7 @@ import { must } from "../../core/errors.ts";
 import { type Binding, boundNode } from "../../model/binding.ts";
 import type { BindContext, BoundNodes, Executable } from "../../model/node-program.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
 import { merge } from "../merge.ts";
 import { peerId } from "../real/keys.ts";
 import { quic } from "../real/network.ts";
@@ -47,7 +48,7 @@ export async function bindNomos(prepared: Prepared, binding: Binding, context: B
     nameOf: (peer) => names.get(peer) ?? peer,
     prove: (tx, owners) => zkSign(installation.circuits, tx, owners),
   };
-  const { circuits, kzgFile } = plan.deployer === "local" ? installation : IN_IMAGES;
+  const { circuits, kzgFile } = runsIn(plan.deployer, "processes") ? installation : IN_IMAGES;
   const sampling = samplingDelayMs === undefined ? undefined : samplingDelayConfig(samplingDelayMs);
   const idOf = (name: string) => peerId(must(nodes.get(name), `the keys of ${name}`).keys.identity.public);
   const addressOf = (name: string) => quic(boundNode(binding, name).host, boundNode(binding, name).peerPort);

@@ -1,5 +1,6 @@
 import { spaceRestarts } from "../../faults/checks/spacing.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat } from "../../model/traits.ts";
 import type { Objection } from "../../model/workload.ts";
 import { BLEND_FROM, consensusObjections, expectationObjections, unsupported } from "../real/restrictions.ts";
 
@@ -32,7 +33,7 @@ export function nomosSuggestions(plan: Plan): readonly Objection[] {
 }
 
 function shareSuggestions({ expectations }: Plan): Objection[] {
-  const judged = expectations.find(({ kind, custom }) => kind === "data-availability" && !custom);
+  const judged = expectations.find(isExpectationThat("judgesBlobs"));
   if (judged?.options["maxBadSharesPercent"] !== 0) return [];
   const path = `expectations.${judged.name}.options.maxBadSharesPercent`;
   const message =

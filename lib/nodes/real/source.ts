@@ -1,5 +1,6 @@
 import type { ProgramSource } from "../../model/node-program.ts";
 import type { Plan } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
 
 /** The ways in which a user named a real node's program. */
 interface Named {
@@ -12,6 +13,7 @@ interface Named {
 
 /** Decides where the program comes from. A flag beats the variables, and containers prefer an image to a file. */
 export function programSource({ deployer }: Plan, { flag, file, image }: Named): ProgramSource {
-  if (flag === undefined && image !== undefined && deployer !== "local") return { type: "image", name: image };
+  if (flag === undefined && image !== undefined && !runsIn(deployer, "processes"))
+    return { type: "image", name: image };
   return { type: (flag ?? file) === undefined ? "search" : "file" };
 }

@@ -2,6 +2,7 @@ import { formatDuration } from "../../core/duration.ts";
 import { lateConflict, NATURAL_CONFLICT_LIMIT } from "../../evidence/judgement/natural-conflict.ts";
 import type { NodeKind } from "../../model/node-kind.ts";
 import type { Plan, PlannedNode } from "../../model/plan.ts";
+import { isExpectationThat, runsIn } from "../../model/traits.ts";
 import type { Forecast, Objection } from "../../model/workload.ts";
 import { healthyNetwork } from "../forecast.ts";
 import { chance } from "../shown.ts";
@@ -65,7 +66,7 @@ export interface SlowTime {
 
 /** Describes the danger that late blocks fail `agreement`. Returns null if it is small enough, or if nothing fails. */
 export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: NodeKind): string | null {
-  if (!nodeKind.chain || !plan.expectations.some(({ kind }) => kind === "agreement")) return null;
+  if (!nodeKind.chain || !plan.expectations.some(isExpectationThat("forbidsForks"))) return null;
   const { slotMs, k } = plan.consensus;
   const network = healthyNetwork(plan, nodeKind);
   const risks = times.map(({ crossing, lastsMs }) =>
@@ -85,7 +86,7 @@ export function lateBlocks(times: readonly SlowTime[], plan: Plan, nodeKind: Nod
 export function tooManyHops({ plan, nodeKind, deployer }: CheckContext, { windowSlots }: Forecast): Objection[] {
   const { slotMs } = plan.consensus;
   const crossingMs = mostHops(plan.topology) * HOP_MS;
-  if (deployer.name !== "sim" || plan.topology.layout !== "chain" || crossingMs < slotMs) return [];
+  if (!runsIn(deployer.name, "virtual time") || plan.topology.layout !== "chain" || crossingMs < slotMs) return [];
   const crossing = slowestCrossing(plan.topology, () => HOP_MS);
   const message = lateBlocks([{ crossing, lastsMs: windowSlots * slotMs }], plan, nodeKind);
   const hint = `Use slots of more than ${formatDuration(crossingMs)}, fewer nodes, or networkStar().`;

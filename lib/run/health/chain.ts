@@ -6,6 +6,7 @@ import type { Cluster, RunningNode } from "../../model/cluster.ts";
 import type { RunEvent } from "../../model/events.ts";
 import type { Health, Recovery } from "../../model/health.ts";
 import type { Plan } from "../../model/plan.ts";
+import { isExpectationThat, isWorkloadThat } from "../../model/traits.ts";
 import type { ClusterFeed } from "../feed/block-feed.ts";
 import { commonChains } from "./common-chain.ts";
 
@@ -36,7 +37,7 @@ export class ChainHealth implements Health {
   constructor(options: ChainHealthOptions) {
     this.lookMs = options.lookMs;
     this.#options = options;
-    this.#diverges = options.plan.expectations.some(({ kind }) => kind === "divergence");
+    this.#diverges = options.plan.expectations.some(isExpectationThat("expectsForks"));
   }
 
   async follow(signal: AbortSignal): Promise<void> {
@@ -56,7 +57,7 @@ export class ChainHealth implements Health {
     try {
       const { peers } = await client.networkInfo(call);
       if (peers < expected) return { done: false, seen: `${peers} of ${expected} peers` };
-      if (!isFound && plan.workloads.some(({ kind }) => kind === "data-availability")) {
+      if (!isFound && plan.workloads.some(isWorkloadThat("sendsBlobs"))) {
         const { assignations } = await client.daMembership(0, call);
         if (Object.keys(assignations).length === 0) return { done: false, seen: "no data-availability membership" };
       }

@@ -4,6 +4,7 @@ import { linuxProgram } from "../../host/programs/elf.ts";
 import { findTool } from "../../host/programs/find-tool.ts";
 import type { Executable } from "../../model/node-program.ts";
 import type { PlannedService } from "../../model/plan.ts";
+import { runsIn } from "../../model/traits.ts";
 import type { Run } from "../run.ts";
 import { titleOf } from "./render.ts";
 
@@ -13,7 +14,7 @@ export type ServiceProgram = Executable | { readonly of: string };
 /** @throws CodedError NR-SERVICE-PROGRAM */
 export async function findProgram(run: Run, { name, program, image }: PlannedService): Promise<ServiceProgram> {
   if (typeof program !== "string") return program;
-  const needsImage = run.deployer.name !== "local";
+  const needsImage = !runsIn(run.deployer.name, "processes");
   if (needsImage && image !== undefined) return { path: program, image };
   const { folder = "", env = {} } = run.place?.() ?? {};
   const isPath = program.includes("/");

@@ -11,6 +11,7 @@ import { neededImage } from "../../docker/images/image.ts";
 import { loadImage } from "../../docker/images/image-archive.ts";
 import { type Binding, BindingSchema } from "../../model/binding.ts";
 import type { TaskContext } from "../../model/task.ts";
+import { nodeKindHas } from "../../model/traits.ts";
 import { isArchive } from "../option-checks.ts";
 import { grafana, prometheus } from "./configuration.ts";
 import { GRAFANA, type ObservabilityOption, PROMETHEUS } from "./names.ts";
@@ -98,7 +99,7 @@ async function scrapedRun(folder: string, { note }: Context): Promise<Binding | 
   // The addresses alone are enough to scrape nodes.
   if (!existsSync(lock)) return binding;
   const { nodeKind } = (await readRecord(lock, lockSchema)).plan;
-  if (nodeKind !== "logos" && nodeKind !== "nomos") return binding;
+  if (!nodeKindHas(nodeKind, "isReal")) return binding;
   note(
     `${nodeKind} nodes aren't scraped: they push their metrics if they start with NOMOS_METRICS_OTLP_INGEST_URL as below`,
   );

@@ -1,0 +1,71 @@
+/**
+ * What the built-in parts do, for code that has only a plan or a stored run and so knows a part only by its name. Such
+ * code asks for a trait and never compares names, so a new part works everywhere once it has its line here.
+ */
+
+const EXPECTATIONS = {
+  agreement: ["forbidsForks"],
+  divergence: ["expectsForks"],
+  coverage: ["countsSkippedFaults"],
+  "data-availability": ["judgesBlobs"],
+  compatibility: ["judgesVersions", "namesStates"],
+  sometimes: ["namesStates", "hasSeveralStates"],
+  resources: ["measuresNodes"],
+  thresholds: ["limitsFigures"],
+} as const;
+
+const WORKLOADS = {
+  transactions: ["pays"],
+  inscriptions: ["inscribes", "sendsTexts"],
+  "data-availability": ["inscribes", "sendsBlobs"],
+  chaos: ["injectsFaults"],
+} as const;
+
+const NODE_KINDS = {
+  logos: ["isReal", "lacksIPv6"],
+  nomos: ["isReal", "lacksIPv6", "needsProver", "samplesBlobs"],
+} as const;
+
+const FAULTS = {
+  restart: ["restartsAtOnce"],
+  pause: ["freezes"],
+  wipe: ["erasesState"],
+  flap: ["endsByItself"],
+} as const;
+
+/** How each backend runs its nodes. */
+const BACKENDS = { local: "processes", compose: "containers", k8s: "pods", sim: "virtual time" } as const;
+
+type Table = Readonly<Record<string, readonly string[]>>;
+type TraitOf<T extends Table> = T[keyof T][number];
+
+/** A workload or an expectation. A custom one has no traits, even if it has the name of a built-in one. */
+interface Piece {
+  readonly kind: string;
+  readonly custom?: boolean;
+}
+
+function has(table: Table, name: string, trait: string): boolean {
+  return Object.hasOwn(table, name) && table[name]?.includes(trait) === true;
+}
+
+export function isExpectationThat(trait: TraitOf<typeof EXPECTATIONS>): (piece: Piece) => boolean {
+  return ({ kind, custom }) => !custom && has(EXPECTATIONS, kind, trait);
+}
+
+export function isWorkloadThat(trait: TraitOf<typeof WORKLOADS>): (piece: Piece) => boolean {
+  return ({ kind, custom }) => !custom && has(WORKLOADS, kind, trait);
+}
+
+export function nodeKindHas(name: string, trait: TraitOf<typeof NODE_KINDS>): boolean {
+  return has(NODE_KINDS, name, trait);
+}
+
+export function faultHas(name: string | undefined, trait: TraitOf<typeof FAULTS>): boolean {
+  return name !== undefined && has(FAULTS, name, trait);
+}
+
+/** Returns true if the backend of this name runs its nodes in that way. */
+export function runsIn(backend: string | undefined, way: (typeof BACKENDS)[keyof typeof BACKENDS]): boolean {
+  return Object.entries(BACKENDS).some(([name, own]) => name === backend && own === way);
+}
