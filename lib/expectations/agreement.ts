@@ -21,7 +21,7 @@ import { deeperFinality } from "../plan/fit.ts";
 import { healthyNetwork } from "../plan/forecast.ts";
 import { chance, figure } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, undecided } from "./findings.ts";
+import { inWindow, listed, notJudged, undecided } from "./findings.ts";
 
 /** Fitting raises the security parameter to at most this. Beyond it, the wait for finality would dwarf the run. */
 const MOST_FITTED_K = 40;
@@ -93,7 +93,7 @@ export const agreement: BuiltInExpectation<typeof noOptions> = {
     if (nodes.size < Math.min(2, topology.nodes.length)) {
       const why = `final blocks were seen on ${nodes.size} of ${counted(topology.nodes.length, "node")}, so there is nothing to compare; finality takes ${consensus.k} blocks`;
       // Steps decide how long a run lasts, and they wait for finality if it matters to them.
-      return { ...undecided(why), figures, ...(hasSteps(evidence.plan) && { outcome: "passed" as const }) };
+      return hasSteps(evidence.plan) ? notJudged(why, figures) : { ...undecided(why), figures };
     }
     const reach = reachText(chains, nodes);
     const silent = foldSilent(evidence.events, window);

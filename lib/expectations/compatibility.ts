@@ -18,7 +18,7 @@ import { isExpectationThat } from "../model/traits.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, resultWith } from "./findings.ts";
+import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
 
 const KIND = "compatibility";
 const count = v.pipe(v.number(), v.integer(), v.minValue(0));
@@ -109,7 +109,8 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
   if (doubt !== null) return result("inconclusive", doubt);
   const kept = changes.length > 0 ? [`no final block was lost in ${counted(changes.length, "change")} of program`] : [];
   const exchanged = exchanges.map(acceptedText).join(", ") || "no two programs ran side by side";
-  return result("passed", [...kept, exchanged].join("; "));
+  const passed = result("passed", [...kept, exchanged].join("; "));
+  return changes.length + exchanges.length === 0 ? notJudged(exchanged, passed.figures) : passed;
 }
 
 function changeText({ earlier, program, from }: ProgramChange): string {

@@ -10,7 +10,7 @@ import { isWorkloadThat } from "../model/traits.ts";
 import { positive } from "../plan/bounds.ts";
 import { USUAL_SLOTS } from "../plan/forecast.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, resultWith } from "./findings.ts";
+import { inWindow, listed, notJudged, resultWith } from "./findings.ts";
 import { marginsOf } from "./margins.ts";
 
 const USUAL_MS = 10_000;
@@ -110,7 +110,11 @@ export const convergence: BuiltInExpectation<typeof schema> = {
       const summary = `after ${late.length} of ${faults}, nodes did not converge in time: ${names(who)}; ${limit}`;
       return result("failed", summary);
     }
-    if (all.length === 0 && !makesFaults(evidence.plan)) return result("passed", `no node was more than ${behind}`);
+    if (all.length === 0 && !makesFaults(evidence.plan)) {
+      if (evidence.plan.topology.nodes.length === 1)
+        return notJudged("one node has no other to converge with", figures);
+      return result("passed", `no node was more than ${behind}`);
+    }
     if (own.length === 0) return result("inconclusive", "no fault took effect and ended");
     if (open.length > 0) {
       const summary = `the window closed before ${counted(open.length, "fault")} had been over for ${formatDuration(withinMs)}`;

@@ -14,7 +14,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, positive } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
+import { inWindow, listed, notJudged, resultWith, suspectsIn, switchedOffBy } from "./findings.ts";
 
 /** Busy nodes miss requests and messages for a few seconds. Both limits are this time, plus a number of slots. */
 const BUSY_MS = 30_000;
@@ -121,7 +121,7 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
   }
   const forked = found.forked.length === 0 ? "" : `; ${some(found.forked)} finalised another branch`;
   if (figures.nodes === 0)
-    return result("passed", `no two nodes could be compared, and the chain didn't stall${forked}`);
+    return notJudged(`no two nodes could be compared, and the chain didn't stall${forked}`, figures);
   const lag =
     figures.longestLagMs === 0
       ? `none stayed ${far}`
@@ -133,7 +133,7 @@ function judgeChains(evidence: Evidence, window: Window, options: Options): Judg
 function judgeServices({ events }: Evidence): Judgement {
   const result = resultWith({ figures: {}, limits: {}, findings: [] });
   const heal = healOf(events);
-  if (heal === undefined) return result("passed", "the run has no stage heal, so no node had to be ready at the end");
+  if (heal === undefined) return notJudged("the run has no stage heal, so no node had to be ready at the end");
   if (heal !== "late") return result("passed", "every running node was ready after the drive");
   return excused(result("failed", `not every node was ready after the drive; ${OFF}`), foldMachineTrouble(events));
 }

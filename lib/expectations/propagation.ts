@@ -15,7 +15,7 @@ import type { Evidence } from "../model/expectation.ts";
 import type { Judgement } from "../model/verdict.ts";
 import { notNegative, percent } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { inWindow, listed, suspectsIn, switchedOffBy } from "./findings.ts";
+import { inWindow, listed, notJudged, suspectsIn, switchedOffBy } from "./findings.ts";
 import type { Sample } from "./percentiles.ts";
 
 /** Real nodes can take over a minute after a fault until their peers hear them again. */
@@ -124,6 +124,8 @@ function judge(evidence: Evidence, window: Window, options: Options): Judgement 
       ? "no block's way to another node was measured"
       : `blocks reached the nodes within ${duration(p50)} (p50) and ${duration(p95)} (p95)`;
   const summary = `${keptText(kept, figures.blocks, inWindowed - kept)}; ${way}`;
+  const hasNothingTravelled = ways.length === 0 && (figures.blocks === 0 || evidence.plan.topology.nodes.length === 1);
+  if (hasNothingTravelled) return { ...notJudged(summary, figures), limits };
   return { outcome: "passed", summary, figures, limits, findings: [] };
 }
 

@@ -192,7 +192,9 @@ function checkFigure(limit: ThresholdLimit, { expectation, figure }: Subject<"fi
   const known = Object.keys(judged.figures).join(", ") || "none";
   if (value === undefined) return undecided(limit, `the known figures are ${known}`);
   if (typeof value !== "number") return undecided(limit, `the figure is ${value}`);
-  return checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
+  const checked = checkValue(limit, value, samples ? (percent ?? null) : null, samples ?? [], context);
+  const isEmpty = checked.outcome === "passed" && judged.notJudged;
+  return isEmpty ? undecided(limit, `${expectation} was not judged: ${judged.summary}`, value) : checked;
 }
 
 /** Checks a metric that a custom workload or expectation recorded. All of its samples count, even outside the window. */

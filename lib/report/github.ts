@@ -1,12 +1,14 @@
 import { counted } from "../evidence/text.ts";
+import { standingOf } from "../model/standing.ts";
 import { STEPS } from "../model/steps.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import { type Comparison, outcomeOf } from "./comparison.ts";
 import { changeRows, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
-import { type FailedStep, watchSteps } from "./failed-step.ts";
 import { printable, printableLines } from "./printable.ts";
+import { remarksOf, remarkText } from "./remarks.ts";
 import { type CallReporter, countRuns, type Reporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
+import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
 
 /** Maximum number of findings in an annotation; the rest are in run.json. */
 const FINDINGS_SHOWN = 5;
@@ -27,7 +29,7 @@ export interface JobSummary {
 }
 
 interface Annotation {
-  readonly kind: "error" | "warning";
+  readonly kind: "error" | "warning" | "notice";
   readonly line: string;
 }
 
@@ -40,13 +42,13 @@ export function createGithubReporter(
   write: (text: string) => void,
   summary: JobSummary | null,
 ): Omit<CallReporter, "open"> & { open(header: Pick<RunHeader, "siteOf" | "pathOf">): Reporter } {
-  const annotated = { error: 0, warning: 0 };
+  const annotated = { error: 0, warning: 0, notice: 0 };
   const leftOut = new Map<Verdict, number>();
   let unfinished: readonly Unfinished[] = [];
-  const summarise = (report: RunReport, step: FailedStep | undefined, to: JobSummary) => {
+  const summarise = (report: WatchedRun, to: JobSummary) => {
     const { verdict } = report;
     const [text, most] =
-      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report, step), MOST_BYTES];
+      verdict === "passed" ? [lineOf(report), MOST_BYTES_FOR_PASSED] : [sectionOf(report), MOST_BYTES];
     if (to.size() + Buffer.byteLength(text) <= most) to.append(text);
     else leftOut.set(verdict, (leftOut.get(verdict) ?? 0) + 1);
   };
@@ -55,11 +57,11 @@ export function createGithubReporter(
   };
   return {
     open(header) {
-      const { event, failed } = watchSteps(header);
+      const { event, completed } = watchRun(header);
       const end = (report: RunReport) => {
-        const step = failed();
-        annotate(annotations(report, header, step));
-        if (summary) summarise(report, step, summary);
+        const run = completed(report);
+        annotate(annotations(run, header));
+        if (summary) summarise(run, summary);
       };
       return { ...SILENT, event, end };
     },
@@ -79,7 +81,7 @@ export function createGithubReporter(
     },
     close() {
       summary?.setNotice(noticeOf(unfinished, leftOut), true);
-      for (const kind of ["error", "warning"] as const) {
+      for (const kind of ["error", "warning", "notice"] as const) {
         const more = annotated[kind] - MOST_ANNOTATIONS;
         const texts = [
           ...(kind === "error" && unfinished.length > 0 ? [unfinishedText(unfinished)] : []),
@@ -106,13 +108,15 @@ function unfinishedText(unfinished: readonly Unfinished[]): string {
   return `The command ended before ${counted(countRuns(unfinished), "run")} had a verdict: ${list}`;
 }
 
-function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">, step?: FailedStep): Annotation[] {
+function annotations(report: WatchedRun, { siteOf }: Pick<RunHeader, "siteOf">): Annotation[] {
+  const { step, workloads = [] } = report;
+  const lineAt = (site: Site | undefined) => site && `${site.file}:${site.line}`;
   const judged = report.expectations
     .filter(({ outcome }) => outcome !== "passed")
     .map(({ expectation, kind, outcome, summary, findings }) => {
       const level = outcome === "failed" ? "error" : "warning";
       if (step && kind === STEPS) {
-        const site = step.source ? `${step.source.file}:${step.source.line}` : siteOf?.(expectation);
+        const site = lineAt(step.source) ?? siteOf?.(expectation);
         return command(level, `${report.name}: ${step.title}`, site, step.lines.join("\n"));
       }
       const text = [summary, ...findings.slice(0, FINDINGS_SHOWN).map((finding) => `- ${finding}`)].join("\n");
@@ -122,9 +126,22 @@ function annotations(report: RunReport, { siteOf }: Pick<RunHeader, "siteOf">, s
   const errors = report.errors.map(({ code, stage, message, hint }) =>
     command("error", `${report.name}: ${code} in ${stage}`, undefined, hint === null ? message : `${message}\n${hint}`),
   );
-  const unexplained = report.verdict !== "passed" && judged.length + errors.length === 0;
+  const broken = workloads.map(({ workload, outcome, what, why, source }) =>
+    command(
+      outcome === "failed" ? "error" : "warning",
+      `${report.name}: workload ${workload} ${what}`,
+      lineAt(source),
+      why,
+    ),
+  );
+  const causes = [...broken, ...judged, ...errors];
+  const level = report.verdict === "inconclusive" ? "warning" : "error";
+  const unexplained = report.verdict !== "passed" && !causes.some(({ kind }) => kind === "error" || kind === level);
   const verdict = unexplained ? [command("error", `${report.name}: ${report.verdict}`, undefined, report.why)] : [];
-  return [...judged, ...errors, ...verdict];
+  // GitHub shows few annotations, so all remarks of a run share one, and it takes no place from a warning.
+  const remarks = remarksOf(report.expectations).map(remarkText).join("\n");
+  const notice = remarks === "" ? [] : [command("notice", `${report.name}: remarks`, undefined, remarks)];
+  return [...causes, ...verdict, ...notice];
 }
 
 function command(kind: Annotation["kind"], title: string, site: string | undefined, text: string): Annotation {
@@ -143,7 +160,14 @@ function escapeProperty(text: string): string {
 }
 
 function lineOf(report: RunReport): string {
-  return `\n**${cell(report.name)}: passed.** ${cell(report.why)}. ${runText(report)}\n`;
+  const empty = report.expectations.filter((one) => standingOf(one) === "not judged").map((one) => one.expectation);
+  const unjudged = empty.length === 0 ? "" : ` Not judged: ${cell(empty.join(", "))}.`;
+  const line = `**${cell(report.name)}: passed.** ${cell(report.why)}.${unjudged} ${runText(report)}`;
+  return ["", line, ...remarkItems(report), ""].join("\n");
+}
+
+function remarkItems({ expectations }: RunReport): string[] {
+  return remarksOf(expectations).map((remark) => `- ${cell(`${remark.expectation}: ${remarkText(remark)}`)}`);
 }
 
 function runText({ runId, seed }: RunReport): string {
@@ -156,15 +180,20 @@ function comparisonSection(comparison: Comparison): string {
   return ["", `### ${cell(comparison.title)} against the baseline`, "", ...head, ...rows, ""].join("\n");
 }
 
-function sectionOf(report: RunReport, step: FailedStep | undefined): string {
-  const rows = report.expectations.map(
-    ({ expectation, outcome, summary }) => `| ${cell(expectation)} | ${outcome} | ${cell(summary)} |`,
-  );
+function sectionOf(report: WatchedRun): string {
+  const { step, workloads = [] } = report;
+  const rows = [
+    ...report.expectations.map((one) => `| ${cell(one.expectation)} | ${standingOf(one)} | ${cell(one.summary)} |`),
+    ...workloads.map(
+      ({ workload, outcome, what, why }) => `| workload ${cell(workload)} | ${outcome} | ${what}: ${cell(why)} |`,
+    ),
+  ];
   const table = rows.length === 0 ? [] : ["| Expectation | Outcome | Found |", "|---|---|---|", ...rows, ""];
   const errors = report.errors.map(({ code, stage, message }) => `- ${code} in ${stage}: ${cell(message)}`);
   const heading = `### ${cell(report.name)}: ${report.verdict}`;
   const failed = step ? [cell(step.lines.join("; ")), ""] : [];
-  return ["", heading, "", cell(report.why), "", ...failed, ...table, ...errors, "", runText(report), ""].join("\n");
+  const items = [...errors, ...remarkItems(report)];
+  return ["", heading, "", cell(report.why), "", ...failed, ...table, ...items, "", runText(report), ""].join("\n");
 }
 
 /** Escapes text for a cell of a Markdown table. */

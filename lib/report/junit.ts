@@ -1,22 +1,23 @@
+import { standingOf } from "../model/standing.ts";
 import { STEPS } from "../model/steps.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { type Comparison, newlyFails, outcomeOf } from "./comparison.ts";
 import { changeSentence, NOTHING_COMPARED, regressionsOf } from "./comparison-text.ts";
-import { type FailedStep, watchSteps } from "./failed-step.ts";
+import { remarksOf, remarkText } from "./remarks.ts";
 import { type CallReporter, type RunHeader, SILENT, type Unfinished } from "./reporter.ts";
+import { type Site, type WatchedRun, watchRun } from "./watched-run.ts";
 
 interface TestCase {
   readonly name: string;
-  /** `passed`, another verdict, `unfinished`, or an error code. */
+  /** `passed`, `not judged`, another verdict, `unfinished`, or an error code. */
   readonly type: string;
   readonly message: string;
   readonly details: string;
-  readonly source?: FailedStep["source"];
+  /** Warnings and known faults, which a case has even if it passed. */
+  readonly remarks?: readonly string[];
+  readonly source?: Site | undefined;
 }
-
-/** A run's report, with the step that failed it. */
-type Reported = RunReport & { readonly step?: FailedStep | undefined };
 
 interface Suite {
   readonly name: string;
@@ -32,12 +33,12 @@ interface Suite {
  * @param now returns the real time in ms since 1970
  */
 export function createJunitReporter(write: (document: string) => void, now: () => number): Omit<CallReporter, "close"> {
-  const reports: Reported[] = [];
+  const reports: WatchedRun[] = [];
   let owed: readonly Unfinished[] = [];
   return {
     open(header) {
-      const { event, failed } = watchSteps(header);
-      const end = (report: RunReport) => void reports.push({ ...forHistory(report, header, now()), step: failed() });
+      const { event, completed } = watchRun(header);
+      const end = (report: RunReport) => void reports.push(completed(forHistory(report, header, now())));
       return { ...SILENT, event, end };
     },
     progress(unfinished) {
@@ -58,11 +59,11 @@ function forHistory(report: RunReport, { title = report.name, begunAt }: RunHead
 
 /**
  * Renders runs as JUnit XML, with a suite per run and a case per expectation. Inconclusive expectations and unfinished
- * runs count as errors, so that they can't turn a build green. A run gets an extra case if it had errors, or if no
- * expectation explains its verdict.
+ * runs count as errors, so that they can't turn a build green. A workload gets a case if it went wrong. A run gets an
+ * extra case if it had errors, or if no other case explains its verdict.
  */
 export function junitDocument(
-  reports: readonly Reported[],
+  reports: readonly WatchedRun[],
   unfinished: readonly Unfinished[] = [],
   comparisons: readonly Comparison[] = [],
 ): string {
@@ -76,7 +77,7 @@ export function junitDocument(
   ].join("\n");
 }
 
-function suiteOf(report: Reported): Suite {
+function suiteOf(report: WatchedRun): Suite {
   const { name, runId, verdict, seed, deployer, nodeKind, profile, build, startedAt, endedAt } = report;
   const properties = { runId, verdict, seed, deployer, nodeKind, profile, build };
   const ms = Date.parse(endedAt) - Date.parse(startedAt) || 0;
@@ -109,32 +110,38 @@ function totalsOf(suites: readonly Suite[]) {
   return {
     tests: types.length,
     failures: types.filter((type) => type === "failed").length,
-    errors: types.filter((type) => type !== "failed" && type !== "passed").length,
+    errors: types.filter((type) => !["failed", "passed", "not judged"].includes(type)).length,
     time: secondsOf(suites.reduce((sum, { ms }) => sum + ms, 0)),
   };
 }
 
-function casesOf({ verdict, why, errors, expectations, step }: Reported): readonly TestCase[] {
-  const cases = expectations.map((judged): TestCase => {
+function casesOf({ verdict, why, errors, expectations, step, workloads = [] }: WatchedRun): readonly TestCase[] {
+  const judgedCases = expectations.map((judged): TestCase => {
     const plain = expectationCase(judged);
     if (!step || judged.kind !== STEPS || judged.outcome === "passed") return plain;
     const [message, ...seen] = step.lines;
     return { ...plain, message, details: [...seen, plain.details].join("\n"), source: step.source };
   });
+  const workloadCases = workloads.map(({ workload, outcome, what, why, source }) => {
+    return { name: `workload ${workload}`, type: outcome, message: `${what}: ${why}`, details: "", source };
+  });
+  const cases = [...judgedCases, ...workloadCases];
   const [error] = errors;
   if (error) {
     const texts = errors.map(({ code, stage, message, hint }) => `${code} in ${stage}: ${message}\n${hint ?? ""}`);
     return [...cases, { name: "run", type: error.code, message: error.message, details: texts.join("\n").trimEnd() }];
   }
-  const isExplained = verdict === "passed" || expectations.some(({ outcome }) => outcome === verdict);
+  const isExplained = verdict === "passed" || cases.some(({ type }) => type === verdict);
   return isExplained ? cases : [...cases, { name: "run", type: verdict, message: why, details: "" }];
 }
 
-function expectationCase({ expectation, outcome, summary, findings, figures, limits }: JudgedExpectation): TestCase {
+function expectationCase(judged: JudgedExpectation): TestCase {
+  const { expectation, summary, findings, figures, limits } = judged;
   const lines = (prefix: string, values: typeof figures) =>
     Object.entries(values).map(([name, value]) => `${prefix}${name}: ${value ?? "none"}`);
   const details = [...findings, ...lines("", figures), ...lines("limit ", limits)].join("\n");
-  return { name: expectation, type: outcome, message: summary, details };
+  const remarks = remarksOf([judged]).map(remarkText);
+  return { name: expectation, type: standingOf(judged), message: summary, details, remarks };
 }
 
 function suiteXml(suite: Suite): string {
@@ -142,8 +149,9 @@ function suiteXml(suite: Suite): string {
   const properties = Object.entries(suite.properties).map(
     ([key, value]) => `      <property${attributes({ name: key, value })}/>`,
   );
+  const skipped = cases.filter(({ type }) => type === "not judged").length;
   return [
-    `  <testsuite${attributes({ name, ...totalsOf([suite]), skipped: 0, ...(timestamp && { timestamp }) })}>`,
+    `  <testsuite${attributes({ name, ...totalsOf([suite]), skipped, ...(timestamp && { timestamp }) })}>`,
     ...(properties.length === 0 ? [] : ["    <properties>", ...properties, "    </properties>"]),
     // All expectations watch the same run, and build servers add up the cases' times, so each gets an equal share.
     ...cases.map((testCase) => caseXml(name, testCase, ms / cases.length)),
@@ -151,12 +159,15 @@ function suiteXml(suite: Suite): string {
   ].join("\n");
 }
 
-function caseXml(classname: string, { name, type, message, details, source }: TestCase, ms: number): string {
+function caseXml(classname: string, testCase: TestCase, ms: number): string {
+  const { name, type, message, details, remarks = [], source } = testCase;
   const open = `    <testcase${attributes({ classname, name, ...source, time: secondsOf(ms) })}>`;
-  if (type === "passed") return `${open}<system-out>${escapeXml(message)}</system-out></testcase>`;
+  const output = `<system-out>${escapeXml([message, ...remarks].join("\n"))}</system-out>`;
+  if (type === "passed") return `${open}${output}</testcase>`;
+  if (type === "not judged") return `${open}<skipped${attributes({ message })}/>${output}</testcase>`;
   const element = type === "failed" ? "failure" : "error";
   // GitLab shows only the text, and not the attribute `message`.
-  const text = escapeXml(details === "" ? message : `${message}\n${details}`);
+  const text = escapeXml([message, ...(details === "" ? [] : [details]), ...remarks].join("\n"));
   return `${open}\n      <${element}${attributes({ type, message })}>${text}</${element}>\n    </testcase>`;
 }
 

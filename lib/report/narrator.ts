@@ -1,6 +1,7 @@
 import { formatDuration } from "../core/duration.ts";
 import { duration, seconds } from "../evidence/text.ts";
 import type { EventData, EventOf, RunEvent } from "../model/events.ts";
+import { standingOf } from "../model/standing.ts";
 import { printable } from "./printable.ts";
 import { shortIds } from "./shorten.ts";
 
@@ -195,8 +196,10 @@ function eventLine(event: RunEvent): EventLine | null {
     case "workload.unsettled":
       return warning(`${event.workload} did not settle: ${event.why}`);
     case "expectation.judged": {
-      const weight = event.outcome === "passed" ? "good" : event.outcome === "failed" ? "bad" : "warning";
-      return { weight, text: `${event.expectation} ${event.outcome}: ${event.summary}` };
+      const standing = standingOf(event);
+      const text = `${event.expectation} ${standing}: ${event.summary}`;
+      if (standing === "not judged") return plain(text);
+      return { weight: standing === "passed" ? "good" : standing === "failed" ? "bad" : "warning", text };
     }
     case "warning":
       return warning(`warning: ${event.text}`);

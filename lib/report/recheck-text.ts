@@ -1,9 +1,10 @@
 import type { RunEvent } from "../model/events.ts";
+import { standingOf } from "../model/standing.ts";
 import type { Figure, Judgement, Verdict } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { printable } from "./printable.ts";
-import { ALL, failureLines, rowLines, type View } from "./result-lines.ts";
+import { ALL, failureLines, remarkLines, rowLines, type View } from "./result-lines.ts";
 import { resultsOf } from "./results.ts";
 import { wrap } from "./screen.ts";
 
@@ -26,11 +27,12 @@ const ROOM = 8;
 export function recheckText(written: RecheckReport, events: readonly RunEvent[], view: View): string {
   const report = printable(written);
   const { columns, verbose } = view;
-  const { rows, failures } = resultsOf(written, events);
+  const { rows, failures, remarks } = resultsOf(written, events);
   const lines = [
     `${report.verdict.toUpperCase()}  ${report.name}, run ${report.runId} judged again`,
     "",
     ...rowLines(rows, view),
+    ...remarkLines(remarks, ALL, view),
     ...failures.flatMap((failure) => ["", ...failureLines(failure, verbose ? ALL : ROOM, view)]),
     "",
     report.verdict === report.recorded.verdict
@@ -51,9 +53,9 @@ export function judgementChanges(before: RunReport["expectations"], after: RunRe
   return [...names].flatMap((name) => {
     const [then, now] = [before, after].map((judged) => judged.find(({ expectation }) => expectation === name));
     if (!now) return [`${name}: no longer judged`];
-    if (!then) return [`${name}: not judged originally, now ${now.outcome}`];
+    if (!then) return [`${name}: not judged originally, now ${standingOf(now)}`];
     return [
-      ...differences(`${name}:`, { "": then.outcome }, { "": now.outcome }),
+      ...differences(`${name}:`, { "": standingOf(then) }, { "": standingOf(now) }),
       ...differences(`${name}: limit `, then.limits, now.limits),
       ...differences(`${name}: `, then.figures, now.figures),
     ];

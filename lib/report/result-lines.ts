@@ -1,21 +1,27 @@
 import { isAbsolute, relative, sep } from "node:path";
 import { counted } from "../evidence/text.ts";
-import type { Figure, Outcome, Verdict } from "../model/verdict.ts";
+import type { Standing } from "../model/standing.ts";
+import type { Figure, Verdict } from "../model/verdict.ts";
 import { codeFrame } from "./code-frame.ts";
 import type { KeyFigure } from "./figures.ts";
 import { printable, printableOutput } from "./printable.ts";
+import type { Remark } from "./remarks.ts";
 import type { Failure, Row } from "./results.ts";
 import { fit, type Paint, widthOf } from "./screen.ts";
 import { clamp, firstClauses, shortIds } from "./shorten.ts";
 
-const MARKS = { passed: "+", failed: "x", inconclusive: "?" } as const satisfies Record<Outcome, string>;
+const MARKS = { passed: "+", failed: "x", inconclusive: "?", "not judged": "-" } as const satisfies Record<
+  Standing,
+  string
+>;
 export const STYLES = {
   passed: "green",
   failed: "red",
   inconclusive: "yellow",
   error: "red",
   interrupted: "yellow",
-} as const satisfies Record<Verdict, string>;
+  "not judged": "dim",
+} as const satisfies Record<Verdict | Standing, string>;
 
 /** The settings for showing the results of one run. */
 export interface View {
@@ -41,8 +47,13 @@ function prose(text: string, { verbose }: View): string {
   return printable(verbose ? text : shortIds(text));
 }
 
+/** A row that names several checks, on up to this many lines. */
+export interface SharedRow extends Row {
+  readonly mostLines: number;
+}
+
 /** Renders one line for each row. With `verbose`, the whole summary and the raw figures follow. */
-export function rowLines(rows: readonly Row[], view: View): string[] {
+export function rowLines(rows: readonly (Row | SharedRow)[], view: View): string[] {
   const { paint, columns, verbose } = view;
   const nameOf = ({ name }: Row) => (verbose ? printable(name) : fit(printable(name), Math.floor(columns / 3)));
   const width = Math.max(0, ...rows.map((row) => widthOf(nameOf(row))));
@@ -50,11 +61,14 @@ export function rowLines(rows: readonly Row[], view: View): string[] {
   return rows.flatMap((row) => {
     const { outcome, judged, isNear } = row;
     const mark = paint(STYLES[outcome], `${MARKS[outcome]} ${nameOf(row).padEnd(width)}`);
-    if (!verbose) {
-      const text = firstClauses(prose(row.text, view), room);
-      return `  ${mark}  ${isNear ? paint("yellow", text) : outcome === "passed" ? paint("dim", text) : text}`;
+    const painted = (text: string) => (isNear ? paint("yellow", text) : isQuiet(row) ? paint("dim", text) : text);
+    if ("mostLines" in row) {
+      const lines = clamp(prose(row.text, view), room, row.mostLines).map(painted);
+      return lines.map((line, i) => (i === 0 ? `  ${mark}  ` : " ".repeat(width + 6)) + line);
     }
-    const [first, ...more] = clamp(printable(judged?.summary ?? row.text), room, ALL);
+    const prefix = outcome === "not judged" ? "not judged: " : "";
+    if (!verbose) return `  ${mark}  ${painted(firstClauses(prefix + prose(row.text, view), room))}`;
+    const [first, ...more] = clamp(prefix + printable(judged?.summary ?? row.text), room, ALL);
     const raw = [rawText("", judged?.figures), rawText("limits ", judged?.limits)].flat().join("; ");
     return [
       `  ${mark}  ${first}`,
@@ -62,6 +76,25 @@ export function rowLines(rows: readonly Row[], view: View): string[] {
       ...(raw === "" ? [] : clamp(printable(raw), columns - 6, ALL)).map((line) => paint("dim", `      ${line}`)),
     ];
   });
+}
+
+/** Returns true if a row needs no attention, so that it may share a line with others. */
+export function isQuiet({ outcome, isNear }: Row): boolean {
+  return (outcome === "passed" && !isNear) || outcome === "not judged";
+}
+
+/** Renders one line for each remark. If there are more than `most`, the last line counts the rest. */
+export function remarkLines(remarks: readonly Remark[], most: number, view: View): string[] {
+  const { paint, columns, verbose, run } = view;
+  const shown = remarks.length > most ? remarks.slice(0, most - 1) : remarks;
+  const lines = shown.flatMap(({ kind, expectation, text }) =>
+    clamp(prose(kind === "known" ? text : `${expectation}: ${text}`, view), columns - 10, verbose ? ALL : 1).map(
+      (line, i) => `  ${paint("yellow", (i === 0 ? kind : "").padEnd(8))}${line}`,
+    ),
+  );
+  const left = Map.groupBy(remarks.slice(shown.length), ({ kind }) => (kind === "known" ? "known fault" : kind));
+  const counts = [...left].map(([noun, { length }]) => counted(length, `more ${noun}`)).join(", ");
+  return counts === "" ? lines : [...lines, paint("yellow", `  … ${counts}: nomos-run recheck ${run}`)];
 }
 
 function rawText(prefix: string, figures: Readonly<Record<string, Figure>> = {}): string[] {

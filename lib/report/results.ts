@@ -2,20 +2,22 @@ import { tight } from "../diagnosis/margin.ts";
 import { few } from "../diagnosis/words.ts";
 import { foldMachineTrouble } from "../evidence/folds/machine-trouble.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
-import type { EventOf, RunEvent } from "../model/events.ts";
+import type { RunEvent } from "../model/events.ts";
+import { type Standing, standingOf } from "../model/standing.ts";
 import { STEPS } from "../model/steps.ts";
-import type { Outcome } from "../model/verdict.ts";
 import type { Place } from "../plan/call-site.ts";
 import { sourceSuffix } from "../run/own-error-text.ts";
 import type { ReportedError, RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { messageLines } from "./error-text.ts";
 import { brokenLimits, labelOf, limitSentence, limitsOf } from "./figures.ts";
+import { type Remark, remarksOf } from "./remarks.ts";
+import { type WorkloadProblem, workloadProblems } from "./workload-problems.ts";
 
 /** One line of the overview: an expectation, or a workload that went wrong. */
 export interface Row {
   readonly name: string;
-  readonly outcome: Outcome;
+  readonly outcome: Standing;
   readonly text: string;
   /** True if it passed, but came close to a limit. */
   readonly isNear?: boolean;
@@ -26,6 +28,8 @@ export interface Row {
 export interface Failure {
   readonly outcome: "failed" | "error" | "inconclusive";
   readonly title: string;
+  /** Absent if it is the failure of a step, a workload, the machine or the run itself. */
+  readonly expectation?: string;
   /** Short facts, each with its label. */
   readonly facts?: readonly (readonly [label: string, text: string])[];
   /** Lines to show as they are: a diff, or the end of a log. */
@@ -40,6 +44,7 @@ export interface Failure {
 export interface Results {
   readonly rows: readonly Row[];
   readonly failures: readonly Failure[];
+  readonly remarks: readonly Remark[];
 }
 
 export function resultsOf(
@@ -48,18 +53,10 @@ export function resultsOf(
 ): Results {
   const { verdict, expectations, errors = [] } = report;
   const trouble = foldMachineTrouble(events);
-  const ends = events.filter((event) => event.type === "workload.ended");
-  // A coded error of a workload is also an error of the run.
-  const thrown = ends.filter(
-    ({ outcome, why }) => outcome === "failed" && errors.every(({ message }) => message !== why),
-  );
   const step = stepFailure(events, expectations, trouble);
   // A step that is written wrongly is an error of the run, which gets the step's code.
   const stepError = errors.find(({ message }) => message === failedStep(events)?.ended?.failure?.seen);
-  const workloads = [
-    ...thrown.filter(({ workload }) => !step || workload !== STEPS).map(thrownBy),
-    ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
-  ];
+  const workloads = workloadProblems(report, events).map(workloadResult);
   const bad = expectations.filter(({ outcome, kind }) => outcome !== "passed" && !(step && kind === STEPS));
   const machine = { outcome: "inconclusive", title: "the machine had problems", findings: trouble } as const;
   const failures = [
@@ -74,11 +71,12 @@ export function resultsOf(
   return {
     rows: [...expectations.map(rowOf).map(withStep), ...workloads.map(({ row }) => row)],
     failures: failures.toSorted((a, b) => rank(a) - rank(b)),
+    remarks: remarksOf(expectations),
   };
 }
 
 function rowOf(judged: JudgedExpectation): Row {
-  const { expectation: name, outcome } = judged;
+  const [name, outcome] = [judged.expectation, standingOf(judged)];
   if (outcome !== "passed") return { name, outcome, judged, text: headlineOf(judged) };
   const limits = limitsOf(judged);
   const [near] = tight(limits).flatMap((margin) => limits.filter((limit) => limit === margin));
@@ -109,7 +107,7 @@ function judgementFailure(judged: JudgedExpectation, trouble: readonly string[])
   // Without findings, only the summary names the nodes.
   const findings = (own.length > 0 ? own : [first]).map((text) => inWords(text, judged));
   const title = `${expectation}: ${headline}`;
-  return { outcome, title, quoted, source, findings: findings.filter((text) => !headline.includes(text)) };
+  return { outcome, title, expectation, quoted, source, findings: findings.filter((text) => !headline.includes(text)) };
 }
 
 /** Replaces the subjects of thresholds by their names. */
@@ -133,22 +131,13 @@ function splitSummary({ summary, source }: JudgedExpectation): ReturnType<typeof
   return source ? splitMessage(summary, source) : { first: summary, quoted: [] };
 }
 
-function thrownBy({ workload, why, source }: EventOf<"workload.ended">): { row: Row; failure: Failure } {
+function workloadResult({ workload, outcome, what, why, source }: WorkloadProblem): { row: Row; failure: Failure } {
+  const name = `workload ${workload}`;
   const { first, quoted } = splitMessage(why, source);
   return {
-    row: { name: `workload ${workload}`, outcome: "failed", text: first },
-    failure: { outcome: "failed", title: `workload ${workload} failed: ${first}`, quoted, source },
+    row: { name, outcome, text: what === "failed" ? first : `${what}: ${first}` },
+    failure: { outcome, title: `${name} ${what}: ${first}`, quoted, source },
   };
-}
-
-function unfinishedWork(event: RunEvent): readonly { row: Row; failure: Failure }[] {
-  const isAbandoned = event.type === "workload.ended" && event.outcome === "cancelled";
-  if (!isAbandoned && event.type !== "workload.unsettled") return [];
-  const name = `workload ${event.workload}`;
-  const text = `${isAbandoned ? "was abandoned" : "did not settle"}: ${event.why}`;
-  return [
-    { row: { name, outcome: "inconclusive", text }, failure: { outcome: "inconclusive", title: `${name} ${text}` } },
-  ];
 }
 
 function stepFailure(

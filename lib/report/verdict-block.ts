@@ -3,6 +3,7 @@ import { basename, dirname, join } from "node:path";
 import { versionTexts } from "../diagnosis/versions.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import { counted, names, seconds } from "../evidence/text.ts";
+import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { quoteWord } from "../host/programs/command-words.ts";
 import type { RunEvent } from "../model/events.ts";
 import { STEPS } from "../model/steps.ts";
@@ -12,12 +13,22 @@ import type { RunReport } from "../run/run-report.ts";
 import { keyFigures, labelOf } from "./figures.ts";
 import { printable } from "./printable.ts";
 import { PAGE_FILE, type RunHeader } from "./reporter.ts";
-import { ALL, failureLines, figureLines, rowLines, STYLES, shortPath, type View } from "./result-lines.ts";
+import {
+  ALL,
+  failureLines,
+  figureLines,
+  isQuiet,
+  remarkLines,
+  rowLines,
+  STYLES,
+  shortPath,
+  type View,
+} from "./result-lines.ts";
 import { type Results, type Row, resultsOf } from "./results.ts";
 import { paintFor, type Screen } from "./screen.ts";
 import { clamp, heightOf, shortIds } from "./shorten.ts";
 
-/** The most rows of a terminal that the block may fill, for a run that passed and for any other. */
+/** The most rows of a terminal that the block may fill, for a run that passed without a remark and for any other. */
 const PASSED_ROWS = 20;
 const OTHER_ROWS = 32;
 
@@ -30,21 +41,21 @@ interface Layout {
   readonly room: number;
   /** True if it needs blank lines between its parts. Otherwise it needs them only above the failures. */
   readonly isSpaced: boolean;
-  /** True if the expectations that passed share one line. */
-  readonly isFolded: boolean;
+  /** How many of the checks that passed or weren't judged get a line of their own. The others share lines. */
+  readonly quiet: number;
   /** The number of failures that are explained. */
   readonly most: number;
 }
 
 /** The layouts from the most generous to the tightest. The first that fits is used. */
 const LAYOUTS: readonly Layout[] = [
-  ...[16, 12, 8, 6, 5, 4, 3].map((room) => ({ room, isSpaced: true, isFolded: false, most: ALL })),
-  { room: 3, isSpaced: false, isFolded: false, most: ALL },
-  ...[8, 6, 5, 4, 3].map((room) => ({ room, isSpaced: true, isFolded: true, most: ALL })),
-  ...[ALL, 4, 3, 2].map((most) => ({ room: 3, isSpaced: false, isFolded: true, most })),
-  ...[3, 2, 1].map((room) => ({ room, isSpaced: false, isFolded: true, most: 1 })),
+  ...[16, 12, 8].map((room) => ({ room, isSpaced: true, quiet: ALL, most: ALL })),
+  ...Array.from({ length: PASSED_ROWS }, (_, i) => ({ room: 8, isSpaced: true, quiet: PASSED_ROWS - i, most: ALL })),
+  ...[8, 6, 5, 4, 3].map((room) => ({ room, isSpaced: true, quiet: 0, most: ALL })),
+  ...[ALL, 4, 3, 2].map((most) => ({ room: 3, isSpaced: false, quiet: 0, most })),
+  ...[3, 2, 1].map((room) => ({ room, isSpaced: false, quiet: 0, most: 1 })),
 ];
-const WHOLE: Layout = { room: ALL, isSpaced: true, isFolded: false, most: ALL };
+const WHOLE: Layout = { room: ALL, isSpaced: true, quiet: ALL, most: ALL };
 
 /** Returns how a run is shown on a screen. */
 export function viewOf(
@@ -72,12 +83,12 @@ export function verdictBlock(
   const figures = figureLines(keyFigures(report, events), view);
   const verdict = verdictLines(report, results, events, view);
   const versions = versionTexts(events);
-  const mostRows = report.verdict === "passed" ? PASSED_ROWS : OTHER_ROWS;
+  const mostRows = report.verdict === "passed" && results.remarks.length === 0 ? PASSED_ROWS : OTHER_ROWS;
   let lines: readonly string[] = [];
   for (const layout of view.verbose ? [WHOLE] : LAYOUTS) {
     const failures = explanations(results, layout, view);
     const parts = [
-      overview(results.rows, layout, view),
+      [...overview(results.rows, layout, view), ...remarkLines(results.remarks, mostRemarks(layout), view)],
       figures,
       ...failures,
       factLines(report, versions, header, layout, view),
@@ -93,18 +104,36 @@ export function verdictBlock(
   return `${lines.join("\n")}\n`;
 }
 
-function overview(rows: readonly Row[], { isFolded, most }: Layout, view: View): string[] {
-  if (!isFolded) return rowLines(rows, view);
-  const notable = rows.filter(({ outcome, isNear }) => outcome !== "passed" || isNear);
-  const worstFirst = notable.toSorted((a, b) => Number(b.outcome === "failed") - Number(a.outcome === "failed"));
-  const shown = worstFirst.slice(0, 2 * most + 2);
-  const folded = (["passed", "inconclusive", "failed"] as const).flatMap((outcome) => {
-    const own = rows.filter((row) => row.outcome === outcome && !shown.includes(row));
+function overview(rows: readonly Row[], { quiet, most }: Layout, view: View): string[] {
+  const worstFirst = rows
+    .filter((row) => !isQuiet(row))
+    .toSorted((a, b) => Number(b.outcome === "failed") - Number(a.outcome === "failed"));
+  const kept = new Set([
+    ...worstFirst.slice(0, 2 * most + 2),
+    ...rows
+      .filter(isQuiet)
+      .toSorted((a, b) => interestOf(b) - interestOf(a))
+      .slice(0, quiet),
+  ]);
+  const shown = quiet === 0 ? [...kept] : rows.filter((row) => kept.has(row));
+  const shared = (["passed", "not judged", "inconclusive", "failed"] as const).flatMap((outcome) => {
+    const own = rows.filter((row) => row.outcome === outcome && !kept.has(row));
     const text = own.map(({ name }) => name).join(", ");
     const more = shown.some((row) => row.outcome === outcome) ? " more" : "";
-    return own.length === 0 ? [] : { name: `${own.length}${more} ${outcome}`, outcome, text };
+    const mostLines = most === ALL ? 3 : 1;
+    return own.length === 0 ? [] : { name: `${own.length}${more} ${outcome}`, outcome, text, mostLines };
   });
-  return rowLines([...shown, ...folded], view);
+  return rowLines([...shown, ...shared], view);
+}
+
+/** Readers look first for the checks that their scenario asked for, and last for those that examined nothing. */
+function interestOf({ outcome, judged }: Row): number {
+  const comes = BUILT_IN_EXPECTATIONS.get(judged?.kind ?? "")?.comes ?? "on-request";
+  return comes === "on-request" || comes === "with-workload" ? 2 : Number(outcome === "passed");
+}
+
+function mostRemarks({ room, most }: Layout): number {
+  return room > 8 ? ALL : Math.min(room + 4, 2 * most);
 }
 
 function explanations({ failures }: Results, { room, most }: Layout, view: View): string[][] {

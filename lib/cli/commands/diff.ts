@@ -1,3 +1,4 @@
+import { standingOf } from "../../model/standing.ts";
 import { compareRuns, outcomeOf } from "../../report/comparison.ts";
 import { changeRows, comparisonTables, comparisonVerdict, percentText } from "../../report/comparison-text.ts";
 import { cellOf, type Difference, documentDifferences } from "../../report/differences.ts";
@@ -63,11 +64,11 @@ function figuresOf({ verdict, build, expectations, stages, inventory }: RunRepor
   return {
     verdict,
     build,
-    expectations: expectations.map(({ expectation, outcome, limits, figures }) => ({
-      name: expectation,
-      outcome,
-      limits,
-      figures,
+    expectations: expectations.map((judged) => ({
+      name: judged.expectation,
+      outcome: standingOf(judged),
+      limits: judged.limits,
+      figures: judged.figures,
     })),
     stagesMs: Object.fromEntries(stages.map(({ stage, ms }) => [stage, Math.round(ms)])),
     inventory: { created: inventory.created, removed: inventory.removed },

@@ -5,6 +5,7 @@ import { didYouMean } from "../../plan/nearest.ts";
 import { resolve } from "../../plan/resolve.ts";
 import { tableText } from "../../report/screen.ts";
 import type { RunReport } from "../../run/run-report.ts";
+import { passedText } from "../../run/stages/judge.ts";
 import type { Parts } from "../../run/start.ts";
 import type { Arguments } from "../arguments.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
@@ -153,7 +154,7 @@ function outcomeOf({ name, what, caught }: SelftestCase, report: RunReport): Sel
   }
   if (!caught) {
     const ok = report.verdict === "passed";
-    return { ...about, ok, said: ok ? `all ${expectations.length} expectations passed` : report.why };
+    return { ...about, ok, said: ok ? passedText(expectations) : report.why };
   }
   const judged = expectations.find(({ expectation }) => expectation === caught.expectation);
   if (judged?.outcome !== "failed") {

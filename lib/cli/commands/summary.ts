@@ -9,6 +9,7 @@ import { worstVerdict } from "../../model/verdict.ts";
 import { printable } from "../../report/printable.ts";
 import { countRuns, type Unfinished } from "../../report/reporter.ts";
 import { type Ended, headlinesOf, labelled, summaryHtml, summaryText } from "../../report/summary.ts";
+import { WATCHED_EVENTS } from "../../report/watched-run.ts";
 import { readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
@@ -128,10 +129,11 @@ function reported({ folder, title, fields = [], command }: Listed, reporting: Re
   const { lock, report } = readRunDocuments(folder);
   const { runId, name, verdict, why, seed } = report;
   const reporter = reporting.open({ runId, plan: lock.plan, folder, title });
-  // Of all events, these reporters need only the steps of a run that didn't pass.
+  // Of all events, these reporters need only a few of a run that didn't pass.
   const events = join(folder, "events.ndjson");
   for (const line of verdict !== "passed" && existsSync(events) ? logLines(events) : []) {
-    if (line.includes('"type":"step.') && line.trimEnd().endsWith("}")) reporter.event(JSON.parse(line) as RunEvent);
+    if (WATCHED_EVENTS.some((type) => line.includes(`"type":"${type}"`)) && line.trimEnd().endsWith("}"))
+      reporter.event(JSON.parse(line) as RunEvent);
   }
   reporter.end({ ...report, name: labelled(name, fields) });
   const again = command ?? lock.environment.command ?? "";

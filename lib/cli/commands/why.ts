@@ -10,7 +10,7 @@ import { lifeText, type Reason, reasonsFor, reasonsText, warningReasons } from "
 import { printable, printableJson } from "../../report/printable.ts";
 import { wrap } from "../../report/screen.ts";
 import { evidenceOf } from "../../run/recheck.ts";
-import { verdictOf } from "../../run/stages/judge.ts";
+import { worstOf } from "../../run/stages/judge.ts";
 import { isUnfinished } from "../../run/unfinished.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { notesTo } from "../notes.ts";
@@ -45,7 +45,7 @@ export const whyCommand: CommandDetail = {
       const title = printable(`${isCopy ? "INCOMPLETE" : verdict.toUpperCase()}  ${lock.plan.name}, run ${runId}`);
       const decidedBy = isUnfinished(report) ? [] : (report.decidedBy ?? []);
       // The reasons already cover the expectations, so the head has only what else has a share in the verdict.
-      const rest = decidedBy.length > 0 ? verdictOf([], events) : { verdict, why };
+      const rest = decidedBy.length > 0 ? worstOf([], events) : { verdict, why };
       const hasHead = rest.verdict === verdict && (decidedBy.length === 0 || history.failedStep === null);
       const head = hasHead ? `${title}\n${wrap(printable(rest.why), output.columns(), "  ")}\n` : `${title}\n`;
       const reasons = [

@@ -79,7 +79,7 @@ export function note(text: string): HTMLElement {
 
 /** Shows a verdict or another state in its colour. */
 export function state(word: string): HTMLElement {
-  return h("strong", { className: `state ${word}` }, word);
+  return h("strong", { className: `state ${word === "not judged" ? "unjudged" : word}` }, word);
 }
 
 export function link(text: string, onclick: () => void): HTMLElement {

@@ -66,12 +66,24 @@ function causesOf({ title, counts, facts, quoted, source, lines }: ShownFailure,
 /** The causes of the verdict in short, and a mark for each expectation. */
 export const findings: Summary = (run, links) => {
   const passed = run.expectations.filter(({ outcome }) => outcome === "passed");
-  const marks = run.expectations.map(({ name, outcome, summary }) =>
-    h("div", { className: `mark ${outcome}`, title: `${outcome}: ${summary}` }, name, box("dim", summary)),
+  const empty = run.expectations.filter(({ outcome }) => outcome === "not judged").length;
+  const marks = run.expectations.map(({ name, outcome, summary }) => {
+    const title = `${outcome}: ${summary}`;
+    const isEmpty = outcome === "not judged";
+    return h(
+      "div",
+      { className: `mark ${isEmpty ? "unjudged" : outcome}`, title },
+      name,
+      box("dim", isEmpty ? title : summary),
+    );
+  });
+  const count = `${passed.length} of ${marks.length - empty} checks passed${empty === 0 ? "" : `, ${empty} not judged`}`;
+  const remarks = run.expectations.flatMap(({ name, remarks }) =>
+    remarks.map((text) => box("remark", `${name}: ${text}`)),
   );
   const judged =
     marks.length === 0
       ? [h("h2", {}, "Expectations"), note(run.progress ? "They are judged at the end." : "Nothing has been judged.")]
-      : [h("h2", {}, `${passed.length} of ${marks.length} checks passed`), box("marks", ...marks)];
+      : [h("h2", {}, count), ...remarks, box("marks", ...marks)];
   return [...(run.failure ? causesOf(run.failure, links) : []), box("judged", ...judged)];
 };

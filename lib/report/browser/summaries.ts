@@ -19,7 +19,7 @@ export const reasons: Summary = (run, links) =>
   run.reasons.flatMap(({ title, culprits }) => [h("h3", {}, title), list(culprits, links)]);
 
 export const expectations: Summary = (run, links) =>
-  run.expectations.map(({ name, outcome, summary, margins, figures, limits, findings }) =>
+  run.expectations.map(({ name, outcome, summary, margins, figures, limits, findings, remarks }) =>
     h(
       "details",
       { className: "expectation" },
@@ -28,7 +28,7 @@ export const expectations: Summary = (run, links) =>
         {},
         h("span", {}, state(outcome)),
         h("strong", {}, name),
-        box("", summary, ...margins.map(nearness)),
+        box("", summary, ...margins.map(nearness), ...remarks.map((text) => box("remark", text))),
       ),
       list(findings, links),
       box(

@@ -1,7 +1,8 @@
 import type { History } from "../../diagnosis/history.ts";
 import type { Cause, Span } from "../../evidence/folds/away.ts";
 import type { StepLife } from "../../evidence/folds/steps.ts";
-import type { Outcome, Verdict } from "../../model/verdict.ts";
+import type { Standing } from "../../model/standing.ts";
+import type { Verdict } from "../../model/verdict.ts";
 import type { TxRow } from "./tx-rows.ts";
 
 /** Everything that the HTML report shows. Times are in ms on the run's clock. */
@@ -60,9 +61,11 @@ export interface ShownFigure {
 
 export interface ShownExpectation {
   readonly name: string;
-  readonly outcome: Outcome;
+  readonly outcome: Standing;
   readonly summary: string;
   readonly findings: readonly string[];
+  /** Its known faults and warnings. */
+  readonly remarks: readonly string[];
   /** The figures that have a limit. */
   readonly margins: readonly ShownFigure[];
   readonly figures: Pairs;

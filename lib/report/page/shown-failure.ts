@@ -5,7 +5,6 @@ import type { History } from "../../diagnosis/history.ts";
 import { commonestWarnings } from "../../diagnosis/warnings.ts";
 import { counted } from "../../evidence/text.ts";
 import type { Topic } from "../../model/verdict.ts";
-import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { warningReasons } from "../explanation.ts";
 import { brokenLimits, limitSentence } from "../figures.ts";
@@ -36,15 +35,11 @@ export function sentenceOf(record: RunRecord, failures: readonly Failure[], trou
   const [first, ...others] = failures;
   if (!report || !first || !["failed", "error", "inconclusive"].includes(report.verdict)) return report?.why ?? "";
   const [worst] = worstFirst(record);
-  const broken = worst?.outcome === "failed" && isAbout(first, worst) ? brokenLimits(worst) : [];
+  const broken = worst?.outcome === "failed" && first.expectation === worst.expectation ? brokenLimits(worst) : [];
   const machine = report.verdict === "inconclusive" ? trouble[0] : undefined;
   const text = machine ?? (broken.map(limitSentence).join("; ") || first.title);
   const more = others.filter(({ outcome }) => outcome === "failed").length;
   return firstClauses(shortIds(text), SENTENCE) + (more === 0 ? "" : ` (and ${counted(more, "more failure")})`);
-}
-
-function isAbout({ title }: Failure, { expectation }: JudgedExpectation): boolean {
-  return title.startsWith(`${expectation}: `);
 }
 
 /** Returns what the first screen says about the most important failure. */
@@ -59,9 +54,9 @@ export function shownFailure(
   const { facts = [], quoted = [], source } = first;
   const step = stepText(history);
   const [worst] = worstFirst(record);
-  const tally = (worst?.outcome === "failed" && isAbout(first, worst) ? talliesOf(worst, () => history) : []).find(
-    ({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null,
-  );
+  const tally = (
+    worst?.outcome === "failed" && first.expectation === worst.expectation ? talliesOf(worst, () => history) : []
+  ).find(({ topic, healthyMs }) => COUNTED[topic] !== undefined && healthyMs === null);
   // The facts have a step's first two lines, and the bars have the first line of a tally.
   const told = [
     ...(step && history.failedStep?.failure ? step.lines.slice(0, 2) : []),

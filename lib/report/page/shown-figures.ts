@@ -7,12 +7,13 @@ import type { Figure } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { brokenLimits, type KeyFigure, keyFigures, labelOf, limitsOf, showFigure, valueText } from "../figures.ts";
+import { remarksOf, remarkText } from "../remarks.ts";
 import type { Row } from "../results.ts";
 import type { Change, Pairs, Series, ShownExpectation, ShownFigure } from "./data.ts";
 
 /** The first screen has room for this many figures in a row. */
 const MOST_TILES = 7;
-const OUTCOMES = ["failed", "inconclusive", "passed"] as const;
+const OUTCOMES = ["failed", "inconclusive", "passed", "not judged"] as const;
 
 /** Returns the judgements of a run, the worst outcome first. */
 export function worstFirst({ report }: RunRecord): readonly JudgedExpectation[] {
@@ -45,6 +46,7 @@ export function shownExpectations(rows: readonly Row[]): readonly ShownExpectati
       outcome,
       summary: text,
       findings: judged?.findings ?? [],
+      remarks: remarksOf(judged ? [judged] : []).map(remarkText),
       margins: judged ? marginsOf(judged) : [],
       figures: worded(judged?.figures),
       limits: worded(judged?.limits),

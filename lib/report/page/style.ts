@@ -22,7 +22,7 @@ li::marker { color: var(--dim) }
 .failed, .error, .unhealed, .culprit { color: var(--bad) }
 .inconclusive, .interrupted, .cut.off, .skipped, .ineffective, .late { color: var(--unsure) }
 .running { color: var(--link) }
-.dim, th, dt, .cancelled { color: var(--dim) }
+.dim, th, dt, .cancelled, .unjudged { color: var(--dim) }
 .whole { white-space: nowrap }
 .scroll { overflow: auto; max-height: 80vh }
 .scroll table { border-collapse: collapse; width: max-content; min-width: 100%; max-width: max(100%, 900px);
@@ -92,7 +92,9 @@ aside h2 { margin-bottom: 6px; font-size: 14px }
 .mark.passed { color: inherit }
 .mark.passed::before { color: var(--good); content: "✓" }
 .mark.failed::before { content: "✕" }
-.mark:not(.passed) { font-weight: 600 }
+.mark.unjudged::before { content: "–" }
+.mark:not(.passed, .unjudged) { font-weight: 600 }
+.remark { margin: 2px 0 6px; font-size: 12px; color: var(--unsure) }
 .cause { display: flex; gap: 10px; margin: 8px 0 }
 .cause strong { flex: none; min-width: 1.4em; font-size: 18px; line-height: 1.1; text-align: right }
 .cause div { flex: 1 }

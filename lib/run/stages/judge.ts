@@ -7,10 +7,12 @@ import { foldHistory } from "../../diagnosis/fold-history.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { versionTexts } from "../../diagnosis/versions.ts";
 import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
+import { counted } from "../../evidence/text.ts";
 import { listed } from "../../expectations/findings.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
+import { standingOf } from "../../model/standing.ts";
 import { type Judgement, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import type { Place } from "../../plan/call-site.ts";
 import { ownErrorPlace, ownErrorText } from "../own-error-text.ts";
@@ -106,12 +108,36 @@ function judgeOne(expectation: Expectation, evidence: Evidence): Judgement {
   }
 }
 
+/** Returns the verdict of a run that was judged. It can't pass unless an expectation has examined something. */
+export function verdictOf(
+  judged: Conducted["expectations"],
+  events: readonly RunEvent[],
+): Omit<Conducted, "expectations"> {
+  const worst = worstOf(judged, events);
+  if (worst.verdict !== "passed" || judged.some((one) => standingOf(one) === "passed")) return worst;
+  const reasons = judged.map(({ expectation, summary }) => `${expectation}: ${summary}`);
+  return { verdict: "inconclusive", why: `nothing was judged: ${reasons.join("; ") || "the plan has no expectation"}` };
+}
+
+/** Counts the judgements of a run that passed: `8 expectations passed, 2 not judged, 1 warning`. */
+export function passedText(judged: readonly Judgement[]): string {
+  const passed = judged.filter((one) => standingOf(one) === "passed").length;
+  const known = new Set(judged.flatMap((one) => one.known ?? []).map(({ id }) => id)).size;
+  const warnings = judged.flatMap((one) => one.warnings ?? []).length;
+  return [
+    `${counted(passed, "expectation")} passed`,
+    ...(passed < judged.length ? [`${judged.length - passed} not judged`] : []),
+    ...(known > 0 ? [counted(known, "known fault")] : []),
+    ...(warnings > 0 ? [counted(warnings, "warning")] : []),
+  ].join(", ");
+}
+
 /**
  * Returns the worst outcome of the expectations and workloads. An abandoned or unsettled workload makes the run
  * inconclusive. For an inconclusive run, any problems on the host are listed first. Whatever a stage gave up on comes
  * last, in every verdict.
  */
-export function verdictOf(
+export function worstOf(
   judged: Conducted["expectations"],
   events: readonly RunEvent[],
 ): Omit<Conducted, "expectations"> {
@@ -134,9 +160,7 @@ export function verdictOf(
     const untested = judged.filter(
       ({ kind, figures }) => kind === "coverage" && (figures["skipped"] || figures["outages"]),
     );
-    const why = [`${judged.length} expectations passed`, ...untested.map(({ summary }) => summary), ...givenUp].join(
-      "; ",
-    );
+    const why = [passedText(judged), ...untested.map(({ summary }) => summary), ...givenUp].join("; ");
     return { verdict, why };
   }
   const decisive = reasons.filter(({ outcome }) => outcome === verdict).map(({ text }) => text);

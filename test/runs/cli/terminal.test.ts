@@ -53,17 +53,15 @@ export default scenario("asserts").topologyWith((t) => t.validators(3))
 `;
 
 describe("the verdict on a terminal of 100 x 35", { concurrency: 2 }, () => {
-  it("fills at most 20 lines after a chaos run that passed, with a line for each expectation", async (t) => {
+  it("fills at most 20 lines after a chaos run that passed, and names each expectation", async (t) => {
     const cwd = scratch(t);
     copyFileSync(scenario("chaos"), join(cwd, "it.scenario.ts"));
     const block = await finalBlock(t, cwd, "--seed", "glance");
     assert.equal(block.code, 0, block.text);
     assertGlance(block, 20);
     const { expectations, runId } = readReport(latestRun(cwd));
-    assert.deepEqual(
-      block.lines.flatMap((line) => /^ {2}\+ (\S+)/.exec(line)?.[1] ?? []),
-      expectations.map(({ expectation }) => expectation),
-    );
+    for (const { expectation } of expectations) assert.match(block.text, new RegExp(` ${expectation}[, \n]`));
+    assert.match(block.text, /^ {2}\+ liveness +\d+ blocks/m);
     assert.match(block.lines.at(-2) ?? "", /^PASSED {2}chaos, /);
     assert.equal(block.lines.at(-1), `  next    nomos-run report ${runId} --open`);
   });

@@ -42,7 +42,8 @@ test("an inconclusive expectation becomes a GitHub warning, with special charact
     expectation: "a,b",
     summary: "50 %\r\n::error::x\u2028::error::y",
   };
-  const { commands } = told({ ...report, errors: [], expectations: [undecided] }, "--set wallets.count=5");
+  const run = { ...report, verdict: "inconclusive" as const, errors: [], expectations: [undecided] };
+  const { commands } = told(run, "--set wallets.count=5");
   assert.equal(commands, "::warning title=conformance%3A a%2Cb inconclusive::50 %25%0D%0A::error::x%0A::error::y\n");
 });
 

@@ -130,6 +130,7 @@ const ELEMENTS: Readonly<Record<string, readonly [readonly string[], readonly st
   properties: [[], [], ["property"]],
   property: [["name", "value"], [], []],
   testcase: [["name"], ["time", "classname", "group"], ["skipped", "error", "failure", "system-out", "system-err"]],
+  skipped: [[], ["type", "message"], ["#text"]],
   error: [[], ["type", "message"], ["#text"]],
   failure: [[], ["type", "message"], ["#text"]],
   "system-out": [[], [], ["#text"]],
@@ -163,7 +164,12 @@ test("the XML for every outcome matches Jenkins's JUnit schema", () => {
   const undecided = { ...report, verdict: "inconclusive" as const, errors: [] };
   const runs = [
     report,
-    { ...report, verdict: "passed" as const, errors: [], expectations: [passed] },
+    {
+      ...report,
+      verdict: "passed" as const,
+      errors: [],
+      expectations: [passed, { ...passed, notJudged: true as const }],
+    },
     { ...undecided, expectations: [{ ...passed, outcome: "inconclusive" as const }] },
     { ...report, verdict: "interrupted" as const, why: "by SIGINT", errors: [], expectations: [] },
     { ...report, startedAt: "2026-11-23T00:00:00.000Z", endedAt: "2026-11-23T01:00:00.000Z" },

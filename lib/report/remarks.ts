@@ -1,0 +1,33 @@
+import type { KnownOccurrence } from "../model/verdict.ts";
+import type { JudgedExpectation } from "../run/stages/judge.ts";
+
+/** Something that the reader should see, whatever the verdict is. */
+export interface Remark {
+  readonly kind: "known" | "warning";
+  /** The expectation that found it. */
+  readonly expectation: string;
+  readonly text: string;
+}
+
+/** Returns a remark for each known fault that occurred, and then one for each warning. */
+export function remarksOf(expectations: readonly JudgedExpectation[]): readonly Remark[] {
+  return [
+    ...expectations.flatMap(({ expectation, known = [] }) =>
+      known.map((fault): Remark => ({ kind: "known", expectation, text: knownText(fault) })),
+    ),
+    ...expectations.flatMap(({ expectation, warnings = [] }) =>
+      warnings.map(({ text }): Remark => ({ kind: "warning", expectation, text })),
+    ),
+  ];
+}
+
+/** Words a remark for outputs that have no place for its kind. */
+export function remarkText({ kind, text }: Remark): string {
+  return `${kind === "known" ? "known fault" : "warning:"} ${text}`;
+}
+
+/** The short facts come first, because a terminal cuts the end of a line. */
+function knownText({ id, title, upstream, count, unconfirmed }: KnownOccurrence): string {
+  const facts = [count === 1 ? "once" : `${count} times`, ...(unconfirmed ? ["not confirmed for this build"] : [])];
+  return `${id} (${facts.join(", ")}): ${title}${upstream === undefined ? "" : `; ${upstream}`}`;
+}

@@ -1,0 +1,43 @@
+import { failedStep } from "../evidence/folds/steps.ts";
+import type { RunEvent } from "../model/events.ts";
+import { STEPS } from "../model/steps.ts";
+import type { Place } from "../plan/call-site.ts";
+import type { RunReport } from "../run/run-report.ts";
+
+/** A workload that has a share in a run's verdict. */
+export interface WorkloadProblem {
+  readonly workload: string;
+  readonly outcome: "failed" | "inconclusive";
+  readonly what: "failed" | "was abandoned" | "did not settle";
+  readonly why: string;
+  /** The place in the user's file at which it threw. */
+  readonly source?: Place | undefined;
+}
+
+/** Returns the workloads that went wrong, unless a failed step or an error of the run says the same. */
+export function workloadProblems(
+  report: Pick<RunReport, "verdict" | "expectations"> & Partial<Pick<RunReport, "errors">>,
+  events: readonly RunEvent[],
+): readonly WorkloadProblem[] {
+  const { verdict, expectations, errors = [] } = report;
+  const hasFailedStep = failedStep(events) !== undefined;
+  const thrown = events
+    .filter((event) => event.type === "workload.ended")
+    .filter(({ outcome, workload }) => outcome === "failed" && !(hasFailedStep && workload === STEPS))
+    // A coded error of a workload is also an error of the run.
+    .filter(({ why }) => errors.every(({ message }) => message !== why));
+  // The run is inconclusive despite such an error only if the machine may have caused it.
+  const outcome = verdict === "inconclusive" ? verdict : "failed";
+  return [
+    ...thrown.map(({ workload, why, source }) => ({ workload, outcome, what: "failed", why, source }) as const),
+    // A run that broke off before its judgement cancels all its workloads.
+    ...(expectations.length > 0 ? events.flatMap(unfinishedWork) : []),
+  ];
+}
+
+function unfinishedWork(event: RunEvent): readonly WorkloadProblem[] {
+  const isAbandoned = event.type === "workload.ended" && event.outcome === "cancelled";
+  if (!isAbandoned && event.type !== "workload.unsettled") return [];
+  const what = isAbandoned ? "was abandoned" : "did not settle";
+  return [{ workload: event.workload, outcome: "inconclusive", what, why: event.why }];
+}
