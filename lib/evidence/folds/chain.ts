@@ -1,5 +1,6 @@
 import type { HeaderId } from "../../chain/types.ts";
-import type { EventOf, RunEvent } from "../../model/events.ts";
+import type { EventOf } from "../../model/events.ts";
+import { shared } from "./shared.ts";
 
 /** A block as recorded when an observer first saw it. */
 export type SeenEvent = EventOf<"block.seen">;
@@ -20,21 +21,24 @@ type View = EventOf<"chain.view">;
  * that a running node shows; between equally long chains, the smaller tip id decides. When no node is running any more,
  * the last canonical chain counts.
  */
-export function foldChain(events: readonly RunEvent[], untilSeq: number): ChainEvidence {
+export const foldChain = shared((events, untilSeq): ChainEvidence => {
   const blocks = new Map<HeaderId, SeenEvent>();
   const views = new Map<string, View>();
-  let head: View | undefined;
+  let lastToEnd: View | undefined;
   for (const event of events) {
     if (event.seq > untilSeq) break;
     if (event.type === "block.seen" && !blocks.has(event.block)) blocks.set(event.block, event);
     if (event.type === "chain.view") views.set(event.node, event);
-    if (event.type === "node.ended") views.delete(event.node);
-    if (event.type === "chain.view" || event.type === "node.ended") head = best(views) ?? head;
+    if (event.type === "node.ended") {
+      lastToEnd = views.get(event.node) ?? lastToEnd;
+      views.delete(event.node);
+    }
   }
+  const head = best(views) ?? lastToEnd;
   const canonical = head ? branchOf(blocks, head.tip) : [];
   const ids = new Set(canonical.map(({ block }) => block));
   return { blocks, canonical, isCanonical: (id) => ids.has(id) };
-}
+});
 
 function best(views: ReadonlyMap<string, View>): View | undefined {
   let found: View | undefined;

@@ -1,8 +1,8 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import { largest } from "../../core/statistics/extremes.ts";
-import type { RunEvent } from "../../model/events.ts";
 import { foldChain, type SeenEvent } from "./chain.ts";
+import { shared } from "./shared.ts";
 
 /** Blocks that were seen to become final. */
 export interface FinalityEvidence {
@@ -15,7 +15,7 @@ export interface FinalityEvidence {
 }
 
 /** Follows every node's LIB over the stream, up to the event `untilSeq`. */
-export function foldFinality(events: readonly RunEvent[], untilSeq = Number.POSITIVE_INFINITY): FinalityEvidence {
+export const foldFinality = shared((events, untilSeq): FinalityEvidence => {
   const { blocks } = foldChain(events, untilSeq);
   const current = new Map<string, Map<number, HeaderId>>();
   const chains: FinalChain[] = [];
@@ -48,7 +48,7 @@ export function foldFinality(events: readonly RunEvent[], untilSeq = Number.POSI
     while (height !== null && finalAt.length <= height) finalAt.push(event.t);
   }
   return { chains, finalAt: (height) => finalAt[height] };
-}
+});
 
 /** Returns whether the chain of the new LIB contains the blocks that the node finalised before. */
 function agrees(

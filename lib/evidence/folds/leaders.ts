@@ -1,6 +1,7 @@
 import type { HeaderId } from "../../chain/types.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
 import type { RunEvent } from "../../model/events.ts";
+import { shared } from "./shared.ts";
 
 /** The maker of a block. */
 export interface Made {
@@ -14,7 +15,7 @@ export interface Made {
 export const NO_LEADER = "real nodes show it only in their logs, at the level info";
 
 /** Returns who made each block, as its header or the nodes' logs say. Includes blocks that no observer saw. */
-export function foldLeaders(events: readonly RunEvent[]): ReadonlyMap<HeaderId, Made> {
+export const foldLeaders: (events: readonly RunEvent[]) => ReadonlyMap<HeaderId, Made> = shared((events) => {
   const made = new Map<HeaderId, { leaders: string[]; at: number | null }>();
   const note = (block: HeaderId, node: string, at?: number) => {
     const one = getOrMake(made, block, () => ({ leaders: [] as string[], at: null }));
@@ -26,4 +27,4 @@ export function foldLeaders(events: readonly RunEvent[]): ReadonlyMap<HeaderId, 
     if (event.type === "block.proposed") note(event.block, event.node, event.at);
   }
   return made;
-}
+});
