@@ -1,4 +1,5 @@
 import * as v from "valibot";
+import { CHAIN_RULE_EVENTS } from "./chain-rules.ts";
 import { TRAFFIC_EVENTS } from "./traffic-events.ts";
 import type { Finding } from "./verdict.ts";
 
@@ -213,6 +214,7 @@ export const EVENT_SCHEMAS = {
     said: v.string(),
     seen: v.string(),
   }),
+  ...CHAIN_RULE_EVENTS,
   /**
    * The judged window in slots, including both ends. `window.opened` has the first judged slot and the canonical height
    * at that time. `window.closed` has the last judged slot, which is old enough that observers have seen its block.

@@ -1,4 +1,5 @@
 import type { BlobId, Block, Genesis, HeaderId, NotePublicKey, Share } from "../chain/types.ts";
+import type { ChainProtocol } from "./chain-rules.ts";
 import type { LedgerClient } from "./ledger.ts";
 import type { NodeClient, Transport } from "./node-client.ts";
 import type { ServiceClient } from "./node-services.ts";
@@ -55,6 +56,8 @@ export interface NodeChain {
   readonly blobStep?: number;
   /** How long a restarted node's blocks may fail to reach any peer, in ms. Absent if they propagate immediately. */
   readonly unheardMs?: number;
+  /** What the rules of consensus and API need to know of these nodes. Without it, they are not judged. */
+  readonly protocol?: ChainProtocol;
   /** The default consensus parameters. Absent if they are the same as the embedded node's. */
   readonly consensus?: Consensus;
   /**

@@ -5,6 +5,7 @@ import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
+import { RULE_CASES } from "./rule-cases.ts";
 
 /** Every case has this many validators, followed by one executor. */
 const VALIDATORS = 4;
@@ -256,6 +257,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
         .partition({ at: "76s", for: "8s", targets: "validator-2" }),
     ),
   },
+  ...RULE_CASES,
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",

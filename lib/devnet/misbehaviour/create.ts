@@ -2,6 +2,19 @@ import { createMachine } from "../machine/machine.ts";
 import { createSharedMemo, type SharedMemo } from "../machine/shared-memo.ts";
 import type { Machine, MachineConfig, Snapshot } from "../machine/types.ts";
 import { Equivocates, WithholdsBlocks } from "./blocks.ts";
+import {
+  ChangesOldBlocks,
+  CutsHeaders,
+  configOf,
+  Dozes,
+  ForgetsFinalBlock,
+  GarblesFinalStream,
+  LosesOldBlocks,
+  MisdatesBlock,
+  StartsWrong,
+  StepsBack,
+  snapshotOf,
+} from "./broken-rules.ts";
 import { LiesAboutHeight, ServesOldTip } from "./chain.ts";
 import type { Disguised } from "./disguise.ts";
 import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from "./latent-bugs.ts";
@@ -26,6 +39,19 @@ const DISGUISES: {
   equivocate: Equivocates,
   "serve-old-tip": ServesOldTip,
   "lie-about-height": LiesAboutHeight,
+  "forget-recent-blocks": StartsWrong,
+  "forget-final-block": ForgetsFinalBlock,
+  "misplace-final-block": StartsWrong,
+  "step-back": StepsBack,
+  "keep-first-branch": StartsWrong,
+  "run-ahead": StartsWrong,
+  "misdate-block": MisdatesBlock,
+  "cut-headers": CutsHeaders,
+  "lose-old-blocks": LosesOldBlocks,
+  "change-old-blocks": ChangesOldBlocks,
+  "skip-final-blocks": GarblesFinalStream,
+  "repeat-final-blocks": GarblesFinalStream,
+  doze: Dozes,
   "accept-double-spends": AcceptsDoubleSpends,
   "lose-shares": LosesShares,
   "corrupt-shares": CorruptsShares,
@@ -48,7 +74,7 @@ export function createNodeMachine(
   const machine =
     misbehave?.kind === "accept-double-spends"
       ? createMachine(config, snapshot, now, createSharedMemo(), DOUBLE_SPENDING)
-      : createMachine(config, snapshot, now, memo);
+      : createMachine(configOf(config, misbehave), snapshotOf(snapshot, misbehave), now, memo);
   return misbehave ? disguise({ machine, config }, misbehave.kind, misbehave) : machine;
 }
 

@@ -4,9 +4,11 @@ import { bytesToHex, hexToBytes } from "../../core/bytes.ts";
 import { CodedError } from "../../core/errors.ts";
 import type { Made, NodeClient, NodeResponse, NodeWallet, Transport } from "../../model/node-client.ts";
 import type { ServiceClient } from "../../model/node-services.ts";
+import { finalStreamOf } from "../client/final-stream.ts";
 import { Caller } from "../client/node-client.ts";
 import { baseClient } from "../real/client.ts";
 import { fundRequest, inscribeOp, ledgerOf, reasonOf, WALLET_TIMEOUT_MS } from "./ledger.ts";
+import { marketOf } from "./market.ts";
 import { LOGOS_ROUTES } from "./routes.ts";
 import { servicesOf } from "./service-client.ts";
 import { definitionCalls } from "./services.ts";
@@ -28,6 +30,8 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
   return {
     ...baseClient(caller, "logos"),
     ...definitionCalls(caller),
+    ...finalStreamOf(caller),
+    market: marketOf(caller),
     info: (options) => caller.call(LOGOS_ROUTES.info, {}, options),
     wallet: walletOf(caller),
     ledger: ledgerOf(caller),

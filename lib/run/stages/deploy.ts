@@ -61,6 +61,7 @@ function follow(
     recent: found?.recent,
     clock,
     events: recorder,
+    altering: nodeKind.chain?.protocol && { keys: nodeKind.chain.protocol.alteringKeys, programs: plan.programs },
     leaders: nodeKind.chain?.leaders?.(plan) ?? new Map<string, string>(),
     logged: nodeKind.chain?.proposalIn && { proposalIn: nodeKind.chain.proposalIn, wallAtStart },
     intervalMs: Math.min(most, feedIntervalMs(plan.consensus.slotMs, nodes, isAwaited)),
