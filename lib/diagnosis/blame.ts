@@ -59,6 +59,11 @@ export function faultBehindLag({ name, lag }: NodeHistory, known: Known): FaultH
   return faultBehind(onset, [name], { faults: known.faults.filter(lasts) }, (lag.to - lag.from) / 3);
 }
 
+/** Returns the last fault that hit a node before it left the chain, if the node hadn't recovered from it by then. */
+export function faultBeforeFork({ name, fork }: NodeHistory, known: Known): FaultHistory | undefined {
+  return fork && faultBehind({ from: fork.t - known.slotMs, to: fork.t }, [name], known);
+}
+
 /** Returns the time in which a node stayed behind without a fault; null if it never did. */
 export function stallOf(node: NodeHistory, known: Known): Span | null {
   const { lag, absences } = node;
@@ -101,6 +106,11 @@ export function whyUnanswered(
 export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, known: Known): Blame {
   const from = known.chainStart + slot * known.slotMs;
   const node = leader ?? seenBy;
+  const fork = known.nodes.find(({ name }) => name === node)?.fork;
+  const isHarmed = ({ inForce, harm }: FaultHistory) =>
+    inForce !== null && inForce.from <= from && from <= harm.until && harm.nodes.includes(node);
+  // A fault that never healed stays in force, but it isn't what keeps the node on its branch.
+  if (fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   // The leader may have missed the block before its own, or the next leader may have missed this one.
   const span = { from: from - known.slotMs, to: from + known.slotMs };
   const trouble = troubleOf(instant(from), [node], known, known.slotMs) ?? troubleOf(span, [node], known, known.slotMs);

@@ -3,6 +3,7 @@ import { hopelessText } from "../expectations/healthy-latency.ts";
 import type { Topic } from "../model/verdict.ts";
 import { faultsOf } from "./blame.ts";
 import type { Tally } from "./culprits.ts";
+import { nodeFate } from "./fates.ts";
 import type { Blame, Cause, Harm, History } from "./history.ts";
 import { lookUp } from "./lives.ts";
 import { slowAbove } from "./victims.ts";
@@ -13,6 +14,8 @@ const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>
   "not-joined": (node) => `before ${node} had joined`,
   ahead: (node) => `while ${node} was still ahead after its clock had been corrected`,
   behind: (node) => `while ${node} had stopped following the chain`,
+  forked: (node) => `because ${node} had left the chain`,
+  "broke-rule": (node) => `because ${node} broke a rule`,
   dropped: (node) => `because ${node} didn't pass them on`,
   refused: (node) => `because ${node} refused transactions`,
   slow: (node) => `because ${node} was slow to answer`,
@@ -108,8 +111,11 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
       ? ` ${causeText(first, history)}`
       : `: ${[...each, ...(rest > 0 ? [`${rest} for other reasons`] : [])].join(", ")}`;
   const counts = headline(sum(culprits), tally, history) + causes;
-  if (headline === lostBlocks) return [counts];
+  if (headline === lostBlocks) {
+    const forked = history.nodes.filter(({ name, fork }) => fork && culprits.some(({ node }) => node === name));
+    return [...forked.slice(0, 1).map((node) => nodeFate(node, history)), counts];
+  }
   // A slot without a block of the chain can have lost blocks, which come before the gap.
-  const example = lookUp(first.subject, history).at(-1)?.fate;
+  const example = lookUp(tally.extreme ?? first.subject, history).at(-1)?.fate;
   return example === undefined ? [counts] : [counts, example];
 }

@@ -1,7 +1,7 @@
 import { largest } from "../core/statistics/extremes.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import { healthyLatencyMs } from "../expectations/healthy-latency.ts";
-import type { Judgement, Margin, Topic } from "../model/verdict.ts";
+import type { Finding, Judgement, Margin, Topic } from "../model/verdict.ts";
 import { stepTroubles } from "./failed-step.ts";
 import type { Cause, History } from "./history.ts";
 import { tight, usedBy } from "./margin.ts";
@@ -34,6 +34,8 @@ export interface Tally {
   readonly healthyMs: number | null;
   /** The worst comes first. */
   readonly culprits: readonly Culprit[];
+  /** The one victim whose size is the figure, as for a maximum. It is the example to show, whatever its cause. */
+  readonly extreme?: string | undefined;
 }
 
 /** A judgement, with the kind of its expectation. */
@@ -43,7 +45,7 @@ type Judged = Judgement & { readonly kind: string };
 export interface RunCulprit extends Culprit {
   /** The expectation that it made fail. */
   readonly expectation: string;
-  readonly topic: Topic | "step";
+  readonly topic: Topic | "step" | "rule";
 }
 
 /**
@@ -66,7 +68,24 @@ export function runCulprits(
         culprits.map((one) => ({ expectation: judged.expectation, topic, ...one })),
       ),
     );
-  return [...ofStep, ...others.toSorted((a, b) => Number(BLAMELESS.has(a.cause)) - Number(BLAMELESS.has(b.cause)))];
+  const ofRules = expectations.flatMap(({ expectation, outcome, violations = [] }) =>
+    culpritsAmong(outcome === "failed" ? violations.flatMap((one) => offenderOf(one, history)) : []).map((one) => ({
+      expectation,
+      topic: "rule" as const,
+      ...one,
+    })),
+  );
+  return [
+    ...ofStep,
+    ...ofRules,
+    ...others.toSorted((a, b) => Number(BLAMELESS.has(a.cause)) - Number(BLAMELESS.has(b.cause))),
+  ];
+}
+
+function offenderOf({ node, atMs }: Finding, { end }: History): readonly Victim[] {
+  return node === undefined
+    ? []
+    : [{ cause: "broke-rule", node, fault: null, at: atMs ?? end, subject: node, size: 0 }];
 }
 
 /** Pairs the figures of a recorded judgement with their limits. */
@@ -100,7 +119,10 @@ function tally(topic: Topic, margin: Margin | null, history: History): Tally {
   const healthyMs = limited && topic !== "gaps" ? healthyLatencyMs(limited.figure, history) : null;
   const isHopeless = limited !== null && healthyMs !== null && limited.limit < healthyMs && usedBy(limited) >= 1;
   const victims = VICTIMS[topic](history, above);
-  if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims) };
+  const atFigure = limited ? victims.filter(({ size }) => size >= Math.floor(limited.value)) : [];
+  const isMaximum = limited !== null && topic !== "gaps" && atFigure.every(({ size }) => size < limited.value + 1);
+  const extreme = isMaximum ? atFigure[0]?.subject : undefined;
+  if (!isHopeless) return { topic, margin, above, healthyMs: null, culprits: culpritsAmong(victims), extreme };
   // The limit would have failed anyway, so faults and nodes count only for what is slow by any measure.
   const slow = slowAbove(null, history);
   const isNamed = ({ cause, size }: Victim) => size > slow && !BLAMELESS.has(cause);

@@ -1,5 +1,5 @@
 import { atTime, duration } from "../evidence/text.ts";
-import { faultBehindLag } from "./blame.ts";
+import { faultBeforeFork, faultBehindLag } from "./blame.ts";
 import { blobDelays, type Delay, txDelays } from "./delays.ts";
 import {
   type BlobHistory,
@@ -59,9 +59,14 @@ export function blobFate(blob: BlobHistory, history: History): string {
   return `${name} is in the chain, but could not be read back: ${why}`;
 }
 
-/** Describes how far a node fell behind. */
+/** Describes where a node left the chain, or else how far it fell behind. */
 export function nodeFate(node: NodeHistory, history: History): string {
-  const { name, lag } = node;
+  const { name, lag, fork } = node;
+  if (fork) {
+    const fault = faultBeforeFork(node, history);
+    const when = fault ? `, ${fork.t > fault.harm.until ? "after" : "during"} ${faultName(fault)},` : "";
+    return `${name} left the chain at height ${fork.height} ${atTime(fork.t)}${when} and never returned`;
+  }
   if (!lag) return `${name} was never seen behind the other nodes`;
   const fault = faultBehindLag(node, history);
   const how =

@@ -33,7 +33,7 @@ export function foldHistory(recorded: Recorded): History {
       nodes.map(({ stake }) => stake),
       stakeOf(nodes),
     ),
-    nodes: foldNodes(events, nodes, chain.blocks, window),
+    nodes: foldNodes(events, nodes, chain, window),
     blocks: blocksOf(events, chain, closedSeq),
     faults: foldFaultHistories(events, plan, closedAt),
   };

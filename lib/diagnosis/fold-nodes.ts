@@ -1,34 +1,33 @@
 import { type Absence, awayTimes, isUnplannedSilence } from "../evidence/folds/away.ts";
-import type { ChainEvidence } from "../evidence/folds/chain.ts";
+import type { ChainEvidence, SeenEvent } from "../evidence/folds/chain.ts";
 import { foldReorganisations } from "../evidence/folds/reorganisations.ts";
 import { commonTimes, reachedTimes } from "../evidence/folds/staleness.ts";
-import type { Window } from "../evidence/folds/window.ts";
+import { slotStart, type Window } from "../evidence/folds/window.ts";
 import { duration } from "../evidence/text.ts";
-import type { RunEvent } from "../model/events.ts";
+import type { EventOf, RunEvent } from "../model/events.ts";
 import type { PlannedNode } from "../model/plan.ts";
 import { buildText } from "../model/programs.ts";
 import type { NodeHistory } from "./history.ts";
-
-type Blocks = ChainEvidence["blocks"];
 
 /** Builds the history of each node, up to the end of the window. */
 export function foldNodes(
   events: readonly RunEvent[],
   nodes: readonly PlannedNode[],
-  blocks: Blocks,
+  chain: ChainEvidence,
   window: Window,
 ): readonly NodeHistory[] {
   const byNode = Map.groupBy(events, (event) => ("node" in event ? event.node : null));
   const away = awayTimes(events, nodes, window.closedSeq);
   const reached = reachedTimes(events, nodes, window.closedSeq);
   const common = commonTimes(reached);
-  const switches = Map.groupBy(foldReorganisations(events, blocks, window.closedSeq), ({ node }) => node);
+  const switches = Map.groupBy(foldReorganisations(events, chain.blocks, window.closedSeq), ({ node }) => node);
   return nodes.map(({ name, stake }) => {
     const own = byNode.get(name) ?? [];
     const views = own.filter((event) => event.type === "chain.view").filter(({ seq }) => seq <= window.closedSeq);
     const programs = own.flatMap((event) =>
       event.type === "node.started" && event.program ? [{ ...event.program, t: event.t }] : [],
     );
+    const fork = forkOf(views.at(-1), chain, window);
     return {
       name,
       stake,
@@ -47,8 +46,25 @@ export function foldNodes(
         .map(({ t, height, libHeight }) => [t, height, libHeight] as const),
       reorganisations: (switches.get(name) ?? []).map(({ t, depth }) => [t, depth] as const),
       lag: longestLag(reached.get(name) ?? [], common, window),
+      ...(fork && { fork }),
     };
   });
+}
+
+/** Ties leave a healthy node on a shorter branch of its own now and then. */
+const FORK_BLOCKS = 4;
+
+/** Returns where a node's last view leaves the canonical chain, if that is more than a tie. */
+function forkOf(last: EventOf<"chain.view"> | undefined, chain: ChainEvidence, window: Window): NodeHistory["fork"] {
+  if (!last) return undefined;
+  let first: SeenEvent | undefined;
+  for (let block = chain.blocks.get(last.tip); block && !chain.isCanonical(block.block); ) {
+    first = block;
+    block = chain.blocks.get(block.parent);
+  }
+  if (!first || first.height > (chain.canonical.at(-1)?.height ?? 0)) return undefined;
+  const isFork = last.height - first.height + 1 >= FORK_BLOCKS || (last.libHeight ?? 0) >= first.height;
+  return isFork ? { t: slotStart(window, first.slot), height: first.height } : undefined;
 }
 
 /** Shorter silences happen on any busy machine. */

@@ -62,6 +62,8 @@ export interface NodeHistory {
   readonly reorganisations: readonly (readonly [t: number, depth: number])[];
   /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
+  /** Set if the node ended on a branch of its own. `t` is when the first block of that branch was made. */
+  readonly fork?: { readonly t: number; readonly height: number };
 }
 
 /** The history of a service. It is absent from its end until it is ready again. */
@@ -166,6 +168,8 @@ type NodeCause =
   | "ahead"
   | "not-joined"
   | "behind"
+  | "forked"
+  | "broke-rule"
   | "dropped"
   | "refused"
   | "slow"

@@ -15,9 +15,11 @@ export interface Suspect {
   readonly aliases: readonly string[];
   /** Only lines of this time count; null if all do. */
   readonly during: Span | null;
+  /** When its trouble began. Absent if that is unknown. */
+  readonly since?: number;
 }
 
-/** The most frequent warning about a node. */
+/** A warning about a node: the most frequent one, or the first unusual one near the start of its trouble. */
 export interface Warning {
   /** The node that it concerns. */
   readonly about: string;
@@ -26,6 +28,8 @@ export interface Warning {
   readonly count: number;
   /** The nodes that logged it. */
   readonly by: readonly string[];
+  /** Set for the first unusual warning: when it was first logged. */
+  readonly firstAt?: number;
 }
 
 /** The level, and the module that may follow it. */
@@ -39,17 +43,20 @@ const MAX_LENGTH = 200;
 const MAX_KINDS = 10_000;
 /** A node's own warning is about its trouble only if it logs it this many times as often as the others do. */
 const UNUSUAL = 3;
+/** A warning is near the start of the trouble if it first appears at most this long before or after it. */
+const NEAR_MS = 20_000;
 
 /** Lines that differ only in numbers and ids. */
 interface Kind {
   /** The message in pieces. Those that differ between lines are empty. */
   readonly pieces: string[];
   readonly counts: Map<string, number>;
+  readonly firstAt: number;
 }
 
 /**
  * Finds each suspect's most frequent warning or error: one of another node that names it, or one of its own that the
- * other nodes don't log as often.
+ * other nodes don't log as often. That is often a consequence, so the first unusual one of its own comes before it.
  * @param nodes the number of nodes
  */
 export function commonestWarnings(
@@ -74,11 +81,11 @@ export function commonestWarnings(
     const key = pieces.filter((_, i) => i % 2 === 0).join("#");
     for (const { node: name, aliases, during, named, own, others } of all) {
       if (during && (t < during.from || t > during.to)) continue;
-      if (node === name) note(own, key, pieces, node);
-      else note([name, ...aliases].some((word) => mentions(message, word)) ? named : others, key, pieces, node);
+      if (node === name) note(own, key, pieces, node, t);
+      else note([name, ...aliases].some((word) => mentions(message, word)) ? named : others, key, pieces, node, t);
     }
   }
-  return all.flatMap(({ node, named, own, others }) => {
+  return all.flatMap(({ node, since, named, own, others }) => {
     const usual = (key: string) => total(others.get(key)) / Math.max(1, nodes - 1);
     const unusual = [...own].filter(([key, kind]) => total(kind) > UNUSUAL * usual(key));
     // Of equally frequent warnings, the later one is more likely about the trouble than about the node's start.
@@ -86,7 +93,20 @@ export function commonestWarnings(
       .map(([, kind]) => kind)
       .toReversed()
       .sort((a, b) => total(b) - total(a));
-    return first ? [{ about: node, text: quoted(first), count: total(first), by: [...first.counts.keys()] }] : [];
+    const [earliest] = unusual
+      .map(([, kind]) => kind)
+      .filter(({ firstAt }) => since !== undefined && Math.abs(firstAt - since) <= NEAR_MS)
+      .sort((a, b) => a.firstAt - b.firstAt);
+    const warning = (kind: Kind) => ({
+      about: node,
+      text: quoted(kind),
+      count: total(kind),
+      by: [...kind.counts.keys()],
+    });
+    return [
+      ...(earliest ? [{ ...warning(earliest), firstAt: earliest.firstAt }] : []),
+      ...(first && first !== earliest ? [warning(first)] : []),
+    ];
   });
 }
 
@@ -98,8 +118,8 @@ function mentions(text: string, word: string): boolean {
   return false;
 }
 
-function note(kinds: Map<string, Kind>, key: string, pieces: readonly string[], node: string): void {
-  const kind = kinds.get(key) ?? { pieces: [...pieces], counts: new Map<string, number>() };
+function note(kinds: Map<string, Kind>, key: string, pieces: readonly string[], node: string, t: number): void {
+  const kind = kinds.get(key) ?? { pieces: [...pieces], counts: new Map<string, number>(), firstAt: t };
   if (kinds.size < MAX_KINDS) kinds.set(key, kind);
   for (const [i, piece] of pieces.entries()) if (kind.pieces[i] !== piece) kind.pieces[i] = "";
   kind.counts.set(node, (kind.counts.get(node) ?? 0) + 1);

@@ -8,6 +8,7 @@ import { marginText, tight } from "../diagnosis/margin.ts";
 import { versionsIn } from "../diagnosis/versions.ts";
 import type { Warning } from "../diagnosis/warnings.ts";
 import { few, shortIds } from "../diagnosis/words.ts";
+import { atTime } from "../evidence/text.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
 import { isUnfinished } from "../run/unfinished.ts";
@@ -72,10 +73,13 @@ function reasonOf(judged: JudgedExpectation, trouble: readonly string[], history
   return [{ title: `${expectation} ${how}: ${detail}`, culprits: [...causes, ...own.slice(0, most).map(shortIds)] }];
 }
 
-/** Quotes the most frequent warnings about the culprits. */
+/** Quotes the warnings about the culprits. */
 export function warningReasons(warnings: readonly Warning[]): readonly Reason[] {
-  return warnings.map(({ about, text, count, by }) => ({
-    title: `the most frequent warning about ${about}`,
+  return warnings.map(({ about, text, count, by, firstAt }) => ({
+    title:
+      firstAt === undefined
+        ? `the most frequent warning about ${about}`
+        : `the first unusual warning of ${about}, ${atTime(firstAt)}`,
     culprits: [
       `"${text}", ${count === 1 ? "once" : `${count} times`} in the ${by.length === 1 ? "log" : "logs"} of ${few(by)}`,
     ],

@@ -14,7 +14,7 @@ import type { RunEvent } from "../../model/events.ts";
 /** The logs are searched for this many culprits. */
 const MAX_SUSPECTS = 2;
 
-/** Searches a run's logs for the most frequent warning about each of its worst culprits. */
+/** Searches a run's logs for the first unusual and the most frequent warning about each of its worst culprits. */
 export function culpritWarnings(
   folder: string,
   culprits: readonly Culprit[],
@@ -24,7 +24,16 @@ export function culpritWarnings(
   const addresses = addressesIn(folder);
   const suspects = [...Map.groupBy(culprits, ({ node }) => node)]
     .flatMap(([node, [first]]): Suspect[] =>
-      node === null ? [] : [{ node, aliases: addresses(node), during: faultsOf(first, history)[0]?.inForce ?? null }],
+      node === null || !first
+        ? []
+        : [
+            {
+              node,
+              aliases: addresses(node),
+              during: faultsOf(first, history)[0]?.inForce ?? null,
+              since: first.firstAt,
+            },
+          ],
     )
     .slice(0, MAX_SUSPECTS);
   if (suspects.length === 0) return [];

@@ -1,13 +1,12 @@
-import { runCulprits } from "../../diagnosis/culprits.ts";
+import { type RunCulprit, runCulprits } from "../../diagnosis/culprits.ts";
 import type { History } from "../../diagnosis/history.ts";
 import { BLAMELESS } from "../../diagnosis/victims.ts";
 import type { RunEvent } from "../../model/events.ts";
-import type { Topic } from "../../model/verdict.ts";
 import type { JudgedExpectation } from "../../run/stages/judge.ts";
 import type { ChartName, Focus, Limit } from "./data.ts";
 
 /** The chart for a failure that has no limit to draw. The heights of the nodes show all others. */
-const CHARTS: Readonly<Partial<Record<Topic | "step", ChartName>>> = {
+const CHARTS: Readonly<Partial<Record<RunCulprit["topic"], ChartName>>> = {
   "slow-transactions": "latency",
   "lost-transactions": "transactions",
   refusals: "refusals",

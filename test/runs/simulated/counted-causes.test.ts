@@ -4,6 +4,7 @@ import { culpritWarnings } from "../../../lib/cli/recorded/culprit-warnings.ts";
 import { createSimulationDeployer } from "../../../lib/deployers/simulation/simulation.ts";
 import { runCulprits } from "../../../lib/diagnosis/culprits.ts";
 import { foldHistory } from "../../../lib/diagnosis/fold-history.ts";
+import { latencyOf } from "../../../lib/diagnosis/history.ts";
 import { leaders, minority, scenario } from "../../../lib/index.ts";
 import type { RunEvent } from "../../../lib/model/events.ts";
 import { resolve } from "../../../lib/plan/resolve.ts";
@@ -231,4 +232,40 @@ test("no node is blamed for refusals while the runner can't reach the cluster", 
     blamed.map(({ cause, node }) => [cause, node]),
     [["cluster", null]],
   );
+});
+
+test("a fork is dated at its start, and the first unusual warning comes before the most frequent one", async (t) => {
+  const builder = fiveWith(1, { misbehave: { kind: "ban-peers-after-pause" } })
+    .chaosWith((c) => c.pause({ at: "20s", for: "8s", targets: "validator-1" }))
+    .withRunDuration("90s");
+  const { text, warnings, history } = await explain(t, builder);
+  const resumed = history.faults[0]?.harm.until ?? 0;
+  const forkAt = history.nodes[1]?.fork?.t ?? 0;
+  assert.ok(forkAt >= resumed - history.slotMs && forkAt < resumed + 20_000, `${forkAt} after ${resumed}`);
+  assert.match(text, /validator-1 left the chain at height \d+ at \S+, after chaos 1 .*, and never returned/);
+  assert.match(text, /because validator-1 had left the chain/);
+  assert.doesNotMatch(text, /while validator-1 was paused/);
+  assert.match(warnings[0]?.text ?? "", /^bans all its peers/);
+  assert.ok(Math.abs((warnings[0]?.firstAt ?? 0) - resumed) < history.slotMs);
+  assert.ok((warnings[1]?.count ?? 0) > 10);
+});
+
+test("a broken maximum shows the slowest transaction, even if another fault delayed more of them", async (t) => {
+  const builder = fiveWith(0, {})
+    .topologyWith((net) => net.networkStar().securityParam(20))
+    .wallets(60)
+    .transactionsWith((txs) => txs.rate(3))
+    .chaosWith((c) =>
+      c
+        .flap({ at: "10s", for: "90s", cut: "6s", period: "14s", targets: "validator-0" })
+        .kill({ at: "130s", for: "24s", targets: "validator-0" }),
+    )
+    .expect("transaction-inclusion", { max: "4s" })
+    .withRunDuration("190s");
+  const { text, history, culprits } = await explain(t, builder);
+  const [slowest] = history.transactions.toSorted(
+    (a, b) => (latencyOf(b, history) ?? 0) - (latencyOf(a, history) ?? 0),
+  );
+  assert.notEqual(culprits[0]?.subject, slowest?.name);
+  assert.ok(text.includes(`(${slowest?.name}) took`), text);
 });
