@@ -14,6 +14,7 @@ const CAUSES: Readonly<Record<Exclude<Cause, "fault">, (node: string) => string>
   "not-joined": (node) => `before ${node} had joined`,
   ahead: (node) => `while ${node} was still ahead after its clock had been corrected`,
   behind: (node) => `while ${node} had stopped following the chain`,
+  idle: (node) => `while ${node} made no blocks`,
   forked: (node) => `because ${node} had left the chain`,
   "broke-rule": (node) => `because ${node} broke a rule`,
   dropped: (node) => `because ${node} didn't pass them on`,

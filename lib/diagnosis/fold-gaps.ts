@@ -61,11 +61,12 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
   const missingIn = (slot: number): ReadonlyMap<string, string> => {
     const start = slotStart(window, slot);
     const around = { from: start - window.slotMs, to: start + window.slotMs };
-    const away = known.nodes.flatMap(({ name, absences }): [string, string][] => {
+    const away = known.nodes.flatMap(({ name, absences, droughts }): [string, string][] => {
       const absence = absences.find((one) => overlap(one, instant(start)));
       if (absence) return [[name, absence.from === 0 ? "had not joined yet" : ABSENT[absence.cause]]];
       const stall = stalls.get(name);
       if (stall && overlap(stall, instant(start))) return [[name, "had stopped following the chain"]];
+      if (droughts?.some((one) => covers(one, start))) return [[name, "made no blocks"]];
       // Liveness also leaves out the slots around an absence, although the node could lead in them.
       return alive.counts(slot, name) || absences.some((one) => overlap(one, around)) ? [] : [[name, "was cut off"]];
     });
@@ -88,7 +89,7 @@ export function foldGaps({ plan, events, occupancy }: Recorded, known: Known, wi
       // Compute the chance of such a gap anywhere in the run: one can begin after any block.
       inSomeRun: -Math.expm1(-pEmpty * whole * (window.toSlot - window.fromSlot + 1)),
       missing,
-      lacksStake: likelier >= DECISIVE,
+      lacksStake: likelier >= DECISIVE || slots.some((slot) => idleAt(slotStart(window, slot), known)),
     };
     const { text, ...explained } = byMachine(found) ?? byLostBlock(found) ?? byMissingStake(found) ?? byLength(found);
     const name = gap.fromSlot === gap.toSlot ? `slot ${gap.fromSlot}` : `slots ${gap.fromSlot} to ${gap.toSlot}`;
@@ -119,7 +120,8 @@ function byMissingStake({ known, starts, missing, lacksStake }: Case): Explained
   if (!lacksStake) return undefined;
   const blames = starts.map((t, i) => {
     const absent = [...(missing[i]?.keys() ?? [])];
-    return troubleOf(instant(t), absent, known) ?? blame("chance", t);
+    const idle = idleAt(t, known);
+    return troubleOf(instant(t), absent, known) ?? blame(idle ? "idle" : "chance", t, idle);
   });
   const lacking = missing.filter(({ size }) => size > 0);
   const who = few(lacking.flatMap((away) => [...away].map((words) => words.join(" "))));
@@ -130,6 +132,15 @@ function byMissingStake({ known, starts, missing, lacksStake }: Case): Explained
       : `chance explains ${byChance} of them, and stake was missing in ${lacking.length}`;
   const faults = during(blames.flatMap((one) => faultsOf(one, known)));
   return { cause: "missing stake", text: `${what}, since ${who}${faults}`, blames };
+}
+
+function covers({ from, to }: Span, t: number): boolean {
+  return from <= t && t < to;
+}
+
+/** Returns a node that should have led at this time, but had stopped. The lottery isn't to blame for its slots. */
+function idleAt(t: number, { nodes }: Known): string | undefined {
+  return nodes.find(({ droughts }) => droughts?.some((one) => covers(one, t)))?.name;
 }
 
 function byLength({ gap, known, starts, inSomeRun }: Case): Explained {

@@ -2,20 +2,21 @@ import { MAX_BLOCK_TXS } from "../chain/ledger.ts";
 import { blindTimes } from "../evidence/folds/away.ts";
 import { foldBlobs } from "../evidence/folds/blobs.ts";
 import { type ChainEvidence, foldChain } from "../evidence/folds/chain.ts";
+import { foldLeading, PROVEN, whyUnknown } from "../evidence/folds/droughts.ts";
 import { foldFinality } from "../evidence/folds/finality.ts";
 import { foldLeaders } from "../evidence/folds/leaders.ts";
 import { stakeOf } from "../evidence/folds/stake-alive.ts";
 import type { Start } from "../evidence/folds/start.ts";
 import { failedStep } from "../evidence/folds/steps.ts";
 import { foldTransactions } from "../evidence/folds/transactions.ts";
-import { findWindow, type Window } from "../evidence/folds/window.ts";
+import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
 import type { RunEvent } from "../model/events.ts";
 import { serviceNames } from "../model/service.ts";
 import { foldFaultHistories } from "./fold-faults.ts";
 import { foldGaps, type Recorded } from "./fold-gaps.ts";
 import { foldNodes } from "./fold-nodes.ts";
 import { foldServices } from "./fold-services.ts";
-import type { BlockHistory, FailedStep, History } from "./history.ts";
+import type { BlockHistory, FailedStep, History, NodeHistory } from "./history.ts";
 
 /** Builds a run's history from its events. The run may still be in progress, or may have ended at any stage. */
 export function foldHistory(recorded: Recorded): History {
@@ -33,7 +34,7 @@ export function foldHistory(recorded: Recorded): History {
       nodes.map(({ stake }) => stake),
       stakeOf(nodes),
     ),
-    nodes: foldNodes(events, nodes, chain, window),
+    nodes: withDroughts(foldNodes(events, nodes, chain, window), { ...recorded, events }, window),
     blocks: blocksOf(events, chain, closedSeq),
     faults: foldFaultHistories(events, plan, closedAt),
   };
@@ -85,6 +86,19 @@ function windowSoFar({ events, plan }: Recorded): Window {
   const toSlot = Math.floor((closedAt - chainStart) / slotMs) - 2;
   const { slot = toSlot + 1, height = 0, t = closedAt } = events.find((event) => event.type === "window.opened") ?? {};
   return { fromSlot: slot, toSlot, fromHeight: height, openedAt: t, closedAt, closedSeq, chainStart, slotMs };
+}
+
+function withDroughts(nodes: readonly NodeHistory[], recorded: Recorded, window: Window): readonly NodeHistory[] {
+  if (whyUnknown(recorded) !== null) return nodes;
+  const proven = foldLeading(recorded, window).droughts.filter(({ chance }) => chance <= PROVEN);
+  const byNode = Map.groupBy(proven, ({ node }) => node);
+  return nodes.map((node) => {
+    const droughts = byNode.get(node.name)?.map(({ fromSlot, toSlot, isOpen }) => ({
+      from: slotStart(window, fromSlot),
+      to: isOpen ? window.closedAt : slotStart(window, toSlot + 1),
+    }));
+    return droughts ? { ...node, droughts } : node;
+  });
 }
 
 function blocksOf(

@@ -62,6 +62,8 @@ export interface NodeHistory {
   readonly reorganisations: readonly (readonly [t: number, depth: number])[];
   /** The longest period in which the node was below a height that the network had reached. */
   readonly lag: (Span & { readonly height: number }) | null;
+  /** The times in which it followed the chain but made no block, for longer than chance explains. */
+  readonly droughts?: readonly Span[];
   /** Set if the node ended on a branch of its own. `t` is when the first block of that branch was made. */
   readonly fork?: { readonly t: number; readonly height: number };
 }
@@ -169,6 +171,7 @@ type NodeCause =
   | "not-joined"
   | "behind"
   | "forked"
+  | "idle"
   | "broke-rule"
   | "dropped"
   | "refused"

@@ -1,7 +1,18 @@
+import { type Drought, foldLeading, type Leading, PROVEN, whyUnknown } from "../evidence/folds/droughts.ts";
+import { foldLeaders, NO_LEADER } from "../evidence/folds/leaders.ts";
+import { fullOccupancy } from "../evidence/folds/stake-alive.ts";
+import { findWindow, slotStart, type Window } from "../evidence/folds/window.ts";
+import { atTime, counted, names } from "../evidence/text.ts";
+import type { RunEvent } from "../model/events.ts";
+import type { Evidence } from "../model/expectation.ts";
+import type { Finding, Judgement } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
+import { chance } from "../plan/shown.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
-import { notJudged } from "./findings.ts";
+import { notJudged, suspectsIn } from "./findings.ts";
+import { judgeViolations } from "./violations.ts";
 
+/** Expects that every node with stake makes blocks while it is online, and none while it is bootstrapping. */
 export const leadership: BuiltInExpectation<typeof noOptions> = {
   kind: "leadership",
   options: noOptions,
@@ -9,7 +20,107 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
   isReplaceable: true,
   needsChain: true,
   dependsOnPace: false,
-  figures: () => [],
-  describe: () => ["every node with stake makes blocks"],
-  judge: () => notJudged("the run recorded no evidence for it"),
+  figures: () => ["leaders", "blocks"],
+  describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
+
+  suspects: suspectsIn((evidence, window) => {
+    if (whyUnknown(evidence) !== null) return null;
+    const open = foldLeading(evidence, window).droughts.filter((one) => one.isOpen && one.chance > PROVEN);
+    if (open.length === 0) return null;
+    const slots = Math.max(...open.map(({ share }) => Math.log(PROVEN) / Math.log1p(-share)));
+    // The chain is slower without the suspect, and real nodes lose some of their blocks.
+    const forMs = (3 * slots * window.slotMs) / fullOccupancy(evidence);
+    return { nodes: open.map(({ node }) => node), forMs, alsoAfterSteps: true };
+  }),
+
+  judge(evidence) {
+    const search = findWindow(evidence.events);
+    if ("missing" in search) return notJudged(search.missing);
+    const unknown = whyUnknown(evidence);
+    return unknown === null ? judge(evidence, search.window) : notJudged(unknown);
+  },
 };
+
+function judge(evidence: Evidence, window: Window): Judgement {
+  const leading = foldLeading(evidence, window);
+  const { led, droughts } = leading;
+  if (led.size === 0) return notJudged(`no block of the judged slots has a known leader (${NO_LEADER})`);
+  const findingOf = (drought: Drought) => droughtFinding(drought, evidence.events, window);
+  const staked = evidence.plan.topology.nodes.filter(({ stake }) => stake > 0);
+  const without = staked.filter(({ name }) => !led.has(name)).length;
+  const blocks = [...led.values()].reduce((sum, count) => sum + count, 0);
+  return judgeViolations(evidence, {
+    facts:
+      without === 0
+        ? `all ${counted(staked.length, "node")} with stake made blocks, ${blocks} in all`
+        : `${staked.length - without} of ${counted(staked.length, "node")} with stake made blocks; the others had too few chances to tell`,
+    figures: { leaders: led.size, blocks },
+    violations: [
+      ...droughts.filter((one) => one.chance <= PROVEN).map(findingOf),
+      ...earlyBlocks(evidence.events, window),
+    ],
+    warnings: [...droughts.filter((one) => one.isOpen && one.chance > PROVEN).map(findingOf), ...unready(leading)],
+  });
+}
+
+function droughtFinding(drought: Drought, events: readonly RunEvent[], window: Window): Finding {
+  const { node, fromSlot, toSlot, slots, isOpen } = drought;
+  const made = foldLeaders(events);
+  const own = events.filter((event) => event.type === "block.seen" && made.get(event.block)?.leaders.includes(node));
+  const ledAt = own.findLast((event) => event.type === "block.seen" && event.slot < fromSlot)?.t;
+  const starts = events.filter((event) => event.type === "node.started" && event.node === node);
+  const restart = starts.slice(1).find(({ t }) => t > (ledAt ?? Number.POSITIVE_INFINITY));
+  // A restart in the second half of a drought isn't its cause.
+  const isAfterRestart = restart !== undefined && restart.t < slotStart(window, (fromSlot + toSlot) / 2);
+  const atMs = isAfterRestart ? restart.t : slotStart(window, fromSlot);
+  const after = isAfterRestart ? "restart" : ledAt === undefined ? "start" : "nothing";
+  const since = {
+    restart: `after its restart ${atTime(atMs)}`,
+    start: "after its start",
+    nothing: `from slot ${fromSlot} on`,
+  };
+  const until = isOpen ? "" : ` until slot ${toSlot}`;
+  return {
+    kind: "stopped-leading",
+    node,
+    atMs,
+    text: `${node} made no block ${since[after]}${until}, while it followed the chain and others won ${counted(slots, "slot")} (by chance: ${chance(drought.chance)})`,
+    fields: { after, slots, recovered: !isOpen },
+  };
+}
+
+/** A node reports that it is online a moment after it is, and is asked only now and then. */
+const ONLINE_WITHIN_MS = 10_000;
+
+/** Finds nodes that made a block although they said afterwards that they were still bootstrapping. */
+function earlyBlocks(events: readonly RunEvent[], window: Window): readonly Finding[] {
+  const made = foldLeaders(events);
+  const bootstrapping = new Map<string, { readonly since: number; slot?: number }>();
+  const found = new Map<string, Finding>();
+  for (const event of events) {
+    if (event.type === "node.started") bootstrapping.set(event.node, { since: event.t });
+    if (event.type === "node.online" || event.type === "node.ended") bootstrapping.delete(event.node);
+    if (event.type === "block.seen") {
+      for (const start of (made.get(event.block)?.leaders ?? []).flatMap((node) => bootstrapping.get(node) ?? [])) {
+        if (slotStart(window, event.slot) > start.since) start.slot ??= event.slot;
+      }
+    }
+    if (event.type !== "chain.view") continue;
+    const { node, t } = event;
+    const slot = bootstrapping.get(node)?.slot;
+    if (slot === undefined || found.has(node) || t < slotStart(window, slot) + ONLINE_WITHIN_MS) continue;
+    const text = `${node} made a block in slot ${slot}, but still said that it was bootstrapping ${atTime(t)}`;
+    found.set(node, { kind: "led-while-bootstrapping", node, atMs: slotStart(window, slot), text, fields: { slot } });
+  }
+  return [...found.values()];
+}
+
+/** Bootstrapping takes a few blocks on a healthy node. A patch may prolong it on purpose, so it only gets a warning. */
+const BOOTSTRAP_SLOTS = 20;
+
+function unready({ bootstrapping, led }: Leading): readonly Finding[] {
+  const nodes = [...bootstrapping].flatMap(([node, slots]) => (slots > BOOTSTRAP_SLOTS && !led.has(node) ? node : []));
+  if (nodes.length === 0) return [];
+  const text = `${names(nodes)} followed the chain, but stayed in bootstrapping and so made no blocks`;
+  return [{ kind: "kept-bootstrapping", node: nodes[0], text, fields: { nodes: nodes.length } }];
+}

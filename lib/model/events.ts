@@ -98,6 +98,8 @@ export const EVENT_SCHEMAS = {
     /** Set if the state has only the notes of this other node. The node then makes no blocks. */
     walletOf: v.optional(id),
   }),
+  /** A step used the wallet that has the node's stake. From then on, the node may have none. */
+  "stake.used": v.object({ node: id }),
   /** A step saved the states of these nodes. `path` is as the step gave it, or else relative to the run folder. */
   "snapshot.saved": v.object({ name: v.string(), path: v.string(), nodes: v.array(id) }),
   /** The node answered for the first time since that start. */

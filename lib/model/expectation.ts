@@ -38,6 +38,8 @@ export interface Suspicion {
   readonly nodes: readonly string[];
   /** The longest time for which the run should go on to find out, in ms. */
   readonly forMs: number;
+  /** Set if a run whose steps have passed goes on for it too. */
+  readonly alsoAfterSteps?: true;
 }
 
 /** An object schema whose keys are the option names. Authors can also write a key that ends in `Ms` as a duration. */

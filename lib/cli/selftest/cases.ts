@@ -71,6 +71,21 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     extend: (it) => it.expectConsensusLiveness(),
   },
   {
+    name: "never-lead",
+    what: "one node follows the chain, but never makes a block",
+    caught: { expectation: "leadership", names: [/validator-2 made no block after its start/] },
+    misbehaviour: { kind: "stop-leading" },
+    nodes: [2],
+  },
+  {
+    name: "stop-leading-after-restart",
+    what: "one node makes no more blocks once it was restarted",
+    caught: { expectation: "leadership", names: [/validator-2 made no block after its restart/] },
+    misbehaviour: { kind: "stop-leading", afterRestart: true },
+    nodes: [2],
+    extend: (it) => it.enableNodeControl().chaosWith((c) => c.kill({ at: "30s", for: "2s", targets: "validator-2" })),
+  },
+  {
     name: "stall",
     what: "one node stalls halfway through but still answers",
     caught: { expectation: "convergence", names: [/validator-2 fell behind/] },

@@ -25,6 +25,11 @@ export function configOf(config: MachineConfig, misbehave?: Misbehaviour): Machi
 
 /** Returns what a node really loads from its disk. */
 export function snapshotOf(snapshot: Snapshot | null, misbehave?: Misbehaviour): Snapshot | null {
+  if (misbehave?.kind === "stop-leading" && (!misbehave.afterRestart || snapshot?.tip)) {
+    // A node never proposes in or before the last slot in which it did.
+    const empty = { blocks: [], tip: null, lib: null, shares: [], sampled: [] };
+    return { ...(snapshot ?? empty), lastProposedSlot: Number.MAX_SAFE_INTEGER };
+  }
   if (!snapshot || misbehave?.kind !== "forget-recent-blocks") return snapshot;
   const end = snapshot.blocks.findIndex(({ id }) => id === snapshot.lib) + 1;
   return { ...snapshot, blocks: snapshot.blocks.slice(0, end), tip: snapshot.lib };

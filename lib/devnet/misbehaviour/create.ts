@@ -35,6 +35,7 @@ const DISGUISES: {
   ) => Machine;
 } = {
   "withhold-blocks": WithholdsBlocks,
+  "stop-leading": StartsWrong,
   "drop-transactions": DropsTransactions,
   equivocate: Equivocates,
   "serve-old-tip": ServesOldTip,

@@ -15,6 +15,8 @@ const by = v.pipe(
 export const MisbehaviourSchema = v.variant("kind", [
   /** Produces blocks and builds on them, but sends them to nobody. */
   v.strictObject({ kind: v.literal("withhold-blocks"), percent, fromSlot }),
+  /** Follows the chain, but makes no blocks: from its first start, or once it starts from a stored chain. */
+  v.strictObject({ kind: v.literal("stop-leading"), afterRestart: v.optional(v.boolean(), false) }),
   /** Accepts transactions from clients and neighbours, but drops them. */
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
   /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */

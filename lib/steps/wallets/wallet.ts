@@ -237,14 +237,19 @@ const NODE_WALLETS = { fees: "wallet", stake: "stakeWallet", blend: "blendWallet
 /** Returns the wallet of one of a node's own keys. */
 export function nodeWallet(tools: StepTools, node: string, role: keyof typeof NODE_WALLETS): StepWallet {
   const name = `${node}.${NODE_WALLETS[role]}`;
+  let isUsed = false;
   const keyOf = () => {
     const fees = walletChain(tools).feeKeyOf?.(node);
     if (fees === undefined) {
       throw wrongUse(`${node} has no wallet of its own, because embedded nodes pay no fees`, NEEDS_LOGOS);
     }
     const key = role === "fees" ? fees : tools.bound.identityOf?.(node).keys[role];
-    if (key !== undefined) return key;
-    throw wrongUse(`this run doesn't know the key of ${name}`, "Run the scenario on a network of its own.");
+    if (key === undefined) {
+      throw wrongUse(`this run doesn't know the key of ${name}`, "Run the scenario on a network of its own.");
+    }
+    if (role === "stake" && !isUsed) tools.ctx.events.emit("stake.used", { node });
+    isUsed = true;
+    return key;
   };
   return new StepWallet(tools, name, keyOf, node);
 }
