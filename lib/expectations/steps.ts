@@ -6,6 +6,7 @@ import { STEPS } from "../model/steps.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { resultWith } from "./findings.ts";
+import { lateIn, violation } from "./lateness.ts";
 
 /** Expects that every step passes, and that each fault that a step injected was seen to take effect. */
 export const steps: BuiltInExpectation<typeof noOptions> = {
@@ -32,7 +33,9 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
     const failed = failedStep(events);
     if (failed?.ended?.failure) {
       const { expected, seen } = failed.ended.failure;
-      return result("failed", `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`);
+      const text = `${stepText(failed)} failed: expected ${expected}; last seen: ${seen}`;
+      const late = lateIn({ from: failed.startedAt, to: failed.startedAt + failed.ended.ms });
+      return { ...result("failed", text), violations: [violation("step-failed", text, late)] };
     }
     // byHand cancels a line with a mistake, goes on, and passes.
     const settled = new Set(passed.map(({ step }) => step));

@@ -14,6 +14,7 @@ const finding = v.object({
   node: v.optional(v.string()),
   atMs: v.optional(ms),
   lateSinceMs: v.optional(ms),
+  lateByMs: v.optional(ms),
   fields: figures,
 });
 const findings: v.GenericSchema<readonly Finding[]> = v.array(finding);
@@ -223,6 +224,8 @@ export const EVENT_SCHEMAS = {
    */
   "window.opened": v.object({ slot: int, height: int }),
   "window.closed": v.object({ slot: int, height: int }),
+  /** The run stops its workloads and waits no longer, because this expectation has failed for good. */
+  "window.cut": v.object({ expectation: v.string() }),
   /**
    * CPU usage of the runner's machine, in percent: the time that it was busy, and the time stolen by its hypervisor.
    * Covers the drive, or the whole run if it ended earlier. Recorded only on Linux, and not in simulations.

@@ -168,7 +168,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     tighter: { set: "maxSilenceMs", value: "1s", to: "failed" },
   },
   propagation: {
-    passes: { run: runs.partlyWithheld, says: /blocks reached the chain, and no node lost too many/ },
+    passes: { run: runs.partlyWithheld, says: /every leader was heard: \d+ blocks in the chain, and \d+ rivals/ },
     fails: { run: runs.withheld, says: /block ([0-9a-f]{64}) of (validator-3) in slot \d+ is not in the chain/ },
     inconclusive: { run: runs.cutShort, says: /nothing to judge/ },
     tighter: { set: "maxLostPercent", value: "0", to: "failed" },

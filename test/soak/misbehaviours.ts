@@ -15,7 +15,12 @@ type Kind = Misbehaviour["kind"] | typeof HANG;
 /** A node that stops following, stops answering or never gets a block in. */
 const MUST: readonly Kind[] = ["stall", HANG, "withhold-blocks"];
 /** These bugs need faults, and this scenario has none. */
-const LATENT: readonly Kind[] = ["ban-peers-after-pause", "skip-storing-download", "leak-import-workers"];
+const LATENT: readonly Kind[] = [
+  "lose-abandoned-transactions",
+  "ban-peers-after-pause",
+  "skip-storing-download",
+  "leak-import-workers",
+];
 /** The selftest shows that `chain-rules` catches these. */
 const BY_RULES = RULE_CASES.map(({ misbehaviour }) => misbehaviour?.kind);
 const SETTINGS: Partial<Record<Kind, Readonly<Record<string, number>>>> = {

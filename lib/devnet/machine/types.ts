@@ -33,6 +33,8 @@ export interface MachineConfig {
   readonly neighbours: readonly string[];
   /** Overrides the maximum number of pending transactions. */
   readonly mempoolCapacity?: number;
+  /** Plants a bug: the transactions of abandoned blocks don't return to the mempool. */
+  readonly losesAbandoned?: true;
 }
 
 /** Messages between nodes. Gossip goes to neighbours; DA messages go directly to the node concerned. */

@@ -21,7 +21,14 @@ import { BansPeersAfterPause, LeaksImportWorkers, SkipsStoringDownload } from ".
 import type { Misbehaviour, MisbehaviourOf } from "./misbehaviour.ts";
 import { CorruptsShares, LosesShares, WithholdsShares } from "./shares.ts";
 import { Stalls } from "./stall.ts";
-import { AcceptsDoubleSpends, DOUBLE_SPENDING, DropsTransactions } from "./transactions.ts";
+import {
+  AcceptsDoubleSpends,
+  DOUBLE_SPENDING,
+  DropsTransactions,
+  IgnoresGossipedTransactions,
+  LosesAbandonedTransactions,
+  WithholdsTransactions,
+} from "./transactions.ts";
 
 export interface NodeMachineConfig extends MachineConfig {
   /** The node is honest if this is absent. */
@@ -37,6 +44,9 @@ const DISGUISES: {
   "withhold-blocks": WithholdsBlocks,
   "stop-leading": StartsWrong,
   "drop-transactions": DropsTransactions,
+  "withhold-transactions": WithholdsTransactions,
+  "ignore-gossiped-transactions": IgnoresGossipedTransactions,
+  "lose-abandoned-transactions": LosesAbandonedTransactions,
   equivocate: Equivocates,
   "serve-old-tip": ServesOldTip,
   "lie-about-height": LiesAboutHeight,
@@ -65,12 +75,14 @@ const DISGUISES: {
 
 /** Like `createMachine`, but wraps the state machine if the node is configured to misbehave. */
 export function createNodeMachine(
-  config: NodeMachineConfig,
+  given: NodeMachineConfig,
   snapshot: Snapshot | null,
   now: number,
   memo: SharedMemo = createSharedMemo(),
 ): Machine {
-  const { misbehave } = config;
+  const { misbehave } = given;
+  const config =
+    misbehave?.kind === "lose-abandoned-transactions" ? { ...given, losesAbandoned: true as const } : given;
   // Results computed under different ledger rules must not be shared with honest nodes.
   const machine =
     misbehave?.kind === "accept-double-spends"

@@ -19,6 +19,12 @@ export const MisbehaviourSchema = v.variant("kind", [
   v.strictObject({ kind: v.literal("stop-leading"), afterRestart: v.optional(v.boolean(), false) }),
   /** Accepts transactions from clients and neighbours, but drops them. */
   v.strictObject({ kind: v.literal("drop-transactions"), percent, fromSlot }),
+  /** Keeps transactions and includes them in its own blocks, but sends them to nobody. */
+  v.strictObject({ kind: v.literal("withhold-transactions"), percent, fromSlot }),
+  /** Takes transactions from clients, but none from its neighbours. */
+  v.strictObject({ kind: v.literal("ignore-gossiped-transactions"), fromSlot }),
+  /** Doesn't take the transactions of abandoned blocks back into its mempool. */
+  v.strictObject({ kind: v.literal("lose-abandoned-transactions") }),
   /** Signs two blocks for a slot that it leads. Some neighbours get one, the rest get the other. */
   v.strictObject({ kind: v.literal("equivocate"), percent, fromSlot }),
   /** Reports its chain to clients and neighbours as it was `slots` slots ago. */

@@ -16,6 +16,7 @@ export const logosChain: NodeChain = {
   slotStepMs: 1_000,
   unheardMs: 60_000,
   protocol: logosProtocol,
+  mempool: { evictsWhenLeading: true, reportsIncluded: false, spreadMs: 10_000, reconnectMs: 70_000 },
   // With a higher f or a lower k, healthy nodes soon end up on different chains.
   consensus: { slotMs: 1_000, k: 10, f: 0.2, tieBreak: "first-seen" },
   occupancy,

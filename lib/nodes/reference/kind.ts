@@ -108,6 +108,7 @@ function prepared(plan: Plan, programs: readonly PreparedProgram[] | undefined):
 const chain: NodeChain = {
   predictableMessageIds: true,
   slotStepMs: 1,
+  mempool: { evictsWhenLeading: false, reportsIncluded: true, spreadMs: 3_000, reconnectMs: 30_000 },
 
   protocol: {
     storesWithinMs: 0,
