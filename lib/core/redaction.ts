@@ -1,3 +1,5 @@
+import { type Form, formsOf, SecretMatcher } from "./secret-matcher.ts";
+
 /** Lengths are bounded, so that a long text without URLs is scanned in linear time. */
 const HTTP_USER = /(?<=\bhttps?:\/\/)[^\s/?#"'<>]{1,1000}@/gi;
 const PASSWORD = /(?<=:\/\/)[^\s/?#"'<>@:]{0,200}:[^\s/?#"'<>]{1,1000}@/g;
@@ -16,57 +18,50 @@ export function withoutUrlPasswords(text: string): string {
 const REDACTED = "[redacted]";
 
 /**
- * Returns a function that removes these secrets from JSON values, whether written in hexadecimal, base64, base64url or
- * as numbers. It also removes passwords from URLs. A value without secrets is returned unchanged.
+ * Returns a function that removes these keys from JSON values, where they are text in any encoding, or numbers. It also
+ * removes passwords from URLs. A value without secrets is returned unchanged.
  */
-export function redactor(secrets: readonly Uint8Array[]): <T>(value: T) => T {
-  const forms = secrets.flatMap((secret) => {
-    const bytes = Buffer.from(secret);
-    const list = JSON.stringify([...secret]).slice(1, -1);
-    const record = JSON.stringify(Object.fromEntries(secret.entries())).slice(1, -1);
-    return [
-      [bytes.toString("hex"), REDACTED],
-      [bytes.toString("hex").toUpperCase(), REDACTED],
-      [bytes.toString("base64").replace(/=+$/, ""), REDACTED],
-      [bytes.toString("base64url"), REDACTED],
-      [list, JSON.stringify(REDACTED)],
-      [record, `"0":${JSON.stringify(REDACTED)}`],
-    ] as const;
-  });
-  if (forms.length === 0) return withoutPasswords;
+export function redactor(keys: readonly Uint8Array[]): <T>(value: T) => T {
+  if (keys.length === 0) return withoutPasswords;
+  const redactTexts = textRedactor(keys);
+  const quoted = JSON.stringify(REDACTED);
+  const inJson = new SecretMatcher(
+    keys.flatMap((key) => [
+      { text: key.join(), instead: quoted, notBeside: /\d/ },
+      { text: JSON.stringify(Object.fromEntries(key.entries())).slice(1, -1), instead: `"0":${quoted}` },
+      // Objects such as URLs become text only in JSON.
+      ...redactedForms(key).flatMap((form) => (form.text === key.join() ? [] : [{ ...form, instead: REDACTED }])),
+    ]),
+  );
   return <T>(value: T): T => {
-    const clean = withoutPasswords(value);
+    const clean = redactTexts(value);
     const before = JSON.stringify(clean);
     if (before === undefined) return clean;
-    const after = forms.reduce((text, [form, instead]) => text.replaceAll(form, instead), before);
+    const after = inJson.replace(before, ({ form }) => form.instead);
     return after === before ? clean : (JSON.parse(after) as T);
   };
 }
 
+/** Returns a function that redacts secrets in any string, in all their encodings, and also line by line. */
+export function textRedactor(secrets: readonly (string | Uint8Array)[]): <T>(value: T) => T {
+  const lines = secrets.flatMap((secret) => (typeof secret === "string" ? secret.split(/\r?\n/) : []));
+  const parts = new Set([...secrets, ...lines.filter(({ length }) => length >= MIN_PIECE)]);
+  const matcher = new SecretMatcher([...parts].flatMap(redactedForms));
+  return (value) => inTexts(value, (text) => withoutUrlPasswords(matcher.replace(text, () => REDACTED)));
+}
+
 /** Secrets shorter than this match only as whole words, because they often occur inside other words by chance. */
 const SHORT = 4;
+/** The encodings that have only a piece of a secret. A piece that is shorter than `MIN_PIECE` stays visible. */
+const PIECE = /^(bare|line\d+|base64_\d)$/;
+const MIN_PIECE = 8;
 
-/**
- * Returns a function that redacts secrets in any string, even if they are URL-encoded, in base64 or split into lines.
- */
-export function textRedactor(secrets: readonly string[]): <T>(value: T) => T {
-  const parts = secrets.flatMap((secret) => [secret, ...secret.split(/\r?\n/).filter((line) => line.length >= 8)]);
-  const forms = parts.flatMap((part) => {
-    const bytes = Buffer.from(part);
-    const coded = part.length < SHORT ? [] : [bytes.toString("base64").replace(/=+$/, ""), bytes.toString("base64url")];
-    return [part, encodeURIComponent(part.toWellFormed()), JSON.stringify(part).slice(1, -1), ...coded];
-  });
-  const patterns = [...new Set(forms)]
-    .filter((form) => form.trim() !== "")
-    // Match the longest secret first, because one secret may contain another.
-    .sort((a, b) => b.length - a.length)
-    .map((form) => {
-      const exact = form.replace(/[\\^$.*+?()[\]{}|/-]/g, "\\$&");
-      return form.length < SHORT ? `(?<!\\w)${exact}(?!\\w)` : exact;
-    });
-  if (patterns.length === 0) return withoutPasswords;
-  const any = new RegExp(patterns.join("|"), "g");
-  return (value) => inTexts(value, (text) => withoutUrlPasswords(text.replace(any, REDACTED)));
+function redactedForms(secret: string | Uint8Array): readonly Form[] {
+  const notBeside = secret.length < SHORT ? /\w/ : undefined;
+  return [...formsOf(secret)]
+    .filter(([encoding, text]) => text.trim() !== "" && (text.length >= MIN_PIECE || !PIECE.test(encoding)))
+    .filter(([encoding]) => secret.length >= SHORT || !/^(base64|hex|numbers)/.test(encoding))
+    .map(([, text]) => ({ text, notBeside }));
 }
 
 function withoutPasswords<T>(value: T): T {

@@ -226,7 +226,7 @@ function checksum(text: string): string {
 }
 
 function dropSurplus(folder: string): void {
-  const names = readdirSync(folder);
+  const names = readdirSync(folder).filter((name) => /^[\da-f]{8}\.js/.test(name));
   // File names are checksums, so deleting the first ones amounts to random eviction.
   for (const name of names.slice(0, Math.max(0, names.length - MAX_FILES))) rmSync(join(folder, name), { force: true });
 }

@@ -1,15 +1,16 @@
-import { lstat, mkdir, rename, rm, writeFile } from "node:fs/promises";
+import { cp, lstat, mkdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import { CodedError } from "../core/errors.ts";
 import { writeError } from "../host/files/disk-errors.ts";
 import { ifExists, makeFolder } from "../host/files/paths.ts";
 import { temporaryFolder } from "../host/files/temporary-folder.ts";
+import { filesIn } from "../host/run-folder/written-files.ts";
 import { builtFile } from "../host/runtime/self.ts";
 
 const ASSET = "declarations.br";
 
-/** File that marks a folder as created by this program, which may therefore replace it. */
+/** File that marks a folder as created by this program, and lists the files that it may replace. */
 const MARK = ".made-by-nomos-run";
 
 /** Path of the type declarations, relative to the user's scenario folder. */
@@ -42,17 +43,29 @@ export async function writeDeclarations(folder: string): Promise<number> {
     await makeFolder(dirname(target));
     using fresh = temporaryFolder(".types-", dirname(target));
     await Promise.all(
-      [...files, [MARK, ""] as const].map(async ([path, text]) => {
+      [...files, [MARK, [...files.keys()].join("\n")] as const].map(async ([path, text]) => {
         await mkdir(dirname(join(fresh.path, path)), { recursive: true });
         await writeFile(join(fresh.path, path), text);
       }),
     );
+    for (const path of await addedFiles(target, files)) {
+      await cp(join(target, path), join(fresh.path, path), { verbatimSymlinks: true, preserveTimestamps: true });
+    }
     await rm(target, { recursive: true, force: true });
     await rename(fresh.path, target);
   } catch (error) {
     throw error instanceof CodedError ? error : writeError(target, error, "file");
   }
   return files.size;
+}
+
+/** Lists the files that the user has put among the declarations. */
+async function addedFiles(target: string, files: ReadonlyMap<string, string>): Promise<readonly string[]> {
+  const mark = await ifExists(readFile(join(target, MARK), "utf8"));
+  if (mark === null) return [];
+  // The mark of an older version lists nothing, so its surplus files stay. Nothing imports them.
+  const written = new Set([MARK, ...mark.split("\n"), ...files.keys()]);
+  return filesIn(target).filter((path) => !written.has(path));
 }
 
 async function refuseForeign(target: string): Promise<void> {

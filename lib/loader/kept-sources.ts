@@ -67,14 +67,10 @@ function sourceRedactor(
     ...secrets.map(([, option]) => option.default),
     ...tasks.flatMap(({ handed }) => [...handed.values()]),
   ];
-  const written = keys.flatMap((key) => {
-    const hex = Buffer.from(key).toString("hex");
-    return [hex, hex.toUpperCase(), Buffer.from(key).toString("base64"), key.join(), key.join(", ")];
-  });
   const redact = textRedactor([
     ...values.flatMap((value = "") => (value.length < MIN_SECRET_LENGTH ? [] : [value])),
     ...Object.values(secretVariables(env)),
-    ...written,
+    ...keys,
   ]);
   return (text) =>
     redact(text).replace(ASSIGNED, (all, name: string, between: string, quote: string) =>

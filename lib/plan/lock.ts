@@ -16,6 +16,8 @@ export const lockEnvironment = v.object({
   sources: v.optional(v.string()),
   /** The command line that repeats the run, in the folder where it was started. */
   command: v.optional(v.string()),
+  /** When the run folder was made, in ISO 8601. This is the real time in a simulation too. */
+  madeAt: v.optional(v.string()),
   /** Digests of container images, by the requested name. */
   images: v.optional(v.record(v.string(), v.string())),
 });

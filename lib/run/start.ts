@@ -11,6 +11,7 @@ import { openShell } from "../host/programs/shell.ts";
 import { hideSecretsIn } from "../host/run-folder/hide-secrets.ts";
 import { openLineWriter } from "../host/run-folder/line-writer.ts";
 import { createRunFolder, newRunId, reserveSpace } from "../host/run-folder/run-folder.ts";
+import { recordFiles } from "../host/run-folder/written-files.ts";
 import { BUILD } from "../host/runtime/build-stamp.ts";
 import { startSigningAhead } from "../host/sign-ahead/sign-ahead.ts";
 import { type KeptSources, writeSources } from "../loader/kept-sources.ts";
@@ -129,7 +130,14 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   const runId = simulated ?? folder.runId;
   await folder.writeJson(
     "plan.lock.json",
-    lockPlan(recordedPlan, { build: BUILD, scenarioDigest, scenario, command, sources: sources?.scenario }),
+    lockPlan(recordedPlan, {
+      build: BUILD,
+      scenarioDigest,
+      scenario,
+      command,
+      sources: sources?.scenario,
+      madeAt: new Date(wallNow()).toISOString(),
+    }),
   );
   if (sources) await writeSources(path, sources);
   const events = await openLineWriter(join(path, "events.ndjson"), {
@@ -183,6 +191,7 @@ export async function startRun(options: StartOptions): Promise<StartedRun> {
   });
   const report = ending.then(async (ended) => {
     if (!ended.kept) for (const warning of hideSecretsIn(path, hidden)) await parts.warn?.(warning);
+    if (!ended.kept && !options.isUnwatched) recordFiles(path);
     // A network that is only deployed has no verdict to explain.
     if (options.page ?? !act)
       await parts.writePage?.({ folder: path, plan: recordedPlan, command, events: recorded, report: ended, hide });

@@ -3,7 +3,7 @@ import { CodedError } from "../core/errors.ts";
 import type { Task } from "../model/task.ts";
 import { isSecret } from "../plan/task.ts";
 import { contentDigest, inputDigest } from "./digest.ts";
-import { type Build, isRealFolder, readRecord } from "./outputs.ts";
+import { type Build, isForeignLink, isRealFolder, readRecord } from "./outputs.ts";
 import type { PreparedTask } from "./prepare.ts";
 
 /** The result of checking whether a task's outputs are up to date. */
@@ -48,6 +48,7 @@ export async function freshnessOf(
     const found = await contentDigest(path, signal);
     const isOurs = known.some((build) => build.outputs[name] === found);
     if (!isOurs && (await isRealFolder(path))) throw foreign(task.name, path);
+    if (found === null && !force && (await isForeignLink(path))) throw foreign(task.name, path);
     if (found === null) continue;
     present[name] = found;
     if (!isOurs && !force) throw known.length === 0 ? foreign(task.name, path) : altered(task.name, path);

@@ -28,6 +28,8 @@ export interface Staging {
 }
 
 const PART = "part";
+/** A user's copy with a date, such as `.out.2026-01-15`, has the form of a version. No process starts that early. */
+const DATED = /^\d+-(0\d*|\d{1,2})-/;
 
 /**
  * Creates temporary folders for new outputs, and removes those of dead processes. The caller must hold the task's lock.
@@ -95,6 +97,12 @@ export async function isRealFolder(path: string): Promise<boolean> {
   return (await ifExists(lstat(path)))?.isDirectory() ?? false;
 }
 
+/** Returns true for a link that no task has made. Those of tasks point at a hidden folder beside them. */
+export async function isForeignLink(path: string): Promise<boolean> {
+  if (!(await ifExists(lstat(path)))?.isSymbolicLink()) return false;
+  return !(await readlink(path)).startsWith(`.${basename(path)}.`);
+}
+
 async function place(made: string, path: string): Promise<void> {
   const entry = await lstat(made);
   try {
@@ -128,7 +136,7 @@ async function sweep(path: string): Promise<void> {
       continue;
     }
     const mark = /^(\d+-\d+)(?:-\d+|\.part)$/.exec(name.startsWith(prefix) ? name.slice(prefix.length) : "")?.[1];
-    if (mark === undefined || name === current) continue;
+    if (mark === undefined || name === current || DATED.test(name.slice(prefix.length))) continue;
     const isOwnVersion = mark === ownMark() && !name.endsWith(PART);
     if (isOwnVersion || !markLives(mark)) await rm(join(dirname(path), name), { recursive: true, force: true });
   }

@@ -35,6 +35,7 @@ test("simulated runs with the same seed write the same bytes in different proces
     assert.ok(readFileSync(join(one, file)).equals(readFileSync(join(two, file))), file);
   }
   assert.deepEqual(readdirSync(one).toSorted(), [
+    ".files.json",
     "binding.json",
     "events.ndjson",
     "logs",

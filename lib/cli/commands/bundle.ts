@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { basename, dirname, relative, resolve } from "node:path";
 import { orWriteError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
 import { makeFolder, spelledPath } from "../../host/files/paths.ts";
 import { packScenario } from "../../loader/bundle.ts";
 import type { CommandDetail } from "../command.ts";
@@ -43,7 +44,7 @@ export const bundleCommand: CommandDetail = {
     if (!out.endsWith(BUNDLE_ENDING)) {
       throw invalidFlag("--to", args.value("to"), `The name must end in ${BUNDLE_ENDING}.`);
     }
-    if (existsSync(out)) {
+    if (isTaken(out)) {
       throw valueError(`${relative(folder, out)} already exists`, "Delete it, or choose a different name with --to.");
     }
     await orWriteError(makeFolder(dirname(out)), out, "file");

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { foldHistory } from "../../diagnosis/fold-history.ts";
-import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { writeExports } from "../../host/run-folder/written-files.ts";
 import { nearestOrAll } from "../../plan/nearest.ts";
 import { printable, printableJson } from "../../report/printable.ts";
 import { csvOf, recordsOf, TABLES } from "../../report/tables.ts";
@@ -71,11 +71,9 @@ export const exportCommand: CommandDetail = {
       const records = Object.fromEntries(tables.map(([name, table]) => [name, recordsOf(table)]));
       return world.output.write(`${printableJson({ v: 1, runId, ...state, ...records })}\n`);
     }
-    for (const [name, table] of tables) {
-      if (wanted !== undefined) return world.output.write(csvOf(table));
-      const path = join(folder, `${name}.csv`);
-      await writeFileAtomically(path, csvOf(table));
-      world.output.write(`${printable(path)}\n`);
-    }
+    const files = new Map(tables.map(([name, table]) => [`${name}.csv`, csvOf(table)]));
+    if (wanted !== undefined) return world.output.write([...files.values()].join(""));
+    writeExports(folder, files);
+    for (const name of files.keys()) world.output.write(`${printable(join(folder, name))}\n`);
   },
 };

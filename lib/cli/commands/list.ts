@@ -1,16 +1,17 @@
-import { closeSync, readdirSync, readSync, statSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { CodedError, systemCode } from "../../core/errors.ts";
 import { listRuns } from "../../host/processes/runs.ts";
 import { quoteWord } from "../../host/programs/command-words.ts";
-import { openRegular, readRegular } from "../../host/run-folder/regular-file.ts";
+import { documentIn, firstLineIn } from "../../host/run-folder/regular-file.ts";
 import type { Verdict } from "../../model/verdict.ts";
 import { printableJson } from "../../report/printable.ts";
 import { tableText } from "../../report/screen.ts";
 import { readReport } from "../../run/run-report.ts";
 import { type CommandDetail, JSON_OPTION } from "../command.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
+import { madeAt } from "../recorded/stored-runs.ts";
 import { valueError } from "../refusals.ts";
 
 export const listCommand: CommandDetail = {
@@ -49,12 +50,12 @@ interface ListedRun {
   readonly seed: string | null;
 }
 
-/** Reads all runs, newest first. Sorts by folder age, because the ids of simulated runs contain no timestamp. */
+/** Reads all runs, newest first. The ids of simulated runs contain no time, so they can't give the order. */
 function readRuns(folder: string): ListedRun[] {
   const alive = new Set(listRuns().map(({ runId }) => runId));
   return namesIn(folder)
-    .map((run) => ({ run, madeAt: statSync(join(folder, run)).birthtimeMs }))
-    .sort((a, b) => b.madeAt - a.madeAt || (a.run < b.run ? 1 : -1))
+    .map((run) => ({ run, at: madeAt(join(folder, run)) }))
+    .sort((a, b) => b.at - a.at || (a.run < b.run ? 1 : -1))
     .map(({ run }) => ({ run, ...readRun(join(folder, run), alive.has(run)) }));
 }
 
@@ -82,41 +83,17 @@ function readRun(folder: string, isAlive: boolean): Omit<ListedRun, "run"> {
   return { verdict: isAlive ? "running" : "cut off", ...readBeginning(folder) };
 }
 
-/** Enough bytes to hold the first line of any event stream. */
-const HEAD_BYTES = 4_096;
 const Planned = v.object({ plan: v.object({ name: v.string(), seed: v.string() }) });
 const Started = v.object({ type: v.literal("run.started"), wallTime: v.nullable(v.string()), seed: v.string() });
 
 /** For a run without a report, recovers the name, start time and seed from its plan and first event. */
 function readBeginning(folder: string): Pick<ListedRun, "name" | "startedAt" | "seed"> {
-  const planned = parsed(Planned, () => readRegular(join(folder, "plan.lock.json")))?.plan;
-  const started = parsed(Started, () => firstLine(join(folder, "events.ndjson")));
+  const planned = documentIn(join(folder, "plan.lock.json"), Planned)?.plan;
+  const started = firstLineIn(join(folder, "events.ndjson"), Started);
   return {
     name: planned?.name ?? null,
     // Simulated runs have no wall time, so use the Unix epoch, as their reports do.
     startedAt: started ? (started.wallTime ?? new Date(0).toISOString()) : null,
     seed: planned?.seed ?? started?.seed ?? null,
   };
-}
-
-/** Parses a document; null when the file is missing or doesn't match the schema. */
-function parsed<T extends v.GenericSchema>(schema: T, read: () => string): v.InferOutput<T> | null {
-  try {
-    const document = v.safeParse(schema, JSON.parse(read()));
-    return document.success ? document.output : null;
-  } catch (thrown) {
-    if (thrown instanceof SyntaxError || thrown instanceof CodedError || systemCode(thrown) === "ENOENT") return null;
-    throw thrown;
-  }
-}
-
-function firstLine(path: string): string {
-  const file = openRegular(path);
-  try {
-    const head = Buffer.alloc(HEAD_BYTES);
-    const [line = ""] = head.toString("utf8", 0, readSync(file, head)).split("\n");
-    return line;
-  } finally {
-    closeSync(file);
-  }
 }

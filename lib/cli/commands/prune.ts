@@ -1,18 +1,19 @@
-import { existsSync, lstatSync, readdirSync, rmSync } from "node:fs";
+import { lstatSync, readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { parseDuration, parseQuantity } from "../../core/duration.ts";
 import { errorText } from "../../core/errors.ts";
-import { counted } from "../../evidence/text.ts";
+import { counted, names } from "../../evidence/text.ts";
 import { attempt, codedErrorOf } from "../../host/files/attempt.ts";
 import { wallNow } from "../../host/machine/system-clock.ts";
 import { listRuns } from "../../host/processes/runs.ts";
-import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
+import { dropLatest } from "../../host/run-folder/latest.ts";
 import { printable } from "../../report/printable.ts";
 import { type RunReport, readReport } from "../../run/run-report.ts";
 import type { Arguments } from "../arguments.ts";
 import type { CommandDetail } from "../command.ts";
 import { EXIT } from "../exit-codes.ts";
 import { notes } from "../notes.ts";
+import { deleteRun, filesOfRun, isProvenRun } from "../recorded/delete-run.ts";
 import { OUT_OPTION, outFolder } from "../recorded/run-places.ts";
 import { madeAt } from "../recorded/stored-runs.ts";
 import { invalidFlag, optionError } from "../refusals.ts";
@@ -41,7 +42,8 @@ export const pruneCommand: CommandDetail = {
     const runs = runsIn(join(out, "runs"));
     const alive = new Set(listRuns().map(({ runId }) => runId));
     const now = wallNow();
-    let [deleted, failed] = [0, 0];
+    const deleted: string[] = [];
+    let failed = 0;
     for (const { folder, at } of runs.slice(keep)) {
       if (olderThanMs !== undefined && now - at <= olderThanMs) continue;
       const report = reportOf(folder);
@@ -50,15 +52,20 @@ export const pruneCommand: CommandDetail = {
       const reason = reasonToKeep(report, alive.has(basename(folder)), now - madeOrWritten(folder));
       if (reason !== undefined) {
         output.write(`kept ${name}: ${reason}\n`);
-      } else if (isDry || remove(folder)) {
-        output.write(`${isDry ? "would delete" : "deleted"} ${name}\n`);
-        deleted++;
-      } else failed++;
+        continue;
+      }
+      const left = remove(folder, isDry);
+      if (left === null) {
+        failed++;
+        continue;
+      }
+      const but = left.length === 0 ? "" : `, except for what the run didn't write: ${printable(names(left))}`;
+      output.write(`${isDry ? "would delete" : "deleted"} ${name}${but}\n`);
+      deleted.push(folder);
     }
-    const latest = join(out, "latest");
-    if (!isDry && !existsSync(latest)) attempt(() => lstatSync(latest).isSymbolicLink() && rmSync(latest));
-    const done = `${counted(deleted, "run")} ${isDry ? "would be deleted" : "deleted"}`;
-    output.write(`${done}, ${runs.length - deleted} kept in ${printable(out)}\n`);
+    if (!isDry) dropLatest(out, deleted);
+    const done = `${counted(deleted.length, "run")} ${isDry ? "would be deleted" : "deleted"}`;
+    output.write(`${done}, ${runs.length - deleted.length} kept in ${printable(out)}\n`);
     return failed === 0 ? EXIT.passed : EXIT.error;
   },
 };
@@ -79,7 +86,7 @@ function readRule(args: Arguments): { readonly keep: number; readonly olderThanM
 /** Lists the run folders, newest first. Links and other folders aren't ours to delete. */
 function runsIn(runs: string): readonly { readonly folder: string; readonly at: number }[] {
   return (attempt(() => readdirSync(runs, { withFileTypes: true }), ["ENOENT", "ENOTDIR"]) ?? [])
-    .filter((entry) => entry.isDirectory() && isRunFolder(join(runs, entry.name)))
+    .filter((entry) => entry.isDirectory() && isProvenRun(join(runs, entry.name)))
     .map(({ name }) => ({ folder: join(runs, name), at: madeAt(join(runs, name)) }))
     .sort((a, b) => b.at - a.at || (a.folder < b.folder ? 1 : -1));
 }
@@ -106,12 +113,14 @@ function reasonToKeep(report: RunReport | null, isAlive: boolean, silentMs: numb
   return mayBeUp ? "its network was left up, so take it down first" : undefined;
 }
 
-function remove(folder: string): boolean {
+/** Returns the user's files, which stay in the folder; null if the run can't be deleted. */
+function remove(folder: string, isDry: boolean): readonly string[] | null {
   try {
-    rmSync(folder, { recursive: true });
-    return true;
+    const { own, foreign } = filesOfRun(folder);
+    if (!isDry) deleteRun(folder, own);
+    return foreign;
   } catch (thrown) {
     notes.warn(`${printable(folder)} can't be deleted: ${errorText(thrown)}`);
-    return false;
+    return null;
   }
 }

@@ -2,6 +2,7 @@ import { existsSync, realpathSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { must } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { isSummaryPage, replaceable } from "../../host/files/own-files.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
 import { logLines } from "../../host/run-folder/log-lines.ts";
 import type { RunEvent } from "../../model/events.ts";
@@ -64,7 +65,11 @@ export const summaryCommand: CommandDetail = {
     // A search that finds nothing keeps no runs.
     const hasOnlySearches = searches.length > 0 && planned + absent.length === 0;
     const page = args.has("no-report") || hasOnlySearches ? null : join(pageFolder, SUMMARY_FILE);
-    if (page) await writeFileAtomically(page, summaryHtml(ended, planned, { folder: pageFolder, absent }));
+    if (page)
+      await writeFileAtomically(
+        replaceable(page, isSummaryPage),
+        summaryHtml(ended, planned, { folder: pageFolder, absent }),
+      );
     if (!reporting.isDocument) {
       if (page) output.write(`summary: ${printable(page)}\n`);
       for (const { title } of unfinished) output.write(`no verdict: ${printable(title)}\n`);

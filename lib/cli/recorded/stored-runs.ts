@@ -1,7 +1,9 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import * as v from "valibot";
 import { attempt } from "../../host/files/attempt.ts";
 import { isRunFolder } from "../../host/run-folder/copied-runs.ts";
+import { documentIn, firstLineIn } from "../../host/run-folder/regular-file.ts";
 import { SHARD_FILE } from "../running/shard-record.ts";
 
 /** The runs and shards in a folder, such as the `--out` of a command or the downloaded artifacts of a pipeline. */
@@ -38,8 +40,19 @@ export function storedIn(folder: string, levels = MOST_LEVELS): Stored {
   };
 }
 
-/** Returns when a run folder was made, in ms since 1970. A copy that kept its times counts as old as its original. */
+const Made = v.object({ environment: v.object({ madeAt: v.string() }) });
+const Started = v.object({ type: v.literal("run.started"), wallTime: v.string() });
+
+/**
+ * Returns when a run began, in ms since 1970. Copies and downloads change the times of files, so those count only for a
+ * run that recorded no time: a simulation of an older version.
+ */
 export function madeAt(folder: string): number {
+  const recorded =
+    documentIn(join(folder, "plan.lock.json"), Made)?.environment.madeAt ??
+    firstLineIn(join(folder, "events.ndjson"), Started)?.wallTime;
+  const ms = Date.parse(recorded ?? "");
+  if (!Number.isNaN(ms)) return ms;
   const { birthtimeMs, mtimeMs } = statSync(folder);
   return Math.min(birthtimeMs || mtimeMs, mtimeMs);
 }

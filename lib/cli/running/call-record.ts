@@ -1,8 +1,9 @@
-import { existsSync, rmSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { errorText } from "../../core/errors.ts";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
 import { attempt } from "../../host/files/attempt.ts";
+import { isSummaryPage, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { makeFolderSync } from "../../host/files/paths.ts";
 import { type Ended, summaryHtml } from "../../report/summary.ts";
 import { notes } from "../notes.ts";
@@ -35,8 +36,8 @@ export function openCallRecord(
   const runs: ShardRecord["runs"] = [];
   const write = () => {
     try {
-      writeLastFailed(out, schedule.owed());
       if (shard) writeShardRecord(out, { v: 1, ...shard, runs, unfinished: [...schedule.unfinished()] });
+      writeLastFailed(out, schedule.owed());
       return null;
     } catch (thrown) {
       // An outdated list would leave out runs.
@@ -44,7 +45,7 @@ export function openCallRecord(
       return errorText(thrown);
     }
   };
-  attempt(() => rmSync(summary));
+  removeOwnFile(summary, isSummaryPage);
   // A shard without runs must leave its record too.
   if (hasJobs || shard) attempt(() => makeFolderSync(out));
   // A command that is refused leaves no folder behind. If the folder can't be written, the first run says so.
@@ -64,7 +65,10 @@ export function openCallRecord(
     async writeSummary(ended) {
       if (schedule.planned === 1 || ended.length === 0 || !page) return undefined;
       try {
-        await writeFileAtomically(summary, summaryHtml(ownSecrets().hide(ended), schedule.planned, { folder: out }));
+        await writeFileAtomically(
+          replaceable(summary, isSummaryPage),
+          summaryHtml(ownSecrets().hide(ended), schedule.planned, { folder: out }),
+        );
         return summary;
       } catch (thrown) {
         notes.warn(errorText(thrown));

@@ -1,9 +1,10 @@
-import { readFileSync, rmSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { attempt } from "../../host/files/attempt.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { isSummaryPage, type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import type { Fields } from "../../report/summary.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { unknownRunError } from "../refusals.ts";
@@ -21,6 +22,8 @@ const schema = v.array(
   }),
 );
 
+const isList: Proof = (text) => v.is(schema, jsonOrNull(text));
+
 /** A run that hasn't passed: it has another verdict, or none. */
 export interface OwedRun {
   /** The command-line arguments that repeat just this run. */
@@ -35,7 +38,10 @@ export interface OwedRun {
 
 /** Saves the runs that haven't passed, for `--last-failed`. @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export function writeLastFailed(out: string, runs: readonly OwedRun[]): void {
-  writeFileAtomicallySync(join(out, FILE), `${withoutUrlPasswords(JSON.stringify(ownSecrets().hide(runs)))}\n`);
+  writeFileAtomicallySync(
+    replaceable(join(out, FILE), isList),
+    `${withoutUrlPasswords(JSON.stringify(ownSecrets().hide(runs)))}\n`,
+  );
 }
 
 /** @throws CodedError NR-CLI-RUN-UNKNOWN */
@@ -52,7 +58,7 @@ export function readLastFailed(out: string): readonly OwedRun[] {
 }
 
 export function forgetLastFailed(out: string): void {
-  attempt(() => rmSync(join(out, FILE)));
+  removeOwnFile(join(out, FILE), isList);
 }
 
 /**
@@ -60,6 +66,6 @@ export function forgetLastFailed(out: string): void {
  * killed before it writes its own. A list of failed runs stays, so that a typing error doesn't lose it.
  */
 export function forgetLastSuccess(out: string): void {
-  attempt(() => rmSync(join(out, SUMMARY_FILE)));
-  if (attempt(() => readFileSync(join(out, FILE), "utf8"))?.trim() === "[]") forgetLastFailed(out);
+  removeOwnFile(join(out, SUMMARY_FILE), isSummaryPage);
+  removeOwnFile(join(out, FILE), (text) => text === "[]\n");
 }

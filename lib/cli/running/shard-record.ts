@@ -1,9 +1,9 @@
-import { rmSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { attempt } from "../../host/files/attempt.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { readRunFile } from "../../run/run-report.ts";
 import { ownSecrets } from "../own-secrets.ts";
 import { valueError } from "../refusals.ts";
@@ -32,6 +32,8 @@ const schema = v.object({
 /** Lists what a shard has done and what it still owes, so that `summary` can tell if work is missing. */
 export type ShardRecord = v.InferOutput<typeof schema>;
 
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+
 function pathOf(out: string, { index, count }: Shard): string {
   return join(out, `shard-${index}-of-${count}.json`);
 }
@@ -39,12 +41,12 @@ function pathOf(out: string, { index, count }: Shard): string {
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export function writeShardRecord(out: string, record: ShardRecord): void {
   const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(record), null, 2));
-  writeFileAtomicallySync(pathOf(out, record), `${text}\n`);
+  writeFileAtomicallySync(replaceable(pathOf(out, record), isRecord), `${text}\n`);
 }
 
 /** Removes an earlier record, which would stand in for a command that is refused or killed before it writes its own. */
 export function forgetShardRecord(out: string, shard: Shard): void {
-  attempt(() => rmSync(pathOf(out, shard)));
+  removeOwnFile(pathOf(out, shard), isRecord);
 }
 
 /** @throws CodedError NR-CLI-VALUE, NR-EVIDENCE-ALTERED */

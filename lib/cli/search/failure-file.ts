@@ -1,8 +1,9 @@
-import { existsSync, mkdirSync, realpathSync } from "node:fs";
+import { mkdirSync, realpathSync } from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { counted, duration } from "../../evidence/text.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
 import { tasksFileBeside } from "../../loader/loader.ts";
 import { hasSteps } from "../../model/steps.ts";
 import type { WrittenDocument } from "../../plan/written.ts";
@@ -62,7 +63,7 @@ export function freePath(folder: string, words: string): string {
     .replace(/^-|-$/g, "");
   for (let n = 1; ; n++) {
     const path = join(folder, `${stem}${n === 1 ? "" : `-${n}`}.scenario.ts`);
-    if (!existsSync(path)) return path;
+    if (!isTaken(path)) return path;
   }
 }
 

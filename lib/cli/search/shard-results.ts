@@ -1,12 +1,13 @@
 /** Stores the result of each shard of a search, so that `summary` can judge the whole search. */
-import { rmSync } from "node:fs";
+
 import { join } from "node:path";
 import * as v from "valibot";
 import { must } from "../../core/errors.ts";
 import { withoutUrlPasswords } from "../../core/redaction.ts";
 import { counted, names } from "../../evidence/text.ts";
 import { writeFileAtomicallySync } from "../../host/files/atomic-files.ts";
-import { attempt } from "../../host/files/attempt.ts";
+import { jsonOrNull } from "../../host/files/attempt.ts";
+import { type Proof, removeOwnFile, replaceable } from "../../host/files/own-files.ts";
 import { VERDICTS_WORST_FIRST, type Verdict, worstVerdict } from "../../model/verdict.ts";
 import { printable } from "../../report/printable.ts";
 import type { Screen } from "../../report/screen.ts";
@@ -43,19 +44,21 @@ const schema = v.object({
 });
 type ShardResult = v.InferOutput<typeof schema> & { readonly path: string };
 
+const isRecord: Proof = (text) => v.is(schema, jsonOrNull(text));
+
 function pathOf(out: string, name: string, shard: Shard): string {
   return join(out, `search-${name}-${shard.index}-of-${shard.count}.json`);
 }
 
 /** Removes an earlier result, which would stand in for a search that is killed. */
 export function forgetShardResult(out: string, name: string, shard: Shard): void {
-  attempt(() => rmSync(pathOf(out, name, shard)));
+  removeOwnFile(pathOf(out, name, shard), isRecord);
 }
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
 export function writeShardResult(out: string, result: ExploreResult): void {
   const text = withoutUrlPasswords(JSON.stringify(ownSecrets().hide(result), null, 2));
-  writeFileAtomicallySync(pathOf(out, result.name, result.shard), `${text}\n`);
+  writeFileAtomicallySync(replaceable(pathOf(out, result.name, result.shard), isRecord), `${text}\n`);
 }
 
 /**

@@ -1,13 +1,14 @@
 import { type ChildProcessByStdio, spawn } from "node:child_process";
-import { existsSync, mkdirSync, renameSync, rmSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import type { Readable, Writable } from "node:stream";
 import { errorText } from "../../core/errors.ts";
-import { linkAtomically } from "../../host/files/atomic-files.ts";
 import { writeError } from "../../host/files/disk-errors.ts";
+import { isTaken } from "../../host/files/own-files.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
 import { systemClock } from "../../host/machine/system-clock.ts";
+import { checkLatest, pointLatest } from "../../host/run-folder/latest.ts";
 import { selfCommand } from "../../host/runtime/self.ts";
 import { RefusedPlan } from "../../plan/problem.ts";
 import type { Trial } from "../../search/trial.ts";
@@ -34,6 +35,7 @@ export class Workers implements AsyncDisposable {
     this.#setting = setting;
     this.#world = world;
     this.#out = out;
+    checkLatest(out);
     try {
       mkdirSync(join(out, "runs"), { recursive: true });
       this.#scratch = temporaryFolder(".trials-", out);
@@ -68,9 +70,9 @@ export class Workers implements AsyncDisposable {
   async #keep(temporary: string): Promise<string> {
     const first = join("runs", basename(temporary));
     let place = first;
-    for (let n = 2; existsSync(join(this.#out, place)); n++) place = `${first}-${n}`;
+    for (let n = 2; isTaken(join(this.#out, place)); n++) place = `${first}-${n}`;
     renameSync(temporary, join(this.#out, place));
-    await linkAtomically(place, join(this.#out, "latest"));
+    await pointLatest(this.#out, basename(place));
     return join(this.#out, place);
   }
 

@@ -9,22 +9,26 @@ import {
   writeFileSync,
   writeSync,
 } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { errorText, systemCode } from "../../core/errors.ts";
-import { Secrets } from "../../core/secrets.ts";
+import { type Form, SecretMatcher } from "../../core/secret-matcher.ts";
+import { PLACEHOLDER, Secrets } from "../../core/secrets.ts";
 import { withRegular } from "./regular-file.ts";
 
 const CHUNK_BYTES = 1 << 16;
 /** These are written without secrets, and digests protect them against changes. */
 const SEALED = ["events.ndjson", "plan.lock.json", "run.json", "report.html", "sources"];
+/** A snapshot has the digests of its archives, so it couldn't be restored after a change. */
+const SAVED_STATE = /^snapshots\/.*\.tgz$/;
 
 /**
- * Replaces secrets in the files that nodes have read or written: their logs, configuration and state. Call it only
- * when the nodes are gone.
+ * Replaces secrets in the files that nodes have read or written: their logs, configuration and state. All other bytes
+ * stay as they are. Call it only when the nodes are gone.
  * @returns a warning for each file or folder that may still have a secret
  */
 export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly string[] {
+  if (secrets.isEmpty) return [];
   const warnings: string[] = [];
   const visit = (path: string, work: () => void) => {
     try {
@@ -33,23 +37,28 @@ export function hideSecretsIn(runFolder: string, secrets: Secrets): readonly str
       if (systemCode(thrown) !== "ENOENT") warnings.push(`${path} may still have secrets: ${errorText(thrown)}`);
     }
   };
-  const binaries: string[] = [];
-  let isFound = false;
-  const hideIn = (path: string) => {
-    if (withRegular(path, isBinary)) binaries.push(path);
-    else if (hideInText(path, secrets)) isFound = true;
+  const masksIn = maskFinder(secrets);
+  const hideIn = (path: string, file: number) => {
+    if (masksIn(file).next().done) return;
+    if (SAVED_STATE.test(relative(runFolder, path))) throw new Error("hiding them would damage the snapshot");
+    replaceFile(path, file, (copy) => {
+      if (isText(file)) {
+        for (const piece of piecesOf(file)) writeFileSync(copy, secrets.hide(piece));
+      } else {
+        for (const chunk of chunksOf(file)) writeFileSync(copy, chunk);
+        for (const { at, stars } of masksIn(file)) writeSync(copy, stars, 0, stars.length, at);
+      }
+    });
   };
   const walk = (folder: string) => {
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
       const path = join(folder, entry.name);
       if (folder === runFolder && SEALED.includes(entry.name)) continue;
       if (entry.isDirectory()) visit(path, () => walk(path));
-      if (entry.isFile()) visit(path, () => hideIn(path));
+      if (entry.isFile()) visit(path, () => withRegular(path, (file) => hideIn(path, file)));
     }
   };
-  if (!secrets.isEmpty) visit(runFolder, () => walk(runFolder));
-  // Databases can be large, so they are searched only if there is a sign that the nodes got a secret.
-  if (isFound) for (const path of binaries) visit(path, () => maskInBinary(path, secrets));
+  visit(runFolder, () => walk(runFolder));
   return warnings;
 }
 
@@ -64,66 +73,87 @@ export function runHideSecrets(
   return warnings.length === 0 ? 0 : 1;
 }
 
-/** @returns true if the file had a secret */
-function hideInText(path: string, { hide }: Secrets): boolean {
-  return withRegular(path, (file) => {
-    if (!hasSecret(file, hide)) return false;
-    const temporary = `${path}.${process.pid}.hidden`;
-    const copy = openSync(temporary, "wx", fstatSync(file).mode);
-    try {
-      for (const piece of piecesOf(file)) writeFileSync(copy, hide(piece));
-      renameSync(temporary, path);
-      return true;
-    } finally {
-      closeSync(copy);
-      rmSync(temporary, { force: true });
-    }
-  });
+/** Writes a new file, because the old one may be a hard link to a file outside the run folder. */
+function replaceFile(path: string, file: number, write: (copy: number) => void): void {
+  const temporary = `${path}.${process.pid}.hidden`;
+  const copy = openSync(temporary, "wx", fstatSync(file).mode);
+  try {
+    write(copy);
+    renameSync(temporary, path);
+  } finally {
+    closeSync(copy);
+    rmSync(temporary, { force: true });
+  }
 }
 
-function hasSecret(file: number, hide: Secrets["hide"]): boolean {
-  for (const piece of piecesOf(file)) if (hide(piece) !== piece) return true;
-  return false;
+/** A form as the bytes of one character encoding, with a character for each byte. */
+interface EncodedForm extends Form {
+  readonly star: Buffer;
+}
+
+/** UTF-8, Latin-1 and its relatives, and UTF-16 in both byte orders. */
+const ENCODINGS: readonly ((text: string) => Buffer)[] = [
+  (text) => Buffer.from(text),
+  (text) => Buffer.from(text, Buffer.from(text, "latin1").toString("latin1") === text ? "latin1" : "utf8"),
+  (text) => Buffer.from(text, "utf16le"),
+  (text) => Buffer.from(text, "utf16le").swap16(),
+];
+
+/** Returns a function that yields the place of each secret in a file, with stars of the same length and encoding. */
+function maskFinder({ forms }: Secrets): (file: number) => Generator<{ at: number; stars: Buffer }> {
+  const encoded = forms.flatMap((form) =>
+    ENCODINGS.map(
+      (encode): EncodedForm => ({ ...form, text: encode(form.text).toString("latin1"), star: encode("*") }),
+    ),
+  );
+  const matcher = new SecretMatcher(encoded, PLACEHOLDER);
+  // Chunks overlap, so that a secret that begins in one lies wholly within it, even if its lines are wrapped.
+  const overlap = 2 * encoded.reduce((most, { text }) => Math.max(most, text.length), 0);
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES + overlap);
+  return function* (file) {
+    for (let position = 0; ; position += CHUNK_BYTES) {
+      const length = readSync(file, chunk, 0, chunk.length, position);
+      if (length === 0) return;
+      for (const { form, start, end } of matcher.find(chunk.toString("latin1", 0, length))) {
+        if (start < CHUNK_BYTES) yield { at: position + start, stars: Buffer.alloc(end - start, form.star) };
+      }
+    }
+  };
+}
+
+/** Control characters other than the white space and the terminal's codes that logs have. */
+const CONTROL = /(?![\b\t\n\f\r])\p{Cc}/u;
+const ESCAPE = "\u001b";
+
+/** Returns true for plain text in UTF-8. Any other file may have lengths and offsets, so its size must stay. */
+function isText(file: number): boolean {
+  const decoder = new StringDecoder("utf8");
+  // The decoder puts U+FFFD in the place of bytes that aren't UTF-8.
+  const isPlain = (text: string) => !text.includes("\ufffd") && !CONTROL.test(text.replaceAll(ESCAPE, ""));
+  for (const chunk of chunksOf(file)) if (!isPlain(decoder.write(chunk))) return false;
+  return isPlain(decoder.end());
+}
+
+/** Yields the bytes of a file. Each chunk is valid only until the next one is read. */
+function* chunksOf(file: number): Generator<Buffer> {
+  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+  for (let position = 0; ; ) {
+    const length = readSync(file, chunk, 0, CHUNK_BYTES, position);
+    if (length === 0) return;
+    position += length;
+    yield chunk.subarray(0, length);
+  }
 }
 
 /** Yields the text of a file in pieces of whole lines. */
 function* piecesOf(file: number): Generator<string> {
-  const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
   const decoder = new StringDecoder("utf8");
   let rest = "";
-  for (let position = 0; ; ) {
-    const length = readSync(file, chunk, 0, CHUNK_BYTES, position);
-    if (length === 0) break;
-    position += length;
-    const text = decoder.write(chunk.subarray(0, length));
+  for (const chunk of chunksOf(file)) {
+    const text = decoder.write(chunk);
     const end = text.lastIndexOf("\n") + 1;
     if (end > 0) yield rest + text.slice(0, end);
     rest = end > 0 ? text.slice(end) : rest + text;
   }
   yield rest + decoder.end();
-}
-
-/** Overwrites each secret with as many stars, so that the file's structure stays intact. */
-function maskInBinary(path: string, { variables }: Secrets): void {
-  const secrets = Object.values(variables).map((value) => Buffer.from(value.trim()));
-  // Chunks overlap, so that each secret lies wholly within one.
-  const chunk = Buffer.allocUnsafe(CHUNK_BYTES + Math.max(...secrets.map(({ length }) => length)));
-  const file = openSync(path, "r+");
-  try {
-    for (let position = 0; position < fstatSync(file).size; position += CHUNK_BYTES) {
-      const bytes = chunk.subarray(0, readSync(file, chunk, 0, chunk.length, position));
-      for (const secret of secrets) {
-        for (let at = bytes.indexOf(secret); at >= 0; at = bytes.indexOf(secret, at + 1)) {
-          writeSync(file, Buffer.alloc(secret.length, "*"), 0, secret.length, position + at);
-        }
-      }
-    }
-  } finally {
-    closeSync(file);
-  }
-}
-
-function isBinary(file: number): boolean {
-  const start = Buffer.alloc(1_024);
-  return start.subarray(0, readSync(file, start, 0, start.length, 0)).includes(0);
 }

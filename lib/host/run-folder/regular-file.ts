@@ -1,7 +1,9 @@
-import { closeSync, constants, fstatSync, openSync, readFileSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, readFileSync, readSync } from "node:fs";
 import { basename } from "node:path";
+import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { RESTORE } from "../../evidence/stream/event-reader.ts";
+import { jsonOrNull } from "../files/attempt.ts";
 
 /**
  * Opens a file of a run folder for reading. Refuses pipes and devices, which an untrusted folder may contain:
@@ -39,4 +41,37 @@ export function withRegular<T>(path: string, use: (file: number) => T): T {
 /** Returns the text of a file in a run folder. @throws the errors of {@link openRegular} */
 export function readRegular(path: string): string {
   return withRegular(path, (file) => readFileSync(file, "utf8"));
+}
+
+/** Like {@link withRegular}, but returns null if the file is missing, can't be read or is no regular file. */
+export function ifRegular<T>(path: string, use: (file: number) => T): T | null {
+  try {
+    return withRegular(path, use);
+  } catch (thrown) {
+    if (thrown instanceof CodedError || systemCode(thrown) !== undefined) return null;
+    throw thrown;
+  }
+}
+
+/** Reads a JSON document. Returns null if there is none, or if it has another form. */
+export function documentIn<T>(path: string, schema: v.GenericSchema<unknown, T>): T | null {
+  return parsed(
+    schema,
+    ifRegular(path, (file) => readFileSync(file, "utf8")),
+  );
+}
+
+/** Enough bytes to hold the first line of any event stream. */
+const HEAD_BYTES = 4_096;
+
+/** Like {@link documentIn}, for the first line of an event stream. */
+export function firstLineIn<T>(path: string, schema: v.GenericSchema<unknown, T>): T | null {
+  const head = Buffer.alloc(HEAD_BYTES);
+  const text = ifRegular(path, (file) => head.toString("utf8", 0, readSync(file, head)));
+  return parsed(schema, text?.split("\n")[0] ?? null);
+}
+
+function parsed<T>(schema: v.GenericSchema<unknown, T>, text: string | null): T | null {
+  const read = v.safeParse(schema, jsonOrNull(text ?? ""));
+  return read.success ? read.output : null;
 }

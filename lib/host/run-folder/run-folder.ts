@@ -2,10 +2,11 @@ import { rmSync, writeFileSync } from "node:fs";
 import { mkdir } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { systemCode } from "../../core/errors.ts";
-import { linkAtomically, writeFileAtomically } from "../files/atomic-files.ts";
+import { writeFileAtomically } from "../files/atomic-files.ts";
 import { attempt } from "../files/attempt.ts";
 import { orWriteError, writeError } from "../files/disk-errors.ts";
 import { makeFolder } from "../files/paths.ts";
+import { checkLatest, pointLatest } from "./latest.ts";
 import { composeRunId, SUFFIX_COUNT } from "./run-id.ts";
 
 /** The folder with a run's evidence. */
@@ -39,6 +40,7 @@ export function newRunId(wallMs: number): string {
 export async function createRunFolder(options: { root: string; nextId: () => string }): Promise<RunFolder> {
   const root = resolve(options.root);
   const runs = join(root, "runs");
+  checkLatest(root);
   await orWriteError(makeFolder(runs), runs);
   for (;;) {
     const runId = options.nextId();
@@ -51,7 +53,7 @@ export async function createRunFolder(options: { root: string; nextId: () => str
       if (systemCode(error) === "EEXIST") continue;
       throw writeError(path, error);
     }
-    await linkAtomically(join("runs", runId), join(root, "latest"));
+    await pointLatest(root, runId);
     const writeJson = (name: string, value: unknown) =>
       writeFileAtomically(join(path, name), `${JSON.stringify(value, null, 2)}\n`);
     return { runId, path, logs, writeJson };

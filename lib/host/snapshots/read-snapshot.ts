@@ -1,9 +1,10 @@
 import { createHash } from "node:crypto";
 import { readFileSync, readSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import * as v from "valibot";
 import { CodedError, errorText, systemCode } from "../../core/errors.ts";
 import { archiveOf, checkManifest, damaged, MANIFEST, type StoredSnapshot } from "../../model/snapshot.ts";
-import { withRegular } from "../run-folder/regular-file.ts";
+import { documentIn, ifRegular, withRegular } from "../run-folder/regular-file.ts";
 
 const CHUNK_BYTES = 2 ** 20;
 
@@ -34,6 +35,23 @@ export function readSnapshot(given: string): StoredSnapshot {
   }
   return { path, manifest };
 }
+
+/** Lists the files in a folder that were saved as a snapshot: its manifest, and the archives that still match it. */
+export function snapshotFilesIn(folder: string): readonly string[] {
+  const manifest = documentIn(join(folder, MANIFEST), AnyManifest);
+  if (manifest === null) return [];
+  const intact = manifest.states.filter(
+    ({ node, sha256 }) => ifRegular(join(folder, archiveOf(node)), digestOf) === sha256,
+  );
+  return [...intact.map(({ node }) => archiveOf(node)), MANIFEST];
+}
+
+/** The manifests of all formats have these fields. */
+const AnyManifest = v.object({
+  nodeKind: v.string(),
+  chain: v.object({ genesis: v.string() }),
+  states: v.array(v.object({ node: v.string(), sha256: v.string() })),
+});
 
 /** Returns the SHA-256 of a file in hexadecimal. */
 function digestOf(file: number): string {

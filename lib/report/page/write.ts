@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import { writeFileAtomically } from "../../host/files/atomic-files.ts";
+import { isReportPage, replaceable } from "../../host/files/own-files.ts";
 import type { Registry } from "../../model/registry.ts";
 import type { RunRecord } from "../../run/start.ts";
 import { documentDifferences } from "../differences.ts";
@@ -19,7 +20,8 @@ export async function writePage(records: readonly RunRecord[], registry: Registr
   const fields = second ? documentDifferences(first.plan, second.plan) : [];
   const cell = (value: unknown) => JSON.stringify(value) ?? "-";
   const differences = fields.map(({ path, before, after }) => [path, cell(before), cell(after)]);
-  const file = to ?? (second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE));
+  const file =
+    to ?? replaceable(second ? join(second.folder, "comparison.html") : join(first.folder, PAGE_FILE), isReportPage);
   const runs = records.map((record) => runData(record, registry));
   const changes = second ? printable(changesOf(first, second)) : [];
   await writeFileAtomically(file, pageHtml({ runs, differences, changes }));

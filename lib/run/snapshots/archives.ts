@@ -7,12 +7,13 @@ import { orWriteError } from "../../host/files/disk-errors.ts";
 import { checkedDigest } from "../../host/files/file-digest.ts";
 import { makeFolder } from "../../host/files/paths.ts";
 import { temporaryFolder } from "../../host/files/temporary-folder.ts";
+import { snapshotFilesIn } from "../../host/snapshots/read-snapshot.ts";
 import { copyState, stateFiles } from "../../host/snapshots/state-files.ts";
 import type { NodeProgram } from "../../model/node-program.ts";
 import { archiveOf, damaged, MANIFEST, type Manifest, type StoredSnapshot } from "../../model/snapshot.ts";
 
-/** The files that a snapshot consists of, and the work folder that a killed run may have left. */
-const OWN_FILE = /^(snapshot\.json|[a-z]+-\d+\.tgz|\.saving-\w+)$/;
+/** The work folder of another save, which may still be going on. */
+const WORK_FOLDER = /^\.saving-\w{6}$/;
 
 /** The state of one node that is to be saved. */
 export interface StateSource extends Omit<Manifest["states"][number], "sha256"> {
@@ -26,7 +27,7 @@ export async function writeSnapshot(
   about: Omit<Manifest, "states">,
   sources: readonly StateSource[],
 ): Promise<StoredSnapshot> {
-  const older = await olderFiles(path);
+  await olderFiles(path);
   await orWriteError(makeFolder(path), path);
   using work = temporaryFolder(".saving-", path);
   const states: Manifest["states"] = [];
@@ -44,7 +45,8 @@ export async function writeSnapshot(
       hint: "Start a node, and wait for a block first.",
     });
   }
-  for (const name of older) await orWriteError(rm(join(path, name), { recursive: true, force: true }), path);
+  // Packing takes time, so the folder may have changed.
+  for (const name of await olderFiles(path)) await orWriteError(rm(join(path, name), { force: true }), path);
   for (const name of states.map(({ node }) => archiveOf(node))) {
     await orWriteError(rename(join(work.path, name), join(path, name)), path);
   }
@@ -63,10 +65,10 @@ async function olderFiles(path: string): Promise<readonly string[]> {
     if (systemCode(thrown) === "ENOENT") return [] as string[];
     throw refusal(systemCode(thrown) === "ENOTDIR" ? "it is not a folder" : errorText(thrown));
   });
-  const isSnapshot = names.includes(MANIFEST);
-  const other = names.find((name) => !OWN_FILE.test(name) || (!isSnapshot && !name.startsWith(".")));
+  const own = snapshotFilesIn(path);
+  const other = names.find((name) => !own.includes(name) && !WORK_FOLDER.test(name));
   if (other !== undefined) throw refusal(`the folder has other files, such as ${other}`);
-  return names;
+  return names.filter((name) => own.includes(name));
 }
 
 /**

@@ -1,15 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  cpSync,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  utimesSync,
-  writeFileSync,
-} from "node:fs";
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { ask } from "../../support/ask.ts";
@@ -155,8 +145,9 @@ test("a matrix varies the number of nodes, and prune deletes only the old runs t
     cpSync(latestRun(cwd), join(runs, name), { recursive: true });
     if (changes) writeFileSync(join(runs, name, "run.json"), JSON.stringify({ ...report, ...changes }));
     else rmSync(join(runs, name, "run.json"));
-    const then = new Date(Date.now() - days * 86_400_000);
-    utimesSync(join(runs, name), then, then);
+    const path = join(runs, name, "plan.lock.json");
+    const madeAt = new Date(Date.now() - days * 86_400_000).toISOString();
+    writeFileSync(path, readFileSync(path, "utf8").replace(/"madeAt": ".*"/, `"madeAt": "${madeAt}"`));
   };
   copy("old", 10, {});
   copy("red", 11, { verdict: "failed" });

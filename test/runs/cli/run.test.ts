@@ -52,6 +52,7 @@ describe("run", { concurrency: 2 }, () => {
       assert.match(stdout, /\nPASSED {2}quick, /);
       const folder = latestRun(cwd);
       assert.deepEqual(readdirSync(folder).toSorted(), [
+        ".files.json",
         "binding.json",
         "events.ndjson",
         "guardian.log",

@@ -1,6 +1,16 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import test, { type TestContext } from "node:test";
 import { LanguageServer } from "../../support/language-server.ts";
@@ -95,9 +105,15 @@ test("the types command refreshes its own declarations and leaves other files al
   const original = readFileSync(index, "utf8");
   writeFileSync(index, "stale");
   writeFileSync(join(folder, DECLARATIONS, "nomos-run/stray.d.ts"), "");
+  appendFileSync(join(folder, DECLARATIONS, ".made-by-nomos-run"), "\nnomos-run/stray.d.ts");
+  writeFileSync(join(folder, DECLARATIONS, "nomos-run/mine.d.ts"), "mine");
   assert.equal(nomosRun(folder, ["types"]).status, 0);
   assert.equal(readFileSync(index, "utf8"), original);
-  assert.ok(!existsSync(join(folder, DECLARATIONS, "nomos-run/stray.d.ts")));
+  assert.ok(
+    !existsSync(join(folder, DECLARATIONS, "nomos-run/stray.d.ts")),
+    "a file that an older version wrote is gone",
+  );
+  assert.equal(readFileSync(join(folder, DECLARATIONS, "nomos-run/mine.d.ts"), "utf8"), "mine");
   assert.deepEqual(readdirSync(join(folder, ".nomos")), ["node_modules"]);
 
   rmSync(join(folder, DECLARATIONS), { recursive: true });

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
+import { linkSync, mkdirSync, readFileSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { Secrets } from "../../../lib/core/secrets.ts";
@@ -26,8 +26,51 @@ test("logs and databases lose a secret that straddles two chunks, and keep every
 test("files outside the run folder stay as they are, even if a node links to them", (t) => {
   const [folder, outside] = [scratch(t), scratch(t)];
   writeFileSync(join(outside, "key"), KEY);
+  writeFileSync(join(outside, "data"), `\0${KEY}`);
+  linkSync(join(outside, "data"), join(folder, "hard"));
   symlinkSync(outside, join(folder, "folder"));
   symlinkSync(join(outside, "key"), join(folder, "file"));
   assert.deepEqual(hideSecretsIn(folder, secrets), []);
   assert.equal(readFileSync(join(outside, "key"), "utf8"), KEY);
+  assert.equal(readFileSync(join(outside, "data"), "utf8"), `\0${KEY}`);
+});
+
+test("only the bytes of a secret change, in any encoding of the file and of the secret", (t) => {
+  const secret = "Pässwort&0123456789";
+  const encodings: Record<string, (text: string) => Buffer> = {
+    latin1: (text) => Buffer.from(`café ${text} ±\r\n`, "latin1"),
+    utf16le: (text) => Buffer.from(`\ufeffkey=${text}\r\n`, "utf16le"),
+    utf16be: (text) => Buffer.from(`\ufeffkey=${text}\r\n`, "utf16le").swap16(),
+  };
+  const containers: Record<string, (bytes: Buffer) => Buffer> = {
+    "no-zero": (bytes) => Buffer.concat([Buffer.of(0x89, 0xff), bytes, Buffer.of(0xc3, 0x28)]),
+    "late-zero": (bytes) => Buffer.concat([Buffer.alloc(65_530, "x"), bytes, Buffer.of(0)]),
+    "length-first": (bytes) => Buffer.concat([Buffer.of(1, bytes.length), bytes]),
+    "cut-character": (bytes) => Buffer.concat([bytes, Buffer.of(0xc3)]),
+  };
+  const forms = [secret, encodeURIComponent(secret), Buffer.from(secret).toString("hex")];
+  const cases = forms.flatMap((form, i) => [
+    ...Object.entries(encodings).map(
+      ([name, encode]) => [name + i, encode(form), encode("*".repeat(form.length))] as const,
+    ),
+    ...Object.entries(containers).map(
+      ([name, wrap]) => [name + i, wrap(Buffer.from(form)), wrap(Buffer.alloc(Buffer.byteLength(form), "*"))] as const,
+    ),
+  ]);
+  for (const [name, before, after] of cases) {
+    // Each file is alone, because it must not depend on another one that shows the secret.
+    const path = join(scratch(t), name);
+    writeFileSync(path, before);
+    assert.deepEqual(hideSecretsIn(join(path, ".."), new Secrets({ DB_PASSWORD: secret })), []);
+    assert.ok(readFileSync(path).equals(after), name);
+  }
+});
+
+test("a snapshot's archive stays whole, and a warning names it if it has a secret", (t) => {
+  const folder = scratch(t);
+  mkdirSync(join(folder, "snapshots/early"), { recursive: true });
+  const archive = join(folder, "snapshots/early/validator-0.tgz");
+  writeFileSync(archive, `\0${KEY}`);
+  assert.match(hideSecretsIn(folder, secrets).join(), /validator-0\.tgz may still have secrets/);
+  assert.equal(readFileSync(archive, "utf8"), `\0${KEY}`);
 });

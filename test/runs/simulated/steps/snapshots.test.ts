@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { temporaryFolder } from "../../../../lib/host/files/temporary-folder.ts";
@@ -105,10 +105,14 @@ test("a snapshot replaces an older one at its path, but no other files", async (
   assertPassed(await simulateSteps(({ nodes: [a], snapshots }) => snapshots.save("one", { nodes: a, to })));
   assert.deepEqual(readdirSync(to).sort(), ["snapshot.json", "validator-0.tgz"]);
 
-  writeFileSync(join(to, "notes.txt"), "mine");
-  const { message } = wrongUseIn(await simulateSteps(({ snapshots }) => snapshots.save("all", { to })));
-  assert.match(message, /can't be saved at .*saved: the folder has other files, such as notes\.txt$/);
-  assert.equal(readdirSync(to).length, 3);
+  // The last two take the places of the snapshot's own files.
+  for (const name of ["notes.txt", "backup-1.tgz", "validator-1.tgz", "validator-0.tgz", "snapshot.json"]) {
+    writeFileSync(join(to, name), "mine");
+    const { message } = wrongUseIn(await simulateSteps(({ snapshots }) => snapshots.save("all", { to })));
+    assert.ok(message.endsWith(`saved: the folder has other files, such as ${name}`), message);
+    assert.equal(readFileSync(join(to, name), "utf8"), "mine");
+    rmSync(join(to, name));
+  }
 });
 
 test("a run leaves its snapshots in its folder, and no unpacked state", async () => {

@@ -1,0 +1,33 @@
+/** The link `latest`, which points at the newest run of a folder. */
+import { existsSync, readlinkSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { linkAtomically } from "../files/atomic-files.ts";
+import { attempt } from "../files/attempt.ts";
+import { foreignError } from "../files/own-files.ts";
+
+const TARGET = /^runs\/[^/]+$/;
+
+/** Returns where the link points; null if there is no link. */
+function targetIn(root: string): string | null {
+  return attempt(() => readlinkSync(join(root, "latest")));
+}
+
+/** @throws CodedError NR-HOST-WRITE if the user has a link of that name */
+export function checkLatest(root: string): void {
+  const target = targetIn(root);
+  if (target !== null && !TARGET.test(target)) throw foreignError(join(root, "latest"));
+}
+
+/** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */
+export async function pointLatest(root: string, run: string): Promise<void> {
+  checkLatest(root);
+  await linkAtomically(join("runs", run), join(root, "latest"));
+}
+
+/** Removes the link if its run is one of these, or doesn't exist. */
+export function dropLatest(root: string, deleted: readonly string[]): void {
+  const target = targetIn(root);
+  if (target === null || !TARGET.test(target)) return;
+  const run = join(root, target);
+  if (deleted.includes(run) || !existsSync(run)) attempt(() => rmSync(join(root, "latest")));
+}

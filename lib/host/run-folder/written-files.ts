@@ -1,0 +1,55 @@
+/** The records by which a run's own files are later told from those that the user has added or changed. */
+import { createHash } from "node:crypto";
+import { readdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import * as v from "valibot";
+import { writeFileAtomicallySync } from "../files/atomic-files.ts";
+import { attempt } from "../files/attempt.ts";
+import { type Proof, replaceable } from "../files/own-files.ts";
+import { documentIn } from "./regular-file.ts";
+
+export const FILE_LIST = ".files.json";
+export const EXPORT_LIST = ".exported.json";
+
+/** Lists everything in a folder and below it, but not the folders themselves. It follows no links. */
+export function filesIn(folder: string): readonly string[] {
+  return readdirSync(folder, { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? filesIn(join(folder, entry.name)).map((path) => join(entry.name, path)) : [entry.name],
+  );
+}
+
+/** Records the files of a run that has ended. A failure is ignored, because the usual names then have to do. */
+export function recordFiles(folder: string): void {
+  attempt(() => writeFileSync(join(folder, FILE_LIST), JSON.stringify(filesIn(folder).toSorted()), { flag: "wx" }));
+}
+
+/** Returns null for a run that was killed, was kept, or is from an older version. */
+export function recordedFiles(folder: string): readonly string[] | null {
+  return documentIn(join(folder, FILE_LIST), v.array(v.string()));
+}
+
+function exportedDigests(folder: string): readonly string[] {
+  return documentIn(join(folder, EXPORT_LIST), v.array(v.string())) ?? [];
+}
+
+function digestOf(name: string, text: string): string {
+  return createHash("sha256").update(`${name}\0${text}`).digest("hex");
+}
+
+/** A spreadsheet saves a table with the same first line, so only a digest shows that nobody has worked on it. */
+export function wasExported(folder: string, name: string): Proof {
+  return (text) => exportedDigests(folder).includes(digestOf(name, text));
+}
+
+/**
+ * Writes tables into a run folder, by their file names. It writes none if one would replace a file of the user's.
+ * @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE
+ */
+export function writeExports(folder: string, tables: ReadonlyMap<string, string>): void {
+  for (const [name, text] of tables) {
+    replaceable(join(folder, name), (old) => old === text || wasExported(folder, name)(old));
+  }
+  const digests = new Set([...exportedDigests(folder), ...[...tables].map(([name, text]) => digestOf(name, text))]);
+  writeFileAtomicallySync(join(folder, EXPORT_LIST), JSON.stringify([...digests]));
+  for (const [name, text] of tables) writeFileAtomicallySync(join(folder, name), text);
+}

@@ -1,0 +1,117 @@
+import assert from "node:assert/strict";
+import {
+  cpSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname, join } from "node:path";
+import test, { type TestContext } from "node:test";
+import { type Random, randomStream } from "../../../lib/core/random.ts";
+import { ask } from "../../support/ask.ts";
+import { latestRun, nomosRun, scratch } from "../../support/program.ts";
+
+const SCENARIO = `import { scenario } from "nomos-run";
+export default scenario("a").topologyWith((t) => t.validators(2))
+  .steps(({ snapshots }) => snapshots.save("early")).build();`;
+const SIM = "a.scenario.ts --deployer sim";
+
+/** Returns a folder with two runs, and their names, the older one first. */
+async function recorded(t: TestContext) {
+  const cwd = scratch(t);
+  writeFileSync(join(cwd, "a.scenario.ts"), SCENARIO);
+  const { code, stdout } = await nomosRun(t, `run ${SIM} --seed s --repeat 2 --no-report`.split(" "), { cwd });
+  assert.equal(code, 0, stdout);
+  const newer = basename(latestRun(cwd));
+  const older = readdirSync(join(cwd, ".nomos-run/runs")).find((name) => name !== newer) ?? "";
+  return { cwd, older, newer };
+}
+
+/** The places at which commands write or delete, and those beside them. */
+function placesIn(run: string): readonly string[] {
+  const inRun = ["notes.txt", "report.html", "comparison.html", "blocks.csv", "docker-compose.yml", "guardian.log"];
+  const deeper = ["logs/mine.log", "sources/mine.ts", "nodes/validator-0/mine", "snapshots/early/backup-1.tgz"];
+  const inOut = ["summary.html", "last-failed.json", "shard-1-of-1.json", "search-a-1-of-1.json", "unpacked/mine"];
+  const inRuns = ["analysis/events.ndjson", "analysis/plan.lock.json", "analysis/logs/a.log", "notes.txt"];
+  return [
+    ...["a.scenario.tgz", "summary.html", "chart/values.yaml", "tsconfig.json", "dashboards", "a.failures/notes"],
+    ...inOut.map((name) => `.nomos-run/${name}`),
+    ...inRuns.map((name) => `.nomos-run/runs/${name}`),
+    ...[...inRun, ...deeper].map((name) => `.nomos-run/runs/${run}/${name}`),
+  ];
+}
+
+function plant(path: string, random: Random): void {
+  mkdirSync(dirname(path), { recursive: true });
+  const content = random.pick([null, "", '{"note":"mine"}\n', "<!doctype html>\n<p>mine", random.bytes(40)]);
+  if (content === null) symlinkSync("elsewhere", path);
+  else writeFileSync(path, content);
+}
+
+function contentOf(path: string): string {
+  const found = lstatSync(path, { throwIfNoEntry: false });
+  if (!found) return "gone";
+  return found.isSymbolicLink() ? `link to ${readlinkSync(path)}` : readFileSync(path, "hex");
+}
+
+test("whatever foreign files lie in the folders that a command is given, they stay byte for byte", async (t) => {
+  const { cwd: original, older, newer } = await recorded(t);
+  const quick = [
+    ...[`report ${newer}`, `report ${older} ${newer}`, `export ${newer} --csv`, `export ${newer} --helm chart`],
+    ...["summary", "summary .", "prune --keep 1", "prune --older-than 1s --passed"],
+  ];
+  const slow = [
+    `run ${SIM} --repeat 2 --shard 1/1`,
+    `explore ${SIM} --trials 1 --jobs 1 --shard 1/1`,
+    ...["bundle a.scenario.ts", "task write-dashboards"],
+  ];
+  for (let seed = 0; seed < 8; seed++) {
+    const random = randomStream(String(seed), "foreign files");
+    const cwd = scratch(t);
+    cpSync(original, cwd, { recursive: true, verbatimSymlinks: true });
+    // The first seed fills every place, and also has the commands that need a process.
+    const places = placesIn(newer).filter(() => seed === 0 || random.float() < 0.5);
+    for (const place of places) {
+      rmSync(join(cwd, place), { force: true });
+      plant(join(cwd, place), random);
+    }
+    const contents = () => Object.fromEntries(places.map((place) => [place, contentOf(join(cwd, place))]));
+    const before = contents();
+    for (const line of [...(seed === 0 ? slow : []), ...random.shuffle(quick), "prune --keep 0"]) {
+      const words = line.split(" ");
+      const { stderr } = await (slow.includes(line) ? nomosRun(t, words, { cwd }) : ask(words, { cwd }));
+      assert.doesNotMatch(stderr, /NR-CORE-INTERNAL/, `seed ${seed}: ${line}`);
+      assert.deepEqual(contents(), before, `seed ${seed}: ${line}`);
+    }
+    assert.ok(!existsSync(join(cwd, ".nomos-run/runs", older)), "prune deletes a run that has no foreign files");
+    assert.ok(!existsSync(join(cwd, ".nomos-run/runs", newer, "events.ndjson")), "and the files of the other run");
+  }
+});
+
+test("prune goes by the recorded time, and edited tables and the user's own link stay", async (t) => {
+  const { cwd, older, newer } = await recorded(t);
+  const say = (line: string) => ask(line.split(" "), { cwd });
+  const folder = join(cwd, ".nomos-run/runs", newer);
+  for (const time of ["first", "second"]) assert.equal((await say("export latest --csv")).code, 0, time);
+  writeFileSync(join(folder, "blocks.csv"), "checked by me\r\n", { flag: "a" });
+  assert.match((await say("export latest --csv")).stderr, /NR-HOST-WRITE: \S+blocks\.csv can't be replaced/);
+
+  utimesSync(folder, 0, 0);
+  assert.match((await say("prune --keep 1")).stdout, new RegExp(`^deleted ${older}\n1 run deleted`));
+  assert.match((await say("prune --older-than 1d")).stdout, /^0 runs deleted/);
+  assert.match((await say("prune --keep 0")).stdout, /except for what the run didn't write: blocks\.csv\n/);
+  assert.deepEqual(readdirSync(folder), ["blocks.csv"]);
+
+  const latest = join(cwd, ".nomos-run/latest");
+  symlinkSync("releases/v2", latest);
+  await say("prune --keep 0");
+  assert.match((await nomosRun(t, SIM.split(" "), { cwd })).stderr, /latest can't be replaced/);
+  assert.equal(readlinkSync(latest), "releases/v2");
+});
