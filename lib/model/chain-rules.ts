@@ -51,7 +51,7 @@ export const CHAIN_RULE_EVENTS = {
   /** A route's answer about `block` doesn't fit the node's chain. Recorded once for each start and subject. */
   "chain.mismatch": v.object({
     ...ofStart,
-    about: v.picklist(["headers", "missing-block", "changed-block", "better-branch", "own-clock"]),
+    about: v.picklist(["headers", "final-blocks", "missing-block", "changed-block", "better-branch", "own-clock"]),
     block: id,
     said: v.string(),
     seen: v.string(),

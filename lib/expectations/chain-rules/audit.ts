@@ -25,11 +25,14 @@ export class Auditor {
   answers = 0;
   readonly #ctx: Pick<RunContext, "events" | "feed" | "nodeKind" | "plan">;
   readonly #random: Random;
+  /** False if the run didn't start the nodes. They may serve other people too, so each block is fetched only once. */
+  readonly #rereads: boolean;
   readonly #recorded = new Set<string>();
   readonly #used = new Set<HeaderId>();
 
   constructor(ctx: RunContext) {
     this.#ctx = ctx;
+    this.#rereads = ctx.cluster.starts !== undefined;
     this.#random = ctx.random("blocks");
   }
 
@@ -52,14 +55,16 @@ export class Auditor {
       ...this.#betterBranch(branches ?? [], tip),
     ];
     let transactions = 0;
-    for (const block of this.#sample(chain, blocks)) {
+    const sample = this.#rereads ? this.#sample(chain, blocks) : [];
+    for (const block of sample) {
       if (transactions >= MOST_TRANSACTIONS) break;
-      const served = await this.ask(node, signal, () => client.outline(block.id, call));
+      const served = await this.ask(node, signal, () => client.outline(block.id, call).catch(invalidAnswer));
       if (served === undefined) break;
       this.answers++;
       transactions += block.txs.length;
       found.push(...blockMismatch(block, served));
     }
+    if (sample[0]) found.push(...(await this.#finalBySlot(node, info, chain, sample[0], call)));
     await this.#market(node, info, chain, call);
     // The answers describe one chain only if the node hasn't moved in between.
     const later = found.length > 0 && (await this.ask(node, signal, () => client.info(call)));
@@ -106,14 +111,27 @@ export class Auditor {
       if (!listed) break;
       this.answers++;
       const expected = due.slice(0, MOST_HEADERS);
-      const at = [...expected, undefined].findIndex((id, i) => id !== listed[i]);
-      if (at < 0) continue;
-      const shown = (ids: readonly HeaderId[]) => (ids[at] === undefined ? "nothing" : short(ids[at]));
-      return [
-        { about: "headers", block: due[0] ?? lib, said: `${shown(listed)} in place ${at + 1}`, seen: shown(expected) },
-      ];
+      const differs = difference(listed, expected);
+      if (differs) return [{ about: "headers", block: due[0] ?? lib, ...differs }];
     }
     return [];
+  }
+
+  /** Asks for the final blocks from the slot after a block's parent to its own. That is the block alone, if it is final. */
+  async #finalBySlot(
+    node: RunningNode,
+    { lib }: ChainInfo,
+    chain: readonly SeenBlock[],
+    block: SeenBlock,
+    call: Call,
+  ): Promise<Mismatch[]> {
+    const [final, parent] = [lib, block.parent].map((wanted) => chain.find(({ id }) => id === wanted));
+    if (!final || !parent || parent.slot >= block.slot || block.height > final.height) return [];
+    const listed = await this.ask(node, call.signal, () => node.client.finalIn?.(parent.slot + 1, block.slot, call));
+    if (!listed) return [];
+    this.answers++;
+    const differs = difference(listed, [block.id]);
+    return differs ? [{ about: "final-blocks", block: block.id, ...differs }] : [];
   }
 
   async #clock(node: RunningNode, { tip, slot }: ChainInfo, call: Call): Promise<Mismatch[]> {
@@ -149,11 +167,13 @@ export class Auditor {
     if (!market) return;
     const { events } = this.#ctx;
     const finalAt = chain.findIndex(({ id }) => id === lib);
-    const fresh = chain.filter(({ id }, i) => i === 0 || (i < chain.length - 1 && !this.#used.has(id)));
+    const fresh = chain.filter(
+      ({ id }, i) => i === 0 || (this.#rereads && i < chain.length - 1 && !this.#used.has(id)),
+    );
     for (const block of fresh.slice(0, MOST_PRICED)) {
       const { id } = block;
       const isLive = chain.indexOf(block) <= finalAt;
-      if (!this.#used.has(id) && block.height > 0) {
+      if (this.#rereads && !this.#used.has(id) && block.height > 0) {
         const usage = await this.ask(node, call.signal, () => market.usage(id, call));
         if (!usage) return;
         if (!this.#used.has(id)) events.emit("block.used", { block: id, ...usage });
@@ -183,7 +203,23 @@ function chainOf(feed: BlockFeed, tip: SeenBlock): readonly SeenBlock[] {
   return chain;
 }
 
-function blockMismatch(block: SeenBlock, served: BlockOutline | null): Mismatch[] {
+/** Describes the first place in which a list of ids differs from the right one; null if there is none. */
+function difference(listed: readonly HeaderId[], due: readonly HeaderId[]): Pick<Mismatch, "said" | "seen"> | null {
+  const at = [...due, undefined].findIndex((id, i) => id !== listed[i]);
+  const shown = (ids: readonly HeaderId[]) => (ids[at] === undefined ? "nothing" : short(ids[at]));
+  return at < 0 ? null : { said: `${shown(listed)} in place ${at + 1}`, seen: shown(due) };
+}
+
+/** The feed has read the same block, so an answer that can't be read, or that has another id, is the node's fault. */
+function invalidAnswer(thrown: unknown): CodedError {
+  if (thrown instanceof CodedError && thrown.code === "NR-NODE-ANSWER") return thrown;
+  throw thrown;
+}
+
+function blockMismatch(block: SeenBlock, served: BlockOutline | CodedError | null): Mismatch[] {
+  if (served instanceof CodedError) {
+    return [{ about: "changed-block", block: block.id, said: `an error (${served.message})`, seen: "none" }];
+  }
   if (!served) return [{ about: "missing-block", block: block.id, said: "nothing", seen: `height ${block.height}` }];
   const part = PARTS.find(({ of }) => of(served) !== of(block));
   if (!part) return [];

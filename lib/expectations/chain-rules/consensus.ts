@@ -2,25 +2,41 @@
 
 import { atTime, counted } from "../../evidence/text.ts";
 import type { Finding } from "../../model/verdict.ts";
-import { ancestorAt, breach, type Facts, isOnlineAt, type Life, moves, runningMs, short, type View } from "./facts.ts";
+import {
+  ancestorAt,
+  breach,
+  cameWithOnline,
+  type Facts,
+  isOnlineAt,
+  type Life,
+  moves,
+  runningMs,
+  short,
+  type View,
+} from "./facts.ts";
 
 /** A final block stays final, also over a restart. */
 export function* finalBlocksStay(facts: Facts): Iterable<Finding> {
   for (const life of facts.lives) {
     const [first] = life.views;
     const stored = storedView(facts, life);
-    if (stored && first) yield* finalMove(facts, stored, first, true);
-    for (const [before, after] of steadyMoves(facts, life)) yield* finalMove(facts, before, after, false);
+    if (stored && first) yield* finalMove(facts, stored, first, life.previous);
+    for (const [before, after] of steadyMoves(facts, life)) yield* finalMove(facts, before, after);
   }
 }
 
-function* finalMove(facts: Facts, before: View, after: View, overRestart: boolean): Iterable<Finding> {
+/** @param ended the start that `before` belongs to, if the node has restarted since */
+function* finalMove(facts: Facts, before: View, after: View, ended?: Life): Iterable<Finding> {
+  const overRestart = ended !== undefined;
   const [from, to] = [before.libHeight, after.libHeight];
   if (from === null || to === null || before.lib === after.lib) return;
   const when = `${overRestart ? "over a restart " : ""}${atTime(after.t)}`;
   if (to < from) {
     const did = `took back final blocks ${when}: its last one fell from height ${from} to ${to}`;
-    yield breach("final-block-fell-back", after, did, { from, to, overRestart });
+    const onGoingOnline =
+      overRestart && cameWithOnline(ended, before) && ended.views[ended.views.indexOf(before) - 1]?.lib === after.lib;
+    const which = onGoingOnline ? "; they had become final when it went online" : "";
+    yield breach("final-block-fell-back", after, did + which, { from, to, overRestart, onGoingOnline });
   } else if ((ancestorAt(facts, after.lib, from) ?? before.lib) !== before.lib) {
     const did = `left its final block ${short(before.lib)} at height ${from} for another branch ${when}`;
     yield breach("final-block-changed-branch", after, did, { block: before.lib, height: from, overRestart });

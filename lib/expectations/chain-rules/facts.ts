@@ -102,6 +102,11 @@ export function isOnlineAt({ online }: Life, view: View): boolean {
   return online !== undefined && online.seq < view.seq;
 }
 
+/** Returns true if this view is from the answer that first showed the node online. Their events follow each other. */
+export function cameWithOnline({ online }: Life, view: View): boolean {
+  return online?.seq === view.seq - 1;
+}
+
 /** Returns for how long a node ran within a period, in ms. */
 export function runningMs({ pauses }: Life, { from, to }: Span): number {
   const paused = pauses.map((pause) => Math.max(0, Math.min(to, pause.to) - Math.max(from, pause.from)));

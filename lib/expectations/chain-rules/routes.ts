@@ -4,7 +4,7 @@ import { atTime } from "../../evidence/text.ts";
 import type { EventOf } from "../../model/events.ts";
 import type { Finding } from "../../model/verdict.ts";
 import { keepsPlan } from "./consensus.ts";
-import { ancestorAt, breach, type Facts, type Life, runningMs, short } from "./facts.ts";
+import { ancestorAt, breach, cameWithOnline, type Facts, type Life, runningMs, short } from "./facts.ts";
 
 type Mismatch = EventOf<"chain.mismatch">;
 
@@ -13,6 +13,10 @@ const MISMATCHES: Readonly<Record<Mismatch["about"], { kind: string; did(found: 
     kind: "headers-differ",
     did: ({ block, said, seen }) =>
       `listed ${said} among the headers from ${short(block)}, but its blocks show ${seen}`,
+  },
+  "final-blocks": {
+    kind: "final-blocks-differ",
+    did: ({ said, seen }) => `listed ${said} among its final blocks by slot, but its chain has ${seen}`,
   },
   "missing-block": {
     kind: "block-vanished",
@@ -41,7 +45,7 @@ export function* routesAgree(facts: Facts): Iterable<Finding> {
     if (about === "better-branch" && !(life && keepsPlan(facts, life))) continue;
     if (about === "own-clock" && (facts.isAttached || facts.all("machine.clock").length > 0)) continue;
     // A node that is stopping may have closed its database already.
-    if (about === "missing-block" && wasEnding(life, found)) continue;
+    if ((about === "missing-block" || about === "final-blocks") && wasEnding(life, found)) continue;
     const { kind, did } = MISMATCHES[about];
     yield breach(kind, found, `${did(found)} (${atTime(found.t)})`, { block, said, seen });
   }
@@ -56,6 +60,16 @@ export function* noServerErrors(facts: Facts): Iterable<Finding> {
       route,
       status,
     });
+  }
+}
+
+/** A node keeps its stream of final blocks open for as long as it runs. */
+export function* streamsStayOpen(facts: Facts): Iterable<Finding> {
+  // The way to other nodes may break too.
+  if (facts.isAttached) return;
+  for (const closed of facts.all("finals.closed")) {
+    if (wasEnding(lifeOf(facts, closed), closed)) continue;
+    yield breach("final-stream-broke", closed, `ran on, but its stream of final blocks broke ${atTime(closed.t)}`, {});
   }
 }
 
@@ -164,8 +178,7 @@ function* gaps(facts: Facts, { life, lines, opened, closedAt }: Stream): Iterabl
 }
 
 function gap(life: Life, at: { readonly node: string; readonly t: number }, from: number, to: number): Finding {
-  // The answer that first shows a node online is recorded as two events in a row, if its chain has changed.
-  const online = life.views.findIndex(({ seq }) => seq - 1 === life.online?.seq);
+  const online = life.views.findIndex((view) => cameWithOnline(life, view));
   const [before, after] = [life.views[online - 1], life.views[online]];
   const onGoingOnline = (before?.libHeight ?? from) < from && to <= (after?.libHeight ?? 0);
   const blocks = from === to ? `block at height ${from}` : `blocks at heights ${from} to ${to}`;

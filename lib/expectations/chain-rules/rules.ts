@@ -6,7 +6,7 @@ import { judgeViolations } from "../violations.ts";
 import { chainsImprove, finalBlocksAreDeep, finalBlocksStay, restartsKeepBlocks, slotsRise } from "./consensus.ts";
 import { type Facts, factsOf, type Rule } from "./facts.ts";
 import { pricesFollowUse } from "./prices.ts";
-import { noServerErrors, routesAgree, streamsAreWhole } from "./routes.ts";
+import { noServerErrors, routesAgree, streamsAreWhole, streamsStayOpen } from "./routes.ts";
 import { estimatesCarryOver, estimatesFollowBlocks } from "./stake.ts";
 import { chainMoves, tipsAreNotAhead } from "./time.ts";
 
@@ -27,7 +27,7 @@ const RULES: readonly Rule[] = [
 ];
 
 /** The rules whose breach is a warning. */
-const WARNINGS: readonly Rule[] = [noServerErrors];
+const WARNINGS: readonly Rule[] = [noServerErrors, streamsStayOpen];
 
 /** @param isPaceReported returns true if another expectation already reports that the chain is too slow */
 export function judgeRules(evidence: Evidence, isPaceReported: () => boolean): Judgement {

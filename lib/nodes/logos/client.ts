@@ -42,6 +42,11 @@ export function createLogosClient(node: string, transport: Transport, peer?: str
       throw caller.malformed(LOGOS_ROUTES.block, `block ${block.id} instead of ${id}`);
     },
 
+    async finalIn(fromSlot, toSlot, options) {
+      const slots = { slot_from: String(fromSlot), slot_to: String(toSlot) };
+      return (await caller.call(LOGOS_ROUTES.finalBlocks, slots, options)).map(({ header }) => header.id);
+    },
+
     async networkInfo(options) {
       const { peer_id: id, ...info } = await caller.call(LOGOS_ROUTES.networkInfo, {}, options);
       if (peer === undefined || id === peer) return info;
