@@ -1,9 +1,10 @@
 import { basename } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { CodedError, errorText } from "../core/errors.ts";
+import { CodedError } from "../core/errors.ts";
 import { systemClock } from "../host/machine/system-clock.ts";
 import { readSystemFile } from "../host/machine/system-file.ts";
 import { renderError } from "../report/error-text.ts";
+import { uncaughtError } from "../run/own-error-text.ts";
 import { type EndSignal, SIGNAL_EXIT } from "./exit-codes.ts";
 import type { World } from "./world.ts";
 
@@ -60,9 +61,8 @@ export function listenForInterrupts(world: World, onFirst?: (signal: EndSignal) 
   const removeUncaughtHandler = world.onUncaught((error) => {
     // A failed step rejects all steps beside it. Once it has its line, it is recorded, and decides the verdict.
     if (error instanceof CodedError && error.code.startsWith("NR-STEP-") && error.at !== undefined) return;
-    if (first.signal.aborted) world.errors.write(renderError(error, { debug: true }));
-    const message = `uncaught error: ${errorText(error)}`;
-    first.abort(new CodedError("NR-CORE-INTERNAL", message, { cause: error }));
+    if (first.signal.aborted) world.errors.write(renderError(uncaughtError(error), { debug: true }));
+    first.abort(uncaughtError(error));
   });
   return {
     first: first.signal,

@@ -8,6 +8,7 @@ import { permissionError } from "../host/runtime/permission.ts";
 import { requireNode } from "../host/runtime/runtime.ts";
 import { didYouMean } from "../plan/nearest.ts";
 import { renderError, renderOrigin } from "../report/error-text.ts";
+import { scenarioError } from "../run/own-error-text.ts";
 import { readArguments } from "./arguments.ts";
 import { type Command, loadCommand } from "./command.ts";
 import { COMMANDS } from "./commands.ts";
@@ -63,7 +64,10 @@ async function outcome(argv: readonly string[], world: World): Promise<number> {
     await setImmediate();
     return code;
   } catch (thrown) {
-    const error = thrown instanceof CodedError ? thrown : (permissionError(thrown) ?? longNameError(thrown) ?? thrown);
+    const error =
+      thrown instanceof CodedError
+        ? thrown
+        : (permissionError(thrown) ?? longNameError(thrown) ?? scenarioError(thrown) ?? thrown);
     world.errors.write(renderError(error, { debug }));
     return errorExit(error);
   } finally {

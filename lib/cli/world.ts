@@ -1,5 +1,6 @@
 import { CodedError, systemCode } from "../core/errors.ts";
 import { renderError } from "../report/error-text.ts";
+import { uncaughtError } from "../run/own-error-text.ts";
 import { EXIT, errorExit } from "./exit-codes.ts";
 import { type Output, outputOf } from "./output.ts";
 
@@ -28,7 +29,7 @@ export function processWorld(): World {
   process.on("uncaughtException", (error) => {
     const handler = handlers.at(-1);
     if (handler) return handler(error);
-    errors.write(renderError(error, { debug: true }));
+    errors.write(renderError(uncaughtError(error), { debug: true }));
     meanings.length = 0;
     process.exit(EXIT.error);
   });

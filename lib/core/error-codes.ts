@@ -233,6 +233,7 @@ export const ERROR_CODES = {
   "NR-RUN-JOB": { class: "error", title: "One of several parallel runs ended without a verdict" },
   "NR-RUN-MEMORY": { class: "error", title: "The machine ran out of memory" },
   "NR-RUN-NODE-DIED": { class: "error", title: "A node exited before the network was ready" },
+  "NR-RUN-OWN-CODE": { class: "error", title: "The scenario's own code has an error" },
   "NR-RUN-PROMETHEUS": { class: "error", title: "Prometheus doesn't answer a query" },
   "NR-RUN-READY": { class: "error", title: "The network didn't become ready in time" },
   "NR-RUN-RECORD": { class: "error", title: "The event stream can't be written" },

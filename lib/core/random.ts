@@ -2,7 +2,6 @@ import { blake2b } from "@noble/hashes/blake2.js";
 import { uniformFloat64 } from "pure-rand/distribution/uniformFloat64";
 import { uniformInt } from "pure-rand/distribution/uniformInt";
 import { xoroshiro128plusFromState } from "pure-rand/generator/xoroshiro128plus";
-import { CodedError } from "./errors.ts";
 
 /** A stream of random values. Streams with different names are independent. */
 export interface Random {
@@ -42,7 +41,7 @@ export function randomStream(seed: string, ...name: readonly (string | number)[]
     float,
     int,
     pick(items) {
-      if (items.length === 0) throw new CodedError("NR-CORE-INTERNAL", "picked from an empty list");
+      if (items.length === 0) throw new RangeError("pick needs a list with at least one item");
       return items[int(0, items.length - 1)] as (typeof items)[number];
     },
     shuffle(items) {

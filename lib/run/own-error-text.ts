@@ -29,7 +29,49 @@ export function ownErrorPlace(thrown: unknown): { readonly source?: Place } {
 
 /** Returns the innermost frame of a stack that is in the user's own files. */
 export function userPlace(stack: string): Place | undefined {
-  return [...placesIn(stack)].find(
-    ({ file }) => isAbsolute(file) && !file.includes(`${sep}node_modules${sep}`) && !(OWN && file.startsWith(OWN)),
-  );
+  return [...placesIn(stack)].find(isUsers);
+}
+
+function isUsers(place: Place): boolean {
+  return isAbsolute(place.file) && !place.file.includes(`${sep}node_modules${sep}`) && !isOurs(place);
+}
+
+function isOurs({ file }: Place): boolean {
+  return file.startsWith(OWN ?? "nomos-run:");
+}
+
+function framesOf(thrown: unknown): readonly Place[] {
+  return thrown instanceof Error ? [...placesIn(String(thrown.stack))] : [];
+}
+
+/** Returns a coded error if the user's code, or a package that it called, threw this. */
+export function scenarioError(thrown: unknown): CodedError | undefined {
+  if (thrown instanceof CodedError) return undefined;
+  // nomos-run throws nothing but errors.
+  if (!(thrown instanceof Error)) return blamed("the scenario's code threw", thrown, undefined);
+  const first = framesOf(thrown).find((place) => isUsers(place) || isOurs(place));
+  return first && isUsers(first) ? blamed("the scenario's code threw", thrown, first) : undefined;
+}
+
+/** Returns the error that ends a command after an uncaught exception, or a rejected promise that nobody awaits. */
+export function uncaughtError(thrown: unknown): CodedError {
+  const frames = framesOf(thrown);
+  const place = frames.find(isUsers);
+  // A call that nobody awaits fails with a coded error, whose stack may no longer show the caller.
+  const isBug = thrown instanceof CodedError ? thrown.code === "NR-CORE-INTERNAL" : frames.some(isOurs);
+  if (place || !isBug) return blamed("uncaught error", thrown, place);
+  return new CodedError("NR-CORE-INTERNAL", `uncaught error: ${errorText(thrown)}`, {
+    hint: "This is a bug in nomos-run. --debug shows where it comes from.",
+    cause: thrown,
+  });
+}
+
+function blamed(what: string, thrown: unknown, place: Place | undefined): CodedError {
+  const hint = place
+    ? "Correct that line. Await each promise, and catch errors in timers and listeners."
+    : "Its stack names no line. Look for a promise that the scenario doesn't await, or a timer or listener that throws.";
+  return new CodedError("NR-RUN-OWN-CODE", `${what}: ${errorText(thrown)}${sourceSuffix(place)}`, {
+    hint,
+    cause: thrown,
+  });
 }

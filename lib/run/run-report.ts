@@ -11,6 +11,7 @@ import type { FoundProgram } from "../model/node-program.ts";
 import { type Fitted, FittedSchema } from "../model/plan.ts";
 import type { Verdict } from "../model/verdict.ts";
 import type { Forecast } from "../model/workload.ts";
+import { scenarioError } from "./own-error-text.ts";
 import { STAGES, type StageTiming } from "./stage-runner.ts";
 import type { JudgedExpectation } from "./stages/judge.ts";
 
@@ -20,7 +21,7 @@ export type ReportedError = Readonly<EventData<"error">>;
 /** Describes an error for the report. */
 export function describeError(thrown: unknown, stage: string): ReportedError {
   announceError(thrown);
-  const error = thrown instanceof CodedError ? thrown : permissionError(thrown);
+  const error = thrown instanceof CodedError ? thrown : (permissionError(thrown) ?? scenarioError(thrown));
   if (error) return { code: error.code, message: error.message, hint: error.hint ?? null, stage };
   return { code: "NR-CORE-INTERNAL", message: errorText(thrown), hint: null, stage };
 }

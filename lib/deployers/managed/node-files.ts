@@ -44,7 +44,9 @@ export function insideFolder(home: string, path: string): string {
   const target = join(home, path);
   const inside = relative(home, target);
   if (inside !== "" && !inside.startsWith("..")) return target;
-  throw new CodedError("NR-CORE-INTERNAL", `a node kind returned a path outside the node's folder: ${path}`);
+  throw new CodedError("NR-RUN-OWN-CODE", `a node kind returned a path outside the node's folder: ${path}`, {
+    hint: "Let it return paths that are relative to that folder.",
+  });
 }
 
 /** @throws CodedError NR-HOST-DISK-FULL, NR-HOST-WRITE */

@@ -19,7 +19,7 @@ test("--debug shows the stack of an error inside a run, also in a child process"
   const run = (...flags: string[]) => nomosRun(t, ["broken.scenario.ts", "--deployer", "sim", ...flags], { cwd });
   const plain = await run();
   assert.equal(plain.code, 3);
-  assert.match(plain.stdout, /error NR-CORE-INTERNAL in \w+: no such key/);
+  assert.match(plain.stdout, /error NR-RUN-OWN-CODE in \w+: the scenario's code threw: no such key/);
   assert.doesNotMatch(plain.stdout + plain.stderr, /refusesKeys/);
   for (const flags of [[], ["--repeat", "2", "--jobs", "2"]]) {
     const { code, stderr } = await run("--debug", ...flags);

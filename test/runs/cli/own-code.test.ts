@@ -77,7 +77,7 @@ describe("custom code", { concurrency: 2 }, () => {
     for (const args of [SIM, ["own.scenario.ts", "--profile", "fast"]]) {
       const { code, stdout } = await nomosRun(t, args, { cwd });
       assert.equal(code, 3, stdout);
-      assert.match(stdout, /NR-CORE-INTERNAL.*uncaught error: unheard/s);
+      assert.match(stdout, /NR-RUN-OWN-CODE.*uncaught error: unheard/s);
       assert.equal(readReport(latestRun(cwd)).verdict, "error");
     }
     const lazy = folderWith(t, {
