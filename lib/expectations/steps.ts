@@ -3,10 +3,13 @@ import { foldFaults } from "../evidence/folds/faults.ts";
 import { failedStep, foldSteps, type StepLife } from "../evidence/folds/steps.ts";
 import { counted, seconds } from "../evidence/text.ts";
 import { STEPS } from "../model/steps.ts";
+import type { Finding } from "../model/verdict.ts";
 import { noOptions } from "../plan/bounds.ts";
 import type { BuiltInExpectation } from "./built-in.ts";
 import { resultWith } from "./findings.ts";
 import { lateIn, violation } from "./lateness.ts";
+
+const MOST_WARNINGS = 20;
 
 /** Expects that every step passes, and that each fault that a step injected was seen to take effect. */
 export const steps: BuiltInExpectation<typeof noOptions> = {
@@ -44,12 +47,24 @@ export const steps: BuiltInExpectation<typeof noOptions> = {
     if (open) return result("inconclusive", `the run ended during ${stepText(open)}: ${open.title}`);
     const [first] = all;
     if (!first) return result("inconclusive", "no step ran, so nothing was tested");
+    if (all.every(({ isTitle }) => isTitle)) {
+      return result("inconclusive", `no step ran inside ${stepText(first)}, so nothing was tested: ${first.title}`);
+    }
     const idle = foldFaults(events).find(({ state }) => state === "ineffective");
     if (idle) return result("inconclusive", `the ${idle.kind} of ${idle.target} had no visible effect: ${idle.seen}`);
     const endedAt = largest(all.map(({ startedAt, ended }) => startedAt + (ended?.ms ?? 0)));
-    return result("passed", `${counted(all.length, "step")} passed in ${seconds(endedAt - first.startedAt)}`);
+    const judged = result("passed", `${counted(all.length, "step")} passed in ${seconds(endedAt - first.startedAt)}`);
+    const parents = new Set(all.map(({ parent }) => parent));
+    const empty = all.filter(({ isTitle, step }) => isTitle && !parents.has(step));
+    if (empty.length === 0) return judged;
+    return { ...judged, warnings: empty.slice(0, MOST_WARNINGS).map(emptyGroup) };
   },
 };
+
+function emptyGroup(group: StepLife): Finding {
+  const text = `no step ran inside ${stepText(group)}: ${group.title}`;
+  return { kind: "empty-group", text, fields: { step: group.step } };
+}
 
 function stepText({ step, source }: StepLife): string {
   return `step ${step}${source ? ` (${source.file.split(/[\\/]/).at(-1)}:${source.line})` : ""}`;

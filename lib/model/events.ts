@@ -255,7 +255,16 @@ export const EVENT_SCHEMAS = {
    */
   "machine.waits": v.object({ ms, percent: v.number(), machine: v.optional(id) }),
   ...TRAFFIC_EVENTS,
-  "fault.planned": v.object({ fault: v.string(), kind: v.string(), target: v.string(), at: ms }),
+  "fault.planned": v.object({
+    fault: v.string(),
+    kind: v.string(),
+    target: v.string(),
+    at: ms,
+    /** The program that an upgrade or its rollback must change the target to. */
+    program: v.optional(v.string()),
+    /** Set if the upgrade repeats without an end, so that a whole round may be left out. It names the round's first fault. */
+    round: v.optional(v.string()),
+  }),
   /** The fault was not started, because of its cooldown, the quorum or the judged window. */
   "fault.skipped": v.object({ fault: v.string(), why: v.string() }),
   "fault.started": v.object({
@@ -318,7 +327,11 @@ export const EVENT_SCHEMAS = {
     nodes: v.array(id),
     /** The deadline of a wait, counted from now. */
     withinMs: v.optional(ms),
+    /** Set if the step only gives other steps a title. */
+    isTitle: v.optional(v.literal(true)),
   }),
+  /** A step still waits, and sees something new. `withinMs` is its deadline, counted from its start. */
+  "step.waiting": v.object({ step: int, seen: v.string(), withinMs: ms }),
   "step.ended": v.object({
     step: int,
     outcome: v.picklist(["passed", "failed", "cancelled"]),

@@ -26,6 +26,8 @@ export interface Fees {
   readonly least: number;
   /** The least fee after the next epoch has raised the prices. */
   readonly safe: number;
+  /** The fees at the lowest prices that the chain can have. Absent if its prices can't fall. */
+  readonly lowest?: Fees;
 }
 
 /** A signed transaction. */

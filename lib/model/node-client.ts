@@ -175,6 +175,8 @@ export interface NodeClient {
   currentSlot?(options?: CallOptions): Promise<number>;
   /** Returns whether the node says that it waits for the genesis. Absent or null when the node can't tell. */
   awaitsGenesis?(options?: CallOptions): Promise<boolean | null>;
+  /** Returns the phase of a node that doesn't follow the chain yet. Absent or null when it does, or can't tell. */
+  startPhase?(options?: CallOptions): Promise<string | null>;
   /** Returns the declarations of services, ordered by their ids. Absent when the node kind can't use Blend. */
   declarations?(options?: CallOptions): Promise<readonly Declaration[]>;
   /** Returns the ids of the connected peers. Absent when the node kind can't tell. */

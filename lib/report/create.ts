@@ -47,7 +47,9 @@ function createPlainReporter(header: RunHeader, screen: Screen, clock: Clock): R
     const nodes = `${run.now.nodesUp.size} of ${plan.topology.nodes.length} nodes up${run.silence()}`;
     const left = run.timeLeft();
     const traffic = run.traffic().map((part) => part.join(" "));
-    const parts = [run.step() ?? [], left ? leftText(left.leftMs) : [], nodes, run.chain() ?? [], traffic].flat();
+    const seen = run.lastSeen();
+    const step = [run.step() ?? [], seen === null ? [] : `last seen: ${seen}`].flat();
+    const parts = [step, left ? leftText(left.leftMs) : [], nodes, run.chain() ?? [], traffic].flat();
     line(run.time(), `${run.now.stage}: ${parts.join("; ")}`);
   });
   return {

@@ -88,6 +88,12 @@ export class LiveRun {
     return `step ${step.step}, ${Math.floor(sinceMs / 1_000)}s${limit}: ${printable(shortIds(step.title))}`;
   }
 
+  /** Returns what that step saw last; null unless it waits. */
+  lastSeen(): string | null {
+    const seen = [...this.#narrator.steps.values()].at(-1)?.seen;
+    return seen === undefined ? null : printable(shortIds(seen));
+  }
+
   /** Names the faults that have begun and not yet healed. */
   faults(): string[] {
     return [...this.#narrator.faults.values()].map(({ kind, target }) => `${kind} ${target}`);

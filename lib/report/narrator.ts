@@ -33,7 +33,7 @@ export class Narrator {
   /** The faults that have begun and not yet healed, by name. */
   readonly faults = new Map<string, EventOf<"fault.started">>();
   /** The steps that have begun and not yet ended, by number. */
-  readonly steps = new Map<number, EventOf<"step.started">>();
+  readonly steps = new Map<number, EventOf<"step.started"> & { readonly seen?: string }>();
 
   readonly #nodes: string;
   readonly #detail: Detail;
@@ -49,6 +49,10 @@ export class Narrator {
     if (event.type === "run.started") return printable(plain(`${this.#nodes}; run ${event.runId}, seed ${event.seed}`));
     if (event.type === "fault.started") this.faults.set(event.fault, event);
     if (event.type === "step.started") this.steps.set(event.step, event);
+    if (event.type === "step.waiting") {
+      const step = this.steps.get(event.step);
+      if (step) this.steps.set(event.step, { ...step, seen: event.seen, withinMs: event.withinMs });
+    }
     const line = this.#isExcused(event) ? null : (this.#stepLine(event) ?? this.#otherLine(event));
     if (event.type === "fault.healed" || event.type === "fault.unhealed" || event.type === "fault.ineffective") {
       this.faults.delete(event.fault);

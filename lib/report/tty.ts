@@ -40,7 +40,9 @@ export function createTtyReporter(header: RunHeader, screen: Screen, clock: Cloc
     const { nodesUp } = run.now;
     const faults = run.faults();
     const chain = run.chain();
+    const seen = run.lastSeen();
     const rows = [
+      ...(seen === null ? [] : [["last seen", seen] as const]),
       ["nodes", `${nodesUp.size} of ${nodes} up${run.silence()}`] as const,
       ...(chain === null ? [] : [["chain", chain] as const]),
       ...run.traffic(),

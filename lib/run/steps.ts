@@ -7,6 +7,7 @@ import { StepRunner, type StepsFunction } from "../steps/steps.ts";
 import { openCommands } from "./command-file.ts";
 import { contextFor } from "./context.ts";
 import { userPlace } from "./own-error-text.ts";
+import { watchOwnWork } from "./own-work.ts";
 import type { Network, Run } from "./run.ts";
 import { snapshotStore } from "./snapshots/store.ts";
 
@@ -23,6 +24,8 @@ export type RunSteps = <Result>(steps: StepsFunction<object, Result>) => Promise
 /** Lends a run's network to steps. */
 export function stepRunner(run: Run, network: Network, driveEnds: number, signal: AbortSignal): RunSteps {
   const { deployer, folder, outside, plan, recorder, tracked } = run;
+  // A program that uses the library has no drive, and can act on the network beside its steps.
+  const ownsNodes = Number.isFinite(driveEnds) && network.cluster.starts !== undefined && !mayControl(run);
   const runner = new StepRunner({
     ctx: contextFor(run, network, driveEnds, STEPS, signal, true),
     bound: network.access,
@@ -31,6 +34,8 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     leftDown: network.leftDown,
     dead: network.dead,
     needs: network.needs,
+    ownsNodes,
+    ...(ownsNodes && !deployer.simulate && { watchOwnWork }),
     lookMs: deployer.simulate ? plan.consensus.slotMs / SIMULATED_LOOKS : LOOK_MS,
     outside: outside ?? ((work) => work()),
     folderOf: (node) => (deployer.name === "local" ? nodeFolder(folder.path, node) : undefined),
@@ -44,6 +49,12 @@ export function stepRunner(run: Run, network: Network, driveEnds: number, signal
     sourceOf: (error) => userPlace(error?.stack ?? presentStack()),
   });
   return (steps) => (tracked ? tracked("a step", () => runner.run(steps)) : runner.run(steps));
+}
+
+/** Returns true if a workload beside the steps may start and stop nodes. */
+function mayControl({ plan, registry }: Run): boolean {
+  const others = plan.workloads.filter(({ kind }) => kind !== STEPS);
+  return others.some(({ custom, kind }) => custom || registry.workloads.get(kind)?.controlsNodes !== undefined);
 }
 
 function presentStack(): string {

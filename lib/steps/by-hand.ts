@@ -38,6 +38,8 @@ export function byHand(tools: StepTools, namesOf: () => object): ByHand {
       const message = "byHand can't run in the simulation, because its time doesn't wait for a person";
       throw wrongUse(message, "Use another backend, such as --deployer local.");
     }
+    // The person can also use other tools on the network.
+    tools.branches.share();
     return tools.step({ title: `take commands from ${name}`, nodes: [], isGroup: true }, async () => {
       const file = await openCommands(name);
       const scope = { ...namesOf(), ...names };

@@ -7,6 +7,7 @@ import { isPlainObject, readDuration, readWhole } from "../plan/read.ts";
 import { shown } from "../plan/shown.ts";
 import { timeForBlocks } from "./deadline.ts";
 import { argument, countsAsFailure, StepFailure, wrongUse } from "./failure.ts";
+import { type Need, Outlook } from "./outlook.ts";
 import type { StepTools } from "./tools.ts";
 
 /** Options that every wait has. */
@@ -27,6 +28,8 @@ export interface Sight {
   readonly nodes?: readonly string[];
   /** Set if it can't change any more, so that a wait for the opposite fails at once. */
   readonly isFinal?: boolean;
+  /** Set if it can't change by itself. A wait for the opposite fails early if no such thing is under way. */
+  readonly needs?: Need | undefined;
 }
 
 /** Something that a step waits for. */
@@ -111,14 +114,16 @@ class Watch {
   async until(withinMs: number, expected: string): Promise<void> {
     const { clock, signal } = this.#tools.ctx;
     const deadline = clock.now() + withinMs;
+    const outlook = new Outlook(this.#tools, deadline);
     for (;;) {
       const wrong = await this.#wrong(deadline);
-      if (wrong.length === 0) return;
+      if (wrong.length === 0) return outlook.end();
       const crashes = this.#crashes();
       if (crashes.length > 0) throw this.#failure(expected, crashes);
       const left = deadline - clock.now();
       if (left <= 0 || wrong.some(({ isFinal }) => isFinal)) throw this.#failure(expected, wrong);
-      await clock.sleep(Math.min(this.#tools.lookMs, left), signal);
+      await this.#checkHope(outlook, expected, wrong);
+      await clock.sleep(Math.min(this.#tools.lookMs, Math.max(0, deadline - clock.now())), signal);
     }
   }
 
@@ -130,6 +135,7 @@ class Watch {
     const target = this.#height() + ("blocks" in stay ? stay.blocks : 0);
     const ends = from + ("ms" in stay ? stay.ms : 0);
     const deadline = ends + timeForBlocks(this.#tools, nodes, "blocks" in stay ? stay.blocks : 0);
+    const outlook = new Outlook(this.#tools, deadline);
     for (;;) {
       await clock.sleep(this.#tools.lookMs, signal);
       const lacking = target - this.#height();
@@ -139,10 +145,24 @@ class Watch {
       const changed = wrong.filter(({ holds }) => holds !== null);
       if (changed.length > 0) throw this.#failure(expected, changed, after);
       if (isOver && wrong.length === 0) return;
+      if (wrong.length === 0) outlook.end();
+      else await this.#checkHope(outlook, expected, wrong, after);
       if (clock.now() < deadline) continue;
       const stalled = { holds: null, seen: `the chain still lacked ${counted(lacking, "block")}` };
       throw this.#failure(expected, wrong.length > 0 ? wrong : [stalled], after);
     }
+  }
+
+  /** @throws StepFailure if the wait can no longer come true */
+  async #checkHope(outlook: Outlook, expected: string, wrong: readonly Sight[], when = ""): Promise<void> {
+    const { cluster } = this.#tools.ctx;
+    const isDown = (name: string) => cluster.node(name).state === "stopped";
+    const needOf = ({ holds, needs, nodes }: Sight) => (holds === null && nodes?.some(isDown) ? "step" : needs);
+    const why = await outlook.whyHopeless(seenIn(wrong), wrong.map(needOf));
+    if (why === null) return;
+    const stuck = wrong.filter((sight) => needOf(sight) !== undefined);
+    const { failure } = this.#failure(expected, stuck, when);
+    throw new StepFailure({ ...failure, seen: `${failure.seen}; ${why}` });
   }
 
   /** Returns the crashes that make waiting pointless: of a watched node, or of all nodes that were running. */
@@ -176,14 +196,18 @@ class Watch {
     } catch (thrown) {
       signal.throwIfAborted();
       if (!(thrown instanceof CodedError) || !countsAsFailure(thrown)) throw thrown;
-      return [{ holds: null, seen: errorText(thrown) }];
+      const nodes = thrown instanceof StepFailure ? thrown.failure.nodes : [];
+      return [{ holds: null, seen: errorText(thrown), ...(nodes.length > 0 && { nodes }) }];
     }
   }
 
   #failure(expected: string, wrong: readonly Sight[], when = ""): StepFailure {
     const nodes = [...new Set(wrong.flatMap((sight) => sight.nodes ?? this.#condition.nodes))];
-    const more = wrong.length > MOST_SEEN ? [`and ${wrong.length - MOST_SEEN} more`] : [];
-    const seen = [...wrong.slice(0, MOST_SEEN).map((sight) => sight.seen), ...more].join("; ");
-    return new StepFailure({ nodes, expected, seen: when + seen });
+    return new StepFailure({ nodes, expected, seen: when + seenIn(wrong) });
   }
+}
+
+function seenIn(wrong: readonly Sight[]): string {
+  const more = wrong.length > MOST_SEEN ? [`and ${wrong.length - MOST_SEEN} more`] : [];
+  return [...wrong.slice(0, MOST_SEEN).map((sight) => sight.seen), ...more].join("; ");
 }

@@ -53,19 +53,23 @@ export function createExpect(tools: StepTools): Expect {
       throw wrongUse("expect was given a promise", "Await it first, or pass a function that returns it.");
     }
     const onCheck = tools.promiseCheck();
-    const not = guarded(checksOf(subject, label, false), onCheck);
-    return guarded({ ...checksOf(subject, label, true), not }, onCheck);
+    const not = guarded(checksOf(subject, label, false), subject, onCheck);
+    return guarded({ ...checksOf(subject, label, true), not }, subject, onCheck);
   };
   return expect as Expect;
 }
 
 /** Notices when a check is made, and refuses one that the subject doesn't have. Scenario files may lack a type check. */
-function guarded(checks: object, onCheck: () => void): object {
+function guarded(checks: object, subject: unknown, onCheck: () => void): object {
   return new Proxy(checks, {
     get(target, name) {
       const member: unknown = Reflect.get(target, name);
       if (member === undefined && typeof name === "string" && /^to[A-Z][a-z]/.test(name)) {
         const known = Object.keys(target).filter((key) => key !== "not");
+        if (Array.isArray(subject) && subject.length === 0) {
+          const hint = `A wait needs at least one node, service, wallet or transaction. ${available(name, known)}`;
+          throw wrongUse(`expect was given an empty list, which has no check ${name}`, hint);
+        }
         throw wrongUse(`expect has no check ${name} for this subject`, available(name, known));
       }
       if (typeof member !== "function") return member;

@@ -1,5 +1,6 @@
 import { CodedError } from "../core/errors.ts";
-import type { EventData } from "../model/events.ts";
+import type { EventData, EventType } from "../model/events.ts";
+import { Branches } from "./branches.ts";
 import { asWrongUse, countsAsFailure, type Failure, failureOf, StepFailure, wrongUse } from "./failure.ts";
 import type { Source, StepHost, StepTitle } from "./tools.ts";
 
@@ -19,8 +20,8 @@ const MISTAKES = ["NR-STEP-USE", "NR-NODE-STATE"];
 /** Records steps as events. The first failure ends all steps, even if the user's code catches it. */
 export class Journal {
   readonly #host: StepHost;
-  readonly #open = new Set<OpenStep>();
-  readonly #groups: OpenStep[] = [];
+  readonly branches = new Branches<OpenStep>();
+  readonly #open = this.branches.open;
   readonly #promised = new Set<{ readonly source: Source | undefined }>();
   readonly #failed = new AbortController();
   #count = 0;
@@ -56,6 +57,13 @@ export class Journal {
     return () => void this.#promised.delete(promised);
   }
 
+  /** Records what the present step sees while it waits. */
+  report(seen: string, deadline: number): void {
+    const open = this.branches.present();
+    if (!open || open.isGroup || !this.#open.has(open)) return;
+    this.#emit("step.waiting", { step: open.step, seen, withinMs: Math.round(deadline - open.startedAt) });
+  }
+
   /** Records an error that the user's code threw between steps. Returns the error that ends the steps. */
   thrown(thrown: unknown): unknown {
     if (this.signal.aborted) return this.signal.reason;
@@ -87,9 +95,8 @@ export class Journal {
   async #run<T>(about: StepTitle, work: () => Promise<T>): Promise<T> {
     const { isGroup } = about;
     const open = this.#begin(about, this.#host.sourceOf());
-    if (isGroup) this.#groups.push(open);
     try {
-      const result = await work();
+      const result = await this.branches.run(open, work);
       this.signal.throwIfAborted();
       this.#end(open, { outcome: "passed" });
       return result;
@@ -97,35 +104,40 @@ export class Journal {
       if (this.signal.aborted) throw this.signal.reason;
       if (this.#forgives(open, thrown)) throw thrown;
       // The line that threw says more than that of the group around it.
-      throw isGroup && !(thrown instanceof StepFailure) ? this.thrown(thrown) : this.#fail(open, thrown);
+      if (isGroup && !(thrown instanceof StepFailure)) throw this.branches.run(open, () => this.thrown(thrown));
+      throw this.#fail(open, thrown);
     } finally {
-      if (isGroup) this.#groups.splice(this.#groups.indexOf(open), 1);
       // A check with a typo in its name was never made, and the person has been told.
       if (about.forgivesMistakes) this.#promised.clear();
     }
   }
 
   #begin(about: StepTitle, called: Source | undefined): OpenStep {
-    const { clock, events } = this.#host.ctx;
-    const parent = this.#groups.at(-1);
+    const { clock } = this.#host.ctx;
+    let parent = this.branches.present();
+    while (parent && !(parent.isGroup && this.#open.has(parent))) parent = parent.parent;
     const source = about.source ?? called;
     const open = { ...about, step: ++this.#count, parent, source, startedAt: clock.now() };
     this.#open.add(open);
-    events.emit("step.started", {
+    this.#emit("step.started", {
       step: open.step,
       title: about.title,
       ...(parent && { parent: parent.step }),
       ...(source && { source }),
       nodes: [...about.nodes],
       ...(about.withinMs !== undefined && { withinMs: about.withinMs }),
+      ...(about.isTitle && { isTitle: true }),
     });
     return open;
   }
 
+  #emit<Type extends EventType>(type: Type, data: EventData<Type>): void {
+    this.branches.apart(() => this.#host.ctx.events.emit(type, data));
+  }
+
   #end(open: OpenStep, result: Pick<EventData<"step.ended">, "outcome" | "failure">): void {
     if (!this.#open.delete(open)) return;
-    const { clock, events } = this.#host.ctx;
-    events.emit("step.ended", { step: open.step, ms: clock.now() - open.startedAt, ...result });
+    this.#emit("step.ended", { step: open.step, ms: this.#host.ctx.clock.now() - open.startedAt, ...result });
   }
 
   /** Cancels a step and returns true if its error is a mistake in a line that a person typed. */

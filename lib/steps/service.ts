@@ -146,13 +146,14 @@ export function serviceWaits(tools: StepTools, services: readonly StepService[],
     toLog: (line, options) => logs.toLog(line, options),
     toBeReady: wait("be ready", async (service) => {
       const lacking = await service.lacks(signal);
-      return { holds: lacking === null, seen: `${service.name}: ${lacking ?? "it is ready"}` };
+      const seen = `${service.name}: ${lacking ?? "it is ready"}`;
+      return { holds: lacking === null, seen, needs: service.isRunning ? undefined : "step" };
     }),
     toExit: wait("exit", async ({ name }) => {
       const node = cluster.node(name);
       if (node.state === "running") return { holds: false, seen: `${name} is running as ${node.handle}` };
       if (node.why === undefined) return { holds: null, seen: `${name} was never started` };
-      return { holds: true, seen: `${name} has ended: ${node.why}` };
+      return { holds: true, seen: `${name} has ended: ${node.why}`, needs: "step" };
     }),
   };
 }

@@ -10,7 +10,7 @@ import { Journal } from "./journal.ts";
 import { type StepNode, stepNode } from "./nodes/node.ts";
 import { type StepService, stepService } from "./service.ts";
 import { type Snapshots, stepSnapshots } from "./snapshots.ts";
-import type { StepHost, StepTools } from "./tools.ts";
+import type { OwnWork, StepHost, StepTools } from "./tools.ts";
 import { valueText } from "./values.ts";
 import { namedWallets } from "./wallets/wallet.ts";
 
@@ -51,6 +51,7 @@ export class StepRunner {
   readonly #host: StepHost;
   readonly #journal: Journal;
   readonly #steps: Steps;
+  #ownWork: OwnWork | undefined;
 
   constructor(host: StepHost) {
     const journal = new Journal(host);
@@ -62,6 +63,9 @@ export class StepRunner {
       step: (about, work) => journal.step(about, work),
       instant: (about, work) => journal.instant(about, work),
       promiseCheck: () => journal.promiseCheck(),
+      report: (seen, deadline) => journal.report(seen, deadline),
+      branches: journal.branches,
+      hasOwnWork: () => this.#ownWork?.isUnderWay() ?? false,
     };
     const nodes = ctx.plan.topology.nodes.map(({ name }) => stepNode(tools, name));
     this.#host = host;
@@ -73,7 +77,7 @@ export class StepRunner {
       expect: createExpect(tools),
       faults: stepFaults(tools),
       snapshots: stepSnapshots(tools),
-      step: (title, steps) => journal.step({ title: String(title), nodes: [], isGroup: true }, steps),
+      step: (title, steps) => journal.step({ title: String(title), nodes: [], isGroup: true, isTitle: true }, steps),
       sleep(time) {
         const ms = argument(readDuration("sleep", time));
         return tools.step({ title: `sleep for ${formatDuration(ms)}`, nodes: [] }, () =>
@@ -88,7 +92,7 @@ export class StepRunner {
         tools.instant({ title: `record ${label}: ${valueText(value)}`, nodes: [] }, () => undefined);
       },
       byHand: byHand(tools, () => ({ ...this.#steps.wallets, ...this.#steps })),
-      ctx,
+      ctx: journal.branches.lend(ctx),
     };
   }
 
@@ -96,14 +100,20 @@ export class StepRunner {
   async run<Result>(steps: StepsFunction<object, Result>): Promise<Result> {
     const journal = this.#journal;
     journal.signal.throwIfAborted();
+    const { branches } = journal;
+    const ownWork = this.#host.watchOwnWork?.(() => branches.isInOwnCode());
+    this.#ownWork = ownWork;
     try {
-      const result = await orAbort((async () => await steps(this.#steps))(), journal.signal);
+      const running = branches.run(null, async () => await steps(this.#steps));
+      const result = await orAbort(running, journal.signal);
       journal.signal.throwIfAborted();
       journal.checkAllEnded();
       return result;
     } catch (thrown) {
       if (this.#host.ctx.signal.aborted) this.#breakOff();
       throw journal.thrown(thrown);
+    } finally {
+      ownWork?.stop();
     }
   }
 

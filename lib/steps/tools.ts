@@ -3,6 +3,7 @@ import type { EventData, RunEvent } from "../model/events.ts";
 import type { BoundNodes } from "../model/node-program.ts";
 import type { RunContext } from "../model/run-context.ts";
 import type { SnapshotStore } from "../model/snapshot.ts";
+import type { Branches } from "./branches.ts";
 import type { CommandFile } from "./by-hand.ts";
 
 /** A call in the user's file. */
@@ -14,12 +15,20 @@ export interface StepTitle {
   readonly title: string;
   readonly nodes: readonly string[];
   readonly withinMs?: number;
-  /** True if the steps that begin meanwhile are part of this one. */
+  /** True if the steps that its work begins are part of this one. */
   readonly isGroup?: boolean;
+  /** True for a group that does nothing itself. */
+  readonly isTitle?: boolean;
   /** Its place, if that isn't the present call. */
   readonly source?: Source | undefined;
   /** True if a mistake in this step, or in one of its parts, cancels only that step. */
   readonly forgivesMistakes?: boolean;
+}
+
+/** Tells whether the user's code waits for something outside of the steps. */
+export interface OwnWork {
+  isUnderWay(): boolean;
+  stop(): void;
 }
 
 /** The services that a run lends to its steps. */
@@ -37,6 +46,10 @@ export interface StepHost {
   readonly dead: ReadonlySet<string>;
   /** The capabilities that the network was prepared for. */
   readonly needs: readonly Capability[];
+  /** True if nothing but these steps starts nodes, or sends the transactions of their wallets. */
+  readonly ownsNodes: boolean;
+  /** Begins to watch the timers, sockets and processes of the user's code. Absent in a simulation, which allows none. */
+  readonly watchOwnWork?: (isOwnCode: () => boolean) => OwnWork;
   /** Pause between two looks at a condition, in ms. */
   readonly lookMs: number;
   /** Does work on real files or processes. In a simulation, no time passes meanwhile. */
@@ -62,4 +75,9 @@ export interface StepTools extends StepHost {
   instant(about: StepTitle, work: () => void): void;
   /** Notes that the present call must lead to a check before the steps end. Returns the function that says it has. */
   promiseCheck(): () => void;
+  /** Records what the present step sees while it waits. @param deadline on the run's clock */
+  report(seen: string, deadline: number): void;
+  readonly branches: Pick<Branches, "noteRead" | "setStuck" | "share" | "standstill">;
+  /** Returns true if the user's code may be waiting for a timer, a socket or a process. */
+  hasOwnWork(): boolean;
 }

@@ -1,11 +1,15 @@
 import { isPlainObject } from "../plan/read.ts";
-import { type Check, type WaitOptions } from "./check.ts";
+import { type Check, type Sight, type WaitOptions } from "./check.ts";
+import { equals, isCollection, isObject, matches, some } from "./equality.ts";
 import { StepFailure, wrongUse } from "./failure.ts";
 import type { StepTools } from "./tools.ts";
 
 type Amount = number | bigint;
 
-/** Checks of a value. `Rest` has the options of a wait, if the value is asked for again and again. */
+/**
+ * Checks of a value, as in Vitest. A value of the wrong type fails them, also after `not`. `Rest` has the options of a
+ * wait, if the value is asked for again and again.
+ */
 export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
   /** Compares deeply. A number equals a bigint of the same value. */
   toEqual(expected: T extends Amount ? Amount : T, ...rest: Rest): Result;
@@ -19,9 +23,10 @@ export interface ValueChecks<T, Rest extends readonly unknown[], Result> {
   toBeLessThan(limit: Amount, ...rest: Rest): Result;
   toBeLessThanOrEqual(limit: Amount, ...rest: Rest): Result;
   toHaveLength(length: number, ...rest: Rest): Result;
-  /** Looks for an item in a list, or for a part of a text. */
+  /** Looks for an equal item in a list or another collection, or for a part of a text. */
   toContain(item: unknown, ...rest: Rest): Result;
-  toMatch(pattern: RegExp, ...rest: Rest): Result;
+  /** Looks for a pattern in a text. A text in its place is taken literally. */
+  toMatch(pattern: RegExp | string, ...rest: Rest): Result;
 }
 
 /** Checks of a value that is known. They throw at once, so they need no `await`. */
@@ -29,97 +34,107 @@ export type ValueAssertions<T> = ValueChecks<T, [], void>;
 /** Waits until a function returns a value that passes the check. */
 export type ValueWaits<T> = ValueChecks<T, [options?: WaitOptions], Promise<void>>;
 
-type Test = (verb: string, holds: (value: unknown) => boolean, options: WaitOptions | undefined) => unknown;
+/** Whether a value passes; null if objects hide what would decide that. `needs` names the type that it should have. */
+type Answer = boolean | null | { readonly needs: string };
+type Test = (verb: string, answer: (value: unknown) => Answer, options: WaitOptions | undefined) => unknown;
 
 /** The default deadline of the user's own condition allows for this many blocks. */
 const OWN_BLOCKS = 5;
 /** Values are cut to this many characters in titles and failures. */
 const MOST_CHARACTERS = 300;
 
-export function valueAssertions<T>(tools: StepTools, value: T, label: string, isWanted: boolean): ValueAssertions<T> {
-  return checksOf((verb, holds) => {
+export function valueAssertions<T>(
+  tools: Pick<StepTools, "instant">,
+  value: T,
+  label: string,
+  isWanted: boolean,
+): ValueAssertions<T> {
+  return checksOf((verb, answer) => {
     const expected = `${label} ${isWanted ? "to" : "not to"} ${verb}`;
     tools.instant({ title: `expect ${expected}`, nodes: [] }, () => {
-      if (holds(value) !== isWanted) throw new StepFailure({ nodes: [], expected, seen: valueText(value) });
+      const { holds, seen } = sightOf(value, answer(value));
+      if (holds !== isWanted) throw new StepFailure({ nodes: [], expected, seen });
     });
   }) as ValueAssertions<T>;
 }
 
 export function valueWaits<T>(ask: () => T | Promise<T>, subject: string, check: Check): ValueWaits<T> {
-  return checksOf((verb, holds, options) => {
+  return checksOf((verb, answer, options) => {
     const look = async () => {
       const value = await ask();
-      return [{ holds: holds(value), seen: valueText(value) }];
+      return [sightOf(value, answer(value))];
     };
     return check({ subject, verb, nodes: [], blocks: OWN_BLOCKS, options, look });
   }) as ValueWaits<T>;
 }
 
+function sightOf(value: unknown, answer: Answer): Sight {
+  const seen = valueText(value);
+  if (typeof answer === "boolean") return { holds: answer, seen };
+  if (answer) return { holds: null, seen: `${seen}, which is not ${answer.needs}` };
+  throw wrongUse(`${seen} can't be compared, because an object hides its content`, "Compare what its methods return.");
+}
+
 function checksOf(test: Test): ValueChecks<unknown, [options?: WaitOptions], unknown> {
   const equal = (expected: unknown, options?: WaitOptions) =>
-    test(`equal ${valueText(expected)}`, (value) => matches(value, expected, true), options);
+    test(`equal ${valueText(expected)}`, (value) => equals(value, expected), options);
   const compare =
-    (verb: string, holds: (value: Amount, limit: Amount) => boolean) => (limit: Amount, options?: WaitOptions) =>
-      test(`be ${verb} ${valueText(limit)}`, (value) => holds(amount(value), amount(limit)), options);
+    (verb: string, holds: (value: Amount, limit: Amount) => boolean) => (limit: Amount, options?: WaitOptions) => {
+      checkArgument(isAmount(limit), limit, "a number or a bigint");
+      const answer = (value: unknown) => (isAmount(value) ? holds(value, limit) : { needs: "a number" });
+      return test(`be ${verb} ${valueText(limit)}`, answer, options);
+    };
   return {
     toEqual: equal,
     toBe: equal,
-    toMatchObject: (expected, options) =>
-      test(`match ${valueText(expected)}`, (value) => matches(value, expected, false), options),
+    toMatchObject(expected, options) {
+      checkArgument(isObject(expected), expected, "an object");
+      const answer = (value: unknown) => (isObject(value) ? matches(value, expected) : { needs: "an object" });
+      return test(`match ${valueText(expected)}`, answer, options);
+    },
     toBeTruthy: (options) => test("be true", Boolean, options),
     toBeGreaterThan: compare("greater than", (value, limit) => value > limit),
     toBeGreaterThanOrEqual: compare("at least", (value, limit) => value >= limit),
     toBeLessThan: compare("less than", (value, limit) => value < limit),
     toBeLessThanOrEqual: compare("at most", (value, limit) => value <= limit),
-    toHaveLength: (length, options) => test(`have length ${length}`, (value) => list(value).length === length, options),
-    toContain: (item, options) => test(`contain ${valueText(item)}`, (value) => contains(list(value), item), options),
-    toMatch: (pattern, options) => test(`match ${pattern}`, (value) => String(value).search(pattern) !== -1, options),
+    toHaveLength(length, options) {
+      checkArgument(Number.isInteger(length) && length >= 0, length, "a length");
+      return test(`have length ${length}`, (value) => hasLength(value, length), options);
+    },
+    toContain: (item, options) => test(`contain ${valueText(item)}`, (value) => contains(value, item), options),
+    toMatch(pattern, options) {
+      checkArgument(typeof pattern === "string" || pattern instanceof RegExp, pattern, "a pattern or a text");
+      return test(`match ${valueText(pattern)}`, (value) => hasPattern(value, pattern), options);
+    },
   };
 }
 
+/** Scenario files also run without a type check, and `not` would pass with most wrong arguments. */
+function checkArgument(isRight: boolean, given: unknown, what: string): void {
+  if (!isRight)
+    throw wrongUse(`${valueText(given)} is not ${what}, so nothing can be checked with it`, `Pass ${what}.`);
+}
+
+/** Any comparison with NaN is false, so its `not` would pass without testing anything. */
 function isAmount(value: unknown): value is Amount {
-  return typeof value === "number" || typeof value === "bigint";
+  return typeof value === "bigint" || (typeof value === "number" && !Number.isNaN(value));
 }
 
-function isSameAmount(a: Amount, b: Amount): boolean {
-  const exact = (one: Amount) => (Number.isInteger(one) ? BigInt(one) : one);
-  return exact(a) === exact(b);
+function hasLength(value: unknown, length: number): Answer {
+  const own = value instanceof Set || value instanceof Map ? value.size : (value as { length?: unknown })?.length;
+  return typeof own === "number" ? own === length : { needs: "a list or a text" };
 }
 
-/** Any comparison with another value is false, so its `not` would pass without testing anything. */
-function amount(value: unknown): Amount {
-  if (isAmount(value) && !Number.isNaN(value)) return value;
-  throw wrongUse(`${valueText(value)} is not a number, so it can't be compared`, "Pass a number or a bigint.");
+function contains(value: unknown, item: unknown): Answer {
+  if (isCollection(value)) return some(Array.from(value, (one) => one === item || equals(one, item)));
+  if (typeof value !== "string") return { needs: "a list or a text" };
+  return typeof item === "string" || isAmount(item) ? value.includes(String(item)) : { needs: "a list" };
 }
 
-function list(value: unknown): string | readonly unknown[] {
-  if (typeof value === "string" || Array.isArray(value)) return value;
-  throw wrongUse(`${valueText(value)} is neither a list nor a text`, "Pass an array or a string.");
-}
-
-function contains(all: string | readonly unknown[], item: unknown): boolean {
-  return typeof all === "string" ? all.includes(String(item)) : all.some((one) => matches(one, item, true));
-}
-
-/** @param isWhole false if objects may have more members than expected */
-function matches(value: unknown, expected: unknown, isWhole: boolean): boolean {
-  if (Object.is(value, expected)) return true;
-  if (isAmount(value) && isAmount(expected)) return isSameAmount(value, expected);
-  const [own, other] = [contentOf(value), contentOf(expected)];
-  if (!own || !other || Array.isArray(own) !== Array.isArray(other)) return false;
-  if (Array.isArray(own) && own.length !== other["length"]) return false;
-  const keys = [...Object.keys(other), ...(isWhole ? Object.keys(own) : [])];
-  return keys.every((key) => matches(own[key], other[key], isWhole));
-}
-
-/** Returns what an object holds; undefined for other values, and for objects that hide it. */
-function contentOf(value: unknown): Readonly<Record<string, unknown>> | undefined {
-  if (typeof value !== "object" || value === null) return undefined;
-  if (value instanceof Date) return { time: value.getTime() };
-  if (value instanceof RegExp) return { pattern: String(value) };
-  const content = Symbol.iterator in value ? [...(value as Iterable<unknown>)] : value;
-  const isOpen = Array.isArray(content) || isPlainObject(content) || Object.keys(content).length > 0;
-  return isOpen ? (content as Record<string, unknown>) : undefined;
+function hasPattern(value: unknown, pattern: string | RegExp): Answer {
+  if (typeof value !== "string") return { needs: "a text" };
+  // `search` ignores the position that a global pattern remembers.
+  return typeof pattern === "string" ? value.includes(pattern) : value.search(pattern) !== -1;
 }
 
 export function valueText(value: unknown): string {
@@ -131,10 +146,13 @@ export function valueText(value: unknown): string {
 function written(value: unknown, depth: number): string {
   if (typeof value === "string") return JSON.stringify(value);
   if (typeof value === "function") return "a function";
-  const content = value instanceof Date || value instanceof RegExp ? undefined : contentOf(value);
-  if (!content) return String(value);
+  if (!isObject(value)) return Object.is(value, -0) ? "-0" : String(value);
   if (depth > 4) return "...";
-  if (Array.isArray(content)) return `[${content.map((item) => written(item, depth + 1)).join(", ")}]`;
-  const members = Object.entries(content).map(([key, item]) => `${key}: ${written(item, depth + 1)}`);
-  return `{ ${members.join(", ")} }`;
+  if (isCollection(value)) return `[${Array.from(value, (item) => written(item, depth + 1)).join(", ")}]`;
+  const members = Object.entries(value).map(([key, item]) => `${key}: ${written(item, depth + 1)}`);
+  const listed = `{ ${members.join(", ")} }`;
+  if (value instanceof Error) return `${value.name}: ${value.message}${members.length > 0 ? ` ${listed}` : ""}`;
+  if (value instanceof Date && !Number.isNaN(value.getTime())) return value.toISOString();
+  // Dates, patterns and URLs have no members, but a text of their own.
+  return members.length > 0 || isPlainObject(value) ? listed : (value as { toString(): string }).toString();
 }

@@ -57,7 +57,12 @@ export const LAYERS: readonly Layer[] = [
     pure: [],
   },
   { name: "diagnosis", content: "the history of a run, and the culprits of its figures", pure: [] },
-  { name: "steps", content: "steps: their waits, nodes, wallets and faults", packages: ["valibot"], pure: [] },
+  {
+    name: "steps",
+    content: "steps: their waits, nodes, wallets and faults",
+    packages: ["valibot"],
+    pure: ["node:async_hooks", "node:util"],
+  },
   { name: "scenario", content: "the builder that scenario files call", packages: ["valibot"], pure: [] },
   {
     name: "host",

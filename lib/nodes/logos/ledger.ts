@@ -54,7 +54,14 @@ export function ledgerOf(caller: Caller): LedgerClient {
       return (draft) => {
         const { gas, bytes } = costOf(draft);
         const at = (storage: number) => gas * prices.execution_base_gas_price + bytes * storage;
-        return { least: at(prices.storage_gas_price), safe: at(Math.ceil(prices.storage_gas_price * STORAGE_RISE)) };
+        const fees = {
+          least: at(prices.storage_gas_price),
+          safe: at(Math.ceil(prices.storage_gas_price * STORAGE_RISE)),
+        };
+        const canFall = prices.execution_base_gas_price > 1 || prices.storage_gas_price > 1;
+        // Prices are rounded up, so none falls below 1.
+        const lowest = { least: gas + bytes, safe: gas + bytes * Math.ceil(STORAGE_RISE) };
+        return canFall ? { ...fees, lowest } : fees;
       };
     },
 
@@ -84,6 +91,9 @@ export function ledgerOf(caller: Caller): LedgerClient {
 
     async submit({ body }, signal) {
       const answer = await caller.tryCall(LOGOS_ROUTES.submit, body, { signal, timeoutMs: WALLET_TIMEOUT_MS });
+      // The node's server answers 408 if the node is too slow. That says nothing about the transaction.
+      if ("refused" in answer && answer.refused.status === 408)
+        throw caller.refusal(LOGOS_ROUTES.submit, answer.refused);
       return "value" in answer ? null : reasonOf(answer.refused);
     },
   };

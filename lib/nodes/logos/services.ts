@@ -19,7 +19,7 @@ const DECLARATIONS = get("/mantle/sdp/declarations", v.record(hex32Schema, decla
 const PHASE = get("/cryptarchia/info", v.object({ phase: v.optional(v.string()) }));
 
 /** Returns the calls of a client that concern the chain's definition: its providers and its genesis. */
-export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations" | "awaitsGenesis"> {
+export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations" | "awaitsGenesis" | "startPhase"> {
   return {
     async declarations(options) {
       const found = Object.entries(await caller.call(DECLARATIONS, {}, options));
@@ -42,6 +42,11 @@ export function definitionCalls(caller: Caller): Pick<NodeClient, "declarations"
     async awaitsGenesis(options) {
       const { phase } = await caller.call(PHASE, {}, options);
       return phase === undefined ? null : phase === "AwaitingGenesisTime";
+    },
+
+    async startPhase(options) {
+      const { phase = "Following" } = await caller.call(PHASE, {}, options);
+      return phase === "Following" ? null : phase;
     },
   };
 }

@@ -57,14 +57,22 @@ export function chainWaits(tools: StepTools, nodes: readonly string[], check: Ch
       blocks: blocksUntil(minHeight + depth) + MEETING_BLOCKS + depth,
       options,
       ownOptions: ["minHeight"],
-      look: () => allViews(tools, nodes, (views) => look(views, minHeight)),
+      look: () =>
+        allViews(tools, nodes, (views) => {
+          const sight = look(views, minHeight);
+          return !sight.holds && haveSplit(tools, views) ? { ...sight, needs: "step" } : sight;
+        }),
     });
   };
 
   return {
     toReachHeight(height, options) {
       argument(readWhole("toReachHeight", height, 0));
-      const look = () => eachView(tools, nodes, (view) => ({ holds: view.height >= height, seen: at(view) }));
+      const look = () =>
+        eachView(tools, nodes, (view) => {
+          const needs = finalHeight(tools, view) >= height ? "step" : undefined;
+          return { holds: view.height >= height, seen: at(view), needs };
+        });
       return check({ subject, verb: `reach height ${height}`, nodes, blocks: blocksUntil(height), options, look });
     },
 
@@ -85,7 +93,8 @@ export function chainWaits(tools: StepTools, nodes: readonly string[], check: Ch
       const look = () =>
         eachView(tools, nodes, (view) => {
           const final = finalHeight(tools, view);
-          return { holds: final >= height, seen: `${at(view)}, and final up to ${final}` };
+          const holds = final >= height;
+          return { holds, seen: `${at(view)}, and final up to ${final}`, needs: holds ? "step" : undefined };
         });
       const verb = `finalize height ${height}`;
       return check({ subject, verb, nodes, blocks: blocksUntil(height + k), options, look });
@@ -110,6 +119,17 @@ export function chainWaits(tools: StepTools, nodes: readonly string[], check: Ch
       return compare(verb, options, (views, minHeight) => near(tools, views, blocks, minHeight));
     },
   };
+}
+
+/** Returns true if the last final blocks of the nodes are on different branches, which no later block can join. */
+function haveSplit({ ctx: { feed } }: StepTools, views: readonly NodeView[]): boolean {
+  const finals = [...new Set(views.map(({ lib }) => lib))].flatMap((lib) => feed.block(lib) ?? []);
+  const [highest, ...others] = finals.sort((a, b) => b.height - a.height);
+  let block = highest;
+  return others.some(({ id, height }) => {
+    while (block && block.height > height) block = feed.block(block.parent);
+    return block !== undefined && block.id !== id;
+  });
 }
 
 /** Looks whether all nodes show the same block. Those that differ from the most are to blame. */

@@ -7,7 +7,8 @@ import type { Check, WaitOptions } from "../check.ts";
 import { argument, StepFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { valueText } from "../values.ts";
-import { blocksFrom, blocksToInclude, ledgerOn } from "../wallets/reading.ts";
+import { blocksToInclude, ledgerOn } from "../wallets/reading.ts";
+import { blocksFrom } from "../wallets/under-way.ts";
 import { channelId } from "../wallets/verbs.ts";
 import { askEach } from "./state-waits.ts";
 import { finalHeight, nodesText, viewOf } from "./views.ts";
@@ -68,9 +69,11 @@ export function channelWaits(tools: StepTools, nodes: readonly string[], check: 
           const messages = await messagesOn(tools, name, id);
           const found = messages.map(({ text }) => text);
           const final = messages.filter(({ isFinal }) => isFinal).length;
-          const holds = compared(found) === compared(texts) && (!needsFinal || final === found.length);
+          const isSame = compared(found) === compared(texts);
+          const lacksFinality = isSame && needsFinal && final < found.length;
           return {
-            holds,
+            holds: isSame && !lacksFinality,
+            needs: lacksFinality ? undefined : "transaction",
             seen: `${name} has ${counted(found.length, "message")}, ${final} final: ${valueText(found)}`,
           };
         });

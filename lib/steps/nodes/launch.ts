@@ -6,7 +6,7 @@ import type { Sight } from "../check.ts";
 import type { StepTools } from "../tools.ts";
 import { startsOf } from "./start-options.ts";
 import { askEach } from "./state-waits.ts";
-import { viewOf } from "./views.ts";
+import { viewOf, whyNotOnline } from "./views.ts";
 
 const CALL_TIMEOUT_MS = 2_000;
 
@@ -76,7 +76,7 @@ export class Launch {
     const { holds } = await this.#ask(async (node) =>
       service
         ? (await service.lacks(node, signal)) === null
-        : (await node.client.info({ signal, timeoutMs: CALL_TIMEOUT_MS })).mode === "Online",
+        : (await whyNotOnline(node, { signal, timeoutMs: CALL_TIMEOUT_MS })) === null,
     );
     return holds === true;
   }

@@ -7,6 +7,7 @@ import type { StartSettings } from "../../model/start-settings.ts";
 import { readDuration } from "../../plan/read.ts";
 import { checkKeys, type Sight } from "../check.ts";
 import { argument, StepFailure, wrongUse } from "../failure.ts";
+import { Outlook } from "../outlook.ts";
 import type { StepTools } from "../tools.ts";
 import { Launch } from "./launch.ts";
 import type { StepNode } from "./node.ts";
@@ -18,7 +19,7 @@ import { nodesText, runningNode } from "./views.ts";
 export interface Lifecycle {
   /** Starts the node, and waits until it answers and has shown its chain. */
   start(options?: StartOptions): Promise<void>;
-  /** Shuts the node down: SIGTERM, and SIGKILL after 5 s. */
+  /** Shuts the node down: SIGTERM, or SIGINT for a `logos` node, and SIGKILL after 5 s. */
   stop(): Promise<void>;
   /** Kills the node with SIGKILL. */
   kill(): Promise<void>;
@@ -143,17 +144,20 @@ function connect(tools: StepTools, name: string, other: unknown, options: Pick<S
 
 /** Looks until a sight holds. Returns the last one if the time is up, or if one of the nodes is down. */
 async function until(
-  { ctx: { clock, cluster, signal }, lookMs }: StepTools,
+  tools: StepTools,
   nodes: readonly string[],
   withinMs: number,
   look: () => Promise<Sight | undefined>,
 ): Promise<Sight | undefined> {
+  const { clock, cluster, signal } = tools.ctx;
   const deadline = clock.now() + withinMs;
+  const outlook = new Outlook(tools, deadline);
   for (;;) {
     const isLast = clock.now() >= deadline || nodes.some((name) => cluster.node(name).state === "stopped");
     const sight = await look();
     if (sight?.holds) return undefined;
     if (isLast) return sight;
-    await clock.sleep(lookMs, signal);
+    if (sight) outlook.note(sight.seen);
+    await clock.sleep(tools.lookMs, signal);
   }
 }

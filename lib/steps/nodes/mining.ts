@@ -66,7 +66,7 @@ export function minerWaits(tools: StepTools, nodes: readonly string[], check: Ch
         askEach(tools, nodes, async ({ planned: { name } }) => {
           const { rewards, isMining } = await at(name).mining();
           const seen = `${name} can claim ${amountOf(rewards, "reward")}, and ${isMining ? "is" : "is not"} mining`;
-          return { holds: has(rewards), seen };
+          return { holds: has(rewards), seen, needs: rewards === 0 && !isMining ? "step" : undefined };
         });
       const verb = `have mined ${text}`;
       return check({ subject: nodesText(nodes), verb, nodes, blocks: 1, extraMs: SEARCH_MS, options, look });

@@ -7,10 +7,11 @@ import { checkKeys } from "../check.ts";
 import { slotsForBlocks, timeForBlocks } from "../deadline.ts";
 import { argument, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
+import { amountOf } from "../wallets/arguments.ts";
 import { claimsOf } from "../wallets/claims.ts";
 import { total } from "../wallets/funding.ts";
 import type { Account, Purpose } from "../wallets/issue.ts";
-import { blocksToInclude, NotYet } from "../wallets/reading.ts";
+import { blocksToInclude, NotYet, notesOn } from "../wallets/reading.ts";
 import { type Issued, KnownTransaction, StepTransaction, submit } from "../wallets/transaction.ts";
 import { type Content, HEX_32, inscription, payment } from "../wallets/verbs.ts";
 import { checkKnownOn, nodeWallet, type Recipient, recipientOf } from "../wallets/wallet.ts";
@@ -129,7 +130,11 @@ function fund(
   const finish = async (answer: typeof ask) => {
     // The node may keep the notes of an earlier transaction reserved until that is final.
     const withinMs = within ?? timeForBlocks(tools, [node], blocksToInclude(tools) + tools.ctx.plan.consensus.k);
-    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, answer);
+    const funded = await onceAble(tools, { node, verb: `fund ${label}`, withinMs }, async () => {
+      const reply = await answer();
+      if (!("refusal" in reply) || !reply.isEarly) return reply;
+      return (await lackOfMoney(tools, node, payers, total(outputs), reply.refusal)) ?? reply;
+    });
     const tx: Issued = { ...funded, fee: total(funded.draft.inputs) - total(funded.draft.outputs), label, via: node };
     claims.add(tx);
     if (isSent) await submit(tools, tx, node);
@@ -143,6 +148,15 @@ function fund(
     const isEarly = !first || first instanceof NotYet || ("refusal" in first && first.isEarly);
     return await (isEarly ? claims.inTurn(turns, () => finish(ask)) : finish(async () => first));
   });
+}
+
+/** A node refuses alike whether the money is missing or only reserved, and doesn't say how much it has. */
+async function lackOfMoney(tools: StepTools, node: string, payers: readonly Account[], amount: number, said: string) {
+  const notes = await Promise.all(payers.map(({ key }) => notesOn(tools, node, key))).catch(() => undefined);
+  // Without the notes, the node's own answer is all that is known.
+  if (!notes || total(notes.flat()) > amount) return undefined;
+  const has = `the notes hold ${amountOf(total(notes.flat()))}, and must cover ${amountOf(amount)} and the fee`;
+  return new NotYet(`it refused: ${said}; ${has}`, "transaction");
 }
 
 function payersOf(node: string, from: unknown): readonly [Account, ...Account[]] {

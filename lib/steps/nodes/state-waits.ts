@@ -6,7 +6,7 @@ import { shown } from "../../plan/shown.ts";
 import type { Check, Sight, WaitOptions } from "../check.ts";
 import { argument, countsAsFailure, wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
-import { nodesText, runningNode } from "./views.ts";
+import { nodesText, runningNode, whyNotOnline } from "./views.ts";
 
 /** Waits for what nodes say about themselves. */
 export interface StateWaits {
@@ -34,9 +34,10 @@ export function stateWaits(tools: StepTools, nodes: readonly string[], check: Ch
   return {
     toBeOnline(options) {
       const look = () =>
-        askEach(tools, nodes, async ({ planned, client }) => {
-          const { mode } = await client.info({ signal });
-          return { holds: mode === "Online", seen: `${planned.name} is ${mode.toLowerCase()}` };
+        askEach(tools, nodes, async (node) => {
+          const instead = await whyNotOnline(node, { signal });
+          const seen = `${node.planned.name} ${instead ?? "is online"}`;
+          return instead === null ? { holds: true, seen, needs: "step" } : { holds: false, seen };
         });
       return check({ subject, verb: "be online", nodes, blocks: 1, options, look });
     },
@@ -46,7 +47,11 @@ export function stateWaits(tools: StepTools, nodes: readonly string[], check: Ch
       const look = () =>
         askEach(tools, nodes, async ({ planned, client }) => {
           const { peers } = await client.networkInfo({ signal });
-          return { holds: peers >= count, seen: `${planned.name} has ${counted(peers, "peer")}` };
+          const { cluster, plan } = tools.ctx;
+          // A service may be a peer too.
+          const areTooFew = peers < count && cluster.running().length + (plan.services?.length ?? 0) <= count;
+          const seen = `${planned.name} has ${counted(peers, "peer")}`;
+          return { holds: peers >= count, seen, needs: areTooFew ? "step" : undefined };
         });
       return check({ subject, verb: `have ${counted(count, "peer")}`, nodes, blocks: 0, options, look });
     },
@@ -100,7 +105,8 @@ function logSearch({ ctx, outside }: StepTools, node: string, matches: (line: st
       return { ...sight, holds: true, seen: `line ${count} of the log of ${node} is: ${line}`, isFinal: true };
     }
     ignored ??= count;
-    return { ...sight, seen: `${node} has logged ${counted(count - ignored, "line")}, and none matches` };
+    const needs = cluster.node(node).state === "stopped" ? "step" : undefined;
+    return { ...sight, seen: `${node} has logged ${counted(count - ignored, "line")}, and none matches`, needs };
   };
   return async () => {
     if (sight.holds || clock.now() - readAt < LOG_LOOK_MS) return sight;

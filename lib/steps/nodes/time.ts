@@ -49,7 +49,8 @@ export function timeWaits(tools: StepTools, nodes: readonly string[], check: Che
         const slot = await slotOf(tools, node);
         // Nodes also report slot 0 before the genesis.
         if (slot === 0 && msUntil(0) > 0) return { holds: false, seen: `${node.planned.name} awaits the genesis` };
-        return { holds: slot >= first, seen: `${node.planned.name} is ${text(slot)}` };
+        const holds = slot >= first;
+        return { holds, seen: `${node.planned.name} is ${text(slot)}`, needs: holds ? "step" : undefined };
       });
     return check({
       subject,

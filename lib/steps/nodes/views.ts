@@ -2,8 +2,9 @@ import { CodedError } from "../../core/errors.ts";
 import { names } from "../../evidence/text.ts";
 import type { RunningNode } from "../../model/cluster.ts";
 import type { NodeView } from "../../model/feed.ts";
+import type { CallOptions } from "../../model/node-client.ts";
 import type { Sight } from "../check.ts";
-import type { StepHost } from "../tools.ts";
+import type { StepHost, StepTools } from "../tools.ts";
 
 /** Titles count nodes instead of naming them if there are more than this. */
 const MOST_NAMED = 3;
@@ -14,10 +15,20 @@ export function nodesText(nodes: readonly string[]): string {
 }
 
 /** @throws CodedError NR-NODE-STATE if the node isn't running */
-export function runningNode({ ctx }: StepHost, name: string): RunningNode {
+export function runningNode({ branches, ctx }: StepTools, name: string): RunningNode {
+  branches.noteRead();
   const node = ctx.cluster.node(name);
   if (node.state === "running") return node;
   throw new CodedError("NR-NODE-STATE", downText(name, node.why));
+}
+
+/** Returns what a node does instead of following the chain, such as `is bootstrapping`; null if it is online. */
+export async function whyNotOnline({ client }: RunningNode, options: CallOptions): Promise<string | null> {
+  const { mode } = await client.info(options);
+  // A node that restarts with a final block calls itself online while it still downloads.
+  const phase = (await client.startPhase?.(options)) ?? null;
+  if (phase !== null) return `is in the phase ${phase}`;
+  return mode === "Online" ? null : `is ${mode.toLowerCase()}`;
 }
 
 function downText(name: string, why: string | undefined): string {
@@ -38,7 +49,7 @@ export function viewOf({ ctx: { cluster, feed } }: StepHost, name: string): Node
 export function eachView(
   host: StepHost,
   nodes: readonly string[],
-  look: (view: NodeView) => Pick<Sight, "holds" | "seen">,
+  look: (view: NodeView) => Omit<Sight, "nodes">,
 ): readonly Sight[] {
   return nodes.map((name) => {
     const view = viewOf(host, name);

@@ -8,8 +8,8 @@ import type { StepTools } from "../tools.ts";
 import { amountOf, type NodeRef, someNodes } from "./arguments.ts";
 import { EARLIER_CHANGE, fundApart, fundChained } from "./batch-funding.ts";
 import { claimsOf } from "./claims.ts";
-import type { Funded } from "./funding.ts";
-import { checkSize, type Request, shortageOf } from "./issue.ts";
+import { type Funded, lowest } from "./funding.ts";
+import { checkSize, type Request, shortageText } from "./issue.ts";
 import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently } from "./reading.ts";
 import { type Issued, StepTransaction, submit } from "./transaction.ts";
 
@@ -82,12 +82,17 @@ async function tryFunding(
   const free = notes.filter(({ id }) => !claims.holderOf(id));
   const price = await ledgerOn(tools, node).prices(tools.ctx.signal);
   const terms = { sender: sender.key, fee, inputs };
-  const all = (isChained ? fundChained : fundApart)(terms, parts, free, price);
-  if ("needs" in all) return shortageOf(tools, request, all, notes, node);
+  const fundAt = (prices: typeof price) => (isChained ? fundChained : fundApart)(terms, parts, free, prices);
+  const notYet = (seen: string) => {
+    const best = fundAt(lowest(price));
+    return new NotYet(seen, "needs" in best || best.length < parts.length ? "transaction" : undefined);
+  };
+  const all = fundAt(price);
+  if ("needs" in all) return notYet(shortageText(tools, request, all, notes, node));
   for (const funded of all) checkSize(tools, funded);
   if (all.length === parts.length) return all;
   const has = `${sender.name} has ${amountOf(all.length, "free note")} that can pay for one with its fee`;
-  return new NotYet(`on ${node}, ${has}, and needs one for each; split first, or pass chained: true`);
+  return notYet(`on ${node}, ${has}, and needs one for each; split first, or pass chained: true`);
 }
 
 function inputsAfter({ draft }: Funded, before: Issued | undefined) {

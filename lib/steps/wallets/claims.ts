@@ -2,8 +2,9 @@ import { type ChannelId, type MessageId, type NoteId, ZERO_ID } from "../../chai
 import { getOrMake } from "../../core/get-or-make.ts";
 import { viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
-import { blocksFrom, blocksWith, NotYet } from "./reading.ts";
+import { NotYet } from "./reading.ts";
 import { hasOutlivedNodes, type Issued } from "./transaction.ts";
+import { blocksFrom, blocksWith, spentBy } from "./under-way.ts";
 
 /** A node proves one transaction at a time, so a longer queue would make its other answers time out. */
 const MOST_RACING = 4;
@@ -35,7 +36,12 @@ export class Claims {
 
   /** Runs `work` after all earlier work that shares a wallet or a channel with it. */
   inTurn<T>(keys: readonly string[], work: () => Promise<T>): Promise<T> {
-    const result = Promise.allSettled(keys.flatMap((key) => this.#turns.get(key) ?? [])).then(work);
+    const { branches } = this.#tools;
+    branches.setStuck(true);
+    const result = Promise.allSettled(keys.flatMap((key) => this.#turns.get(key) ?? [])).then(() => {
+      branches.setStuck(false);
+      return work();
+    });
     for (const key of keys) this.#turns.set(key, result);
     return result;
   }
@@ -94,10 +100,6 @@ export class Claims {
     this.#transactions = this.#transactions.filter(isKept);
     for (const id of lost.flatMap(spentBy)) this.#notes.set(id, this.#notes.get(id)?.filter(isKept) ?? []);
   }
-}
-
-function spentBy({ draft: { inputs, deposit } }: Issued): NoteId[] {
-  return [...inputs, ...(deposit ? [deposit.note] : [])].map(({ id }) => id);
 }
 
 function isVoid({ wasRefused, sentDuring }: Issued): boolean {

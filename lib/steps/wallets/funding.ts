@@ -72,6 +72,14 @@ export function fund(order: Order, free: readonly OwnedNote[], price: (draft: Tx
   return funded ?? { owner: payer, needs: dueFor(balanced, payer, notesOf(payer)) };
 }
 
+/** Returns the fees at the lowest prices that the chain can fall to. What they can't fund, no waiting can. */
+export function lowest(price: (draft: TxDraft) => Fees): (draft: TxDraft) => Fees {
+  return (draft) => {
+    const fees = price(draft);
+    return fees.lowest ?? fees;
+  };
+}
+
 function isExact(fee: Fee | undefined): boolean {
   return fee !== undefined && !(typeof fee === "object" && "reservePercent" in fee);
 }

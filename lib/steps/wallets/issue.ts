@@ -9,7 +9,7 @@ import { wrongUse } from "../failure.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf } from "./arguments.ts";
 import { claimsOf } from "./claims.ts";
-import { type Fee, type Funded, fund, type Order, type Shortage, total } from "./funding.ts";
+import { type Fee, type Funded, fund, lowest, type Order, type Shortage, total } from "./funding.ts";
 import { blocksToInclude, ledgerOn, NotYet, notesOn, patiently, walletChain } from "./reading.ts";
 import { type Issued, StepTransaction, submit } from "./transaction.ts";
 
@@ -65,7 +65,7 @@ export function issue(tools: StepTools, request: Request): Promise<StepTransacti
       const funded = await tryFunding(tools, request, node);
       if (funded instanceof NotYet) return funded;
       const sealed = await ledgerOn(tools, node).sign(funded.draft, sender.key, tools.ctx.signal);
-      return { ...funded, sealed, label, via };
+      return { ...funded, sealed, label, via, isInvalid: defect !== undefined };
     });
     // A transaction that is meant to fail must not hold up the wallet's next one.
     if (!defect && tx.fee >= tx.minFee) claims.add(tx);
@@ -84,14 +84,13 @@ async function tryFunding(tools: StepTools, request: Request, node: string): Pro
   const notes = [...own, ...(payer ? await notesOn(tools, node, payer.key) : [])];
   const free = notes.filter(({ id }) => !claims.holderOf(id));
   const ownFree = free.filter(({ pk }) => pk === sender.key);
-  const lacks = (shortage: Shortage) => shortageOf(tools, request, shortage, notes, node);
 
   let { inputs } = request;
   if (defect === "unknown-note") inputs = [unknownNote(tools, request)];
   if (restTo !== undefined && !inputs) {
     // The change of a transaction that is under way belongs to "all notes" too.
     const busy = own.map(({ id }) => claims.holderOf(id)).find((holder) => holder?.sentDuring);
-    if (busy) return new NotYet(`${busy.label} is not in the chain of ${node} yet`);
+    if (busy) return new NotYet(`${busy.label} is not in the chain of ${node} yet`, "transaction");
     inputs = ownFree;
   }
   let order: Order = { sender: sender.key, payer: payer?.key, outputs, restTo, fee, inputs };
@@ -103,22 +102,28 @@ async function tryFunding(tools: StepTools, request: Request, node: string): Pro
   if (request.deposit) {
     const { channel, value } = request.deposit;
     const note = ownFree.find((one) => one.value === value && !inputs?.some(({ id }) => id === one.id));
-    if (!note) return new NotYet(`on ${node}, ${sender.name} has no free note of exactly ${amountOf(value)}`);
+    if (!note) {
+      return new NotYet(`on ${node}, ${sender.name} has no free note of exactly ${amountOf(value)}`, "transaction");
+    }
     order = { ...order, deposit: { channel, note } };
   }
-  const funded = fund(order, free, await ledgerOn(tools, node).prices(tools.ctx.signal));
-  if ("needs" in funded) return lacks(funded);
+  const price = await ledgerOn(tools, node).prices(tools.ctx.signal);
+  const funded = fund(order, free, price);
+  if ("needs" in funded) {
+    const isShort = "needs" in fund(order, free, lowest(price));
+    return new NotYet(shortageText(tools, request, funded, notes, node), isShort ? "transaction" : undefined);
+  }
   checkSize(tools, funded);
   return funded;
 }
 
-export function shortageOf(
+export function shortageText(
   tools: StepTools,
   { sender, payer, inputs }: Request,
   { owner, needs }: Shortage,
   notes: readonly OwnedNote[],
   node: string,
-): NotYet {
+): string {
   if (inputs && owner === sender.key) {
     const message = `spend: these notes hold ${amountOf(total(inputs))}, but ${sender.name} needs ${amountOf(needs)}`;
     throw wrongUse(message, "Pass more notes, or let the wallet choose them.");
@@ -129,9 +134,9 @@ export function shortageOf(
   const held = owned.filter(({ id }) => claims.holderOf(id));
   const has = `on ${node}, ${name} has ${amountOf(total(owned))} and needs ${amountOf(needs)}`;
   const holder = held[0] && claims.holderOf(held[0].id);
-  if (!holder) return new NotYet(has);
+  if (!holder) return has;
   const state = holder.sentDuring ? "is not in that chain" : "was never submitted";
-  return new NotYet(`${has}, but has promised ${amountOf(total(held))}: ${holder.label} ${state}`);
+  return `${has}, but has promised ${amountOf(total(held))}: ${holder.label} ${state}`;
 }
 
 /** Any fee that a test asks for fits into this many units. */

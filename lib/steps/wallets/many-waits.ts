@@ -6,14 +6,13 @@ import { askEach } from "../nodes/state-waits.ts";
 import { finalHeight, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { amountOf, grouped } from "./arguments.ts";
-import { blocksWith } from "./reading.ts";
+import type { Watched } from "./transaction.ts";
+import { ASKED_AT_ONCE, blocksWith, needOf } from "./under-way.ts";
 
 type State = "pending" | "included" | "final";
 
 /** A wait for more transactions than this counts them, instead of describing each. */
 export const MOST_DESCRIBED = 4;
-/** One request asks a mempool for at most this many transactions. */
-const ASKED_AT_ONCE = 1_000;
 /** While a node's chain stays the same, a look is repeated only after this many ms for each transaction. */
 const REST_MS = 1;
 
@@ -24,7 +23,7 @@ const REST_MS = 1;
 export function watchMany(
   tools: StepTools,
   node: string,
-  ids: readonly TxHash[],
+  txs: readonly Watched[],
   state: State,
   isWanted: boolean,
 ): () => Promise<readonly Sight[]> {
@@ -34,8 +33,8 @@ export function watchMany(
     const view = viewOf(tools, node);
     if ("holds" in view) return [view];
     const chain = `${view.start} ${view.tip} ${view.lib}`;
-    if (last?.chain === chain && clock.now() - last.at < REST_MS * ids.length) return last.sights;
-    const sights = await askEach(tools, [node], (running) => count(tools, running, view, ids, state, isWanted));
+    if (last?.chain === chain && clock.now() - last.at < REST_MS * txs.length) return last.sights;
+    const sights = await askEach(tools, [node], (running) => count(tools, running, view, txs, state, isWanted));
     last = { chain, at: clock.now(), sights };
     return sights;
   };
@@ -45,10 +44,11 @@ async function count(
   tools: StepTools,
   running: RunningNode,
   view: NodeView,
-  ids: readonly TxHash[],
+  txs: readonly Watched[],
   state: State,
   isWanted: boolean,
 ): Promise<Sight> {
+  const ids = txs.map(({ id }) => id);
   const blocks = blocksWith(tools, view.tip, ids);
   const finalUpTo = finalHeight(tools, view);
   const isFinal = (id: TxHash) => (blocks.get(id)?.height ?? Number.POSITIVE_INFINITY) <= finalUpTo;
@@ -72,8 +72,11 @@ async function count(
     ([place, { length, 0: first = "" }]) => `${grouped(length)} ${place} (first ${first.slice(0, 8)})`,
   );
   const are = `${wrong.length === 1 ? "is" : "are"} ${isWanted ? "not " : ""}${state}`;
+  const lacking = isWanted ? txs.filter(({ id }) => !(state === "pending" ? pending : blocks).has(id)) : [];
+  const needs = lacking.map(({ issued }) => needOf(tools, issued, view, state));
   return {
     holds: !isWanted,
+    needs: needs.includes("step") ? "step" : needs[0],
     seen: `on ${view.node} at height ${view.height}, ${grouped(wrong.length)} of ${all} ${are}: ${places.join(", ")}`,
     isFinal: wrong.some((id) => isFinal(id) && !pending.has(id)),
   };

@@ -1,11 +1,11 @@
-import type { NotePublicKey, TxHash } from "../../chain/types.ts";
+import type { NotePublicKey } from "../../chain/types.ts";
 import { CodedError, errorText } from "../../core/errors.ts";
 import { getOrMake } from "../../core/get-or-make.ts";
-import type { SeenBlock } from "../../model/feed.ts";
 import type { LedgerClient, OwnedNote } from "../../model/ledger.ts";
 import type { NamedWallets } from "../../model/node-chain.ts";
 import { countsAsFailure, StepFailure, wrongUse } from "../failure.ts";
 import { runningNode, viewOf } from "../nodes/views.ts";
+import { type Need, Outlook } from "../outlook.ts";
 import type { StepTools } from "../tools.ts";
 import { sorted } from "./funding.ts";
 
@@ -26,7 +26,9 @@ export function ledgerOn(tools: StepTools, node: string): LedgerClient {
   return walletChain(tools).at(runningNode(tools, node).client);
 }
 
-type Listing = { readonly at: string; readonly notes: readonly OwnedNote[] };
+type Listing = { readonly at: string; readonly t: number; readonly notes: readonly OwnedNote[] };
+/** A node's wallet can lag behind its tip, so a list of notes is used for at most this long, in ms. */
+const LISTING_MS = 2_000;
 const listings = new WeakMap<StepTools, Map<string, Listing>>();
 
 /** Returns the notes of a key on a node's own chain, smallest first. The node is asked again when its tip has moved. */
@@ -35,26 +37,11 @@ export async function notesOn(tools: StepTools, node: string, owner: NotePublicK
   const view = viewOf(tools, node);
   const at = "tip" in view ? `${view.start} ${view.tip}` : undefined;
   const last = known.get(`${node} ${owner}`);
-  if (last && last.at === at) return last.notes;
+  const t = tools.ctx.clock.now();
+  if (last && last.at === at && t - last.t < LISTING_MS) return last.notes;
   const notes = sorted(await ledgerOn(tools, node).notes(owner, tools.ctx.signal));
-  if (at !== undefined) known.set(`${node} ${owner}`, { at, notes });
+  if (at !== undefined) known.set(`${node} ${owner}`, { at, t, notes });
   return notes;
-}
-
-/** Yields the blocks from this one back to the oldest that the run knows. */
-export function* blocksFrom({ ctx: { feed } }: StepTools, tip: string): Iterable<SeenBlock> {
-  for (let block = feed.block(tip); block; block = feed.block(block.parent)) yield block;
-}
-
-/** Finds the block of each of these transactions in the chain that ends in `tip`. */
-export function blocksWith(tools: StepTools, tip: string, txs: readonly TxHash[]): ReadonlyMap<TxHash, SeenBlock> {
-  const wanted = new Set(txs);
-  const found = new Map<TxHash, SeenBlock>();
-  for (const block of blocksFrom(tools, tip)) {
-    for (const tx of block.txs) if (wanted.has(tx)) found.set(tx, block);
-    if (found.size === wanted.size) break;
-  }
-  return found;
 }
 
 /** Returns the number of blocks that a transaction may need. If it reaches no peer, it waits for its own node to lead. */
@@ -66,8 +53,12 @@ export function blocksToInclude({ ctx }: StepTools): number {
 export class NotYet {
   readonly seen: string;
 
-  constructor(seen: string) {
+  /** Set if time alone won't help. */
+  readonly needs: Need | undefined;
+
+  constructor(seen: string, needs?: Need) {
     this.seen = seen;
+    this.needs = needs;
   }
 }
 
@@ -82,6 +73,7 @@ export async function patiently<T>(
 ): Promise<T> {
   const { clock, signal } = tools.ctx;
   const deadline = clock.now() + withinMs;
+  const outlook = new Outlook(tools, deadline);
   for (;;) {
     runningNode(tools, node);
     const result = await attempt().catch((thrown: unknown) => {
@@ -89,7 +81,12 @@ export async function patiently<T>(
       if (thrown instanceof CodedError && countsAsFailure(thrown)) return new NotYet(errorText(thrown));
       throw thrown;
     });
-    if (!(result instanceof NotYet)) return result;
+    if (!(result instanceof NotYet)) {
+      outlook.end();
+      return result;
+    }
+    const why = await outlook.whyHopeless(result.seen, [result.needs]);
+    if (why !== null) throw new StepFailure({ nodes: [node], expected, seen: `${result.seen}; ${why}` });
     const left = deadline - clock.now();
     if (left <= 0) throw new StepFailure({ nodes: [node], expected, seen: result.seen });
     await clock.sleep(Math.min(tools.lookMs, left), signal);

@@ -17,8 +17,9 @@ import {
   someNodes,
 } from "./arguments.ts";
 import { MOST_DESCRIBED, watchMany } from "./many-waits.ts";
-import { blocksToInclude, blocksWith, walletChain } from "./reading.ts";
+import { blocksToInclude, walletChain } from "./reading.ts";
 import { hasOutlivedNodes, type Issued, type KnownTransaction, offer, type Watched, watchedOf } from "./transaction.ts";
+import { blocksWith, finalRival, needOf } from "./under-way.ts";
 
 export interface OnOptions extends WaitOptions {
   /** The nodes whose own chains and mempools count; by default all that run. */
@@ -81,10 +82,9 @@ export function transactionWaits(
   const toInclude = () => blocksToInclude(tools) + Math.floor(txs.length / TXS_PER_BLOCK);
   const wait = (state: "pending" | "included" | "final", blocks: number, options: OnOptions | undefined) => {
     const nodes = watchedNodes(tools, options);
-    const ids = transactions.map(({ id }) => id);
     const looks = nodes.map((node) =>
-      ids.length > MOST_DESCRIBED
-        ? watchMany(tools, node, ids, state, isWanted)
+      txs.length > MOST_DESCRIBED
+        ? watchMany(tools, node, txs, state, isWanted)
         : () => lookOn(tools, node, txs, state),
     );
     const look = async () => {
@@ -166,7 +166,9 @@ async function lookOn(
     const isFinal = block !== undefined && block.height <= finalHeight(tools, view);
     const place = { block, isFinal, isPending: pending.has(tx.id) };
     const holds = { pending: place.isPending, included: block !== undefined, final: isFinal }[state];
-    return { holds, seen: placeText(tools, tx, view, place), nodes: [node], isFinal: isFinal && !place.isPending };
+    const needs = holds || (block && state === "final") ? undefined : needOf(tools, tx.issued, view, state);
+    const seen = placeText(tools, tx, view, place);
+    return { holds, seen, nodes: [node], isFinal: isFinal && !place.isPending, needs };
   });
 }
 
@@ -177,7 +179,9 @@ function placeText(tools: StepTools, tx: Watched, view: NodeView, { block, isFin
     return `${has} ${isPending ? "in its mempool and " : ""}in the block at height ${block.height}, ${final}`;
   }
   const where = isPending ? "in its mempool, but not in its chain" : "neither in its mempool nor in its chain";
-  return `${has} ${where} of height ${view.height}${tx.issued ? historyText(tx.issued) : ""}`;
+  const rival = tx.issued && finalRival(tools, tx.issued, view);
+  const lost = rival ? `, and ${rival.label} has spent one of its notes in a final block` : "";
+  return `${has} ${where} of height ${view.height}${tx.issued ? historyText(tx.issued) : ""}${lost}`;
 }
 
 function historyText(tx: Issued): string {
@@ -198,7 +202,7 @@ export function mempoolWaits(tools: StepTools, nodes: readonly string[], check: 
         askEach(tools, nodes, async ({ planned, client }) => {
           const { pendingItems } = await client.mempool({ signal: tools.ctx.signal });
           const seen = `${planned.name} has ${amountOf(pendingItems, "pending transaction")}`;
-          return { holds: has(pendingItems), seen };
+          return { holds: has(pendingItems), seen, needs: pendingItems === 0 ? "transaction" : undefined };
         });
       const blocks = blocksToInclude(tools);
       return check({ subject: nodesText(nodes), verb: `have ${text}`, nodes, blocks, options, look });

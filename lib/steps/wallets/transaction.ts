@@ -12,7 +12,8 @@ import { nodesText, viewOf } from "../nodes/views.ts";
 import type { StepTools } from "../tools.ts";
 import { type NodeRef, oneNode, runningNames, someNodes } from "./arguments.ts";
 import { type Funded, total } from "./funding.ts";
-import { blocksWith, ledgerOn } from "./reading.ts";
+import { ledgerOn } from "./reading.ts";
+import { blocksWith, noteSent } from "./under-way.ts";
 import { HEX_32 } from "./verbs.ts";
 
 /** A signed transaction, and what the steps have done with it. */
@@ -22,6 +23,8 @@ export interface Issued extends Funded {
   readonly label: string;
   /** The node whose chain it was built on. */
   readonly via: string;
+  /** True if it was built so that no chain may include it. */
+  readonly isInvalid?: boolean;
   /** Set once a node has accepted it: the start that each running node was in then. */
   sentDuring?: ReadonlyMap<string, number>;
   /** True if a node has refused it. */
@@ -156,6 +159,7 @@ export async function offer(tools: StepTools, tx: Issued, node: string, isBlende
   const reason = isBlended
     ? await servicesFor(tools, "submit")(node).disperse(tx.sealed)
     : await ledgerOn(tools, node).submit(tx.sealed, signal);
+  if (reason === null) noteSent(tools, tx);
   if (reason === null && isBlended) tx.wasBlended = true;
   if (reason === null) tx.sentDuring = new Map(cluster.running().map(({ planned, start }) => [planned.name, start]));
   else tx.wasRefused = true;

@@ -46,7 +46,8 @@ export function walletWaits(tools: StepTools, wallets: readonly StepWallet[], ch
       const sights = asked.map(({ name, key, on }) =>
         askEach(tools, on, async ({ planned }) => {
           const notes = await notesOn(tools, planned.name, key);
-          return { holds: holds(notes), seen: `on ${planned.name}, ${name} has ${describe(notes)}` };
+          const seen = `on ${planned.name}, ${name} has ${describe(notes)}`;
+          return { holds: holds(notes), seen, needs: "transaction" };
         }),
       );
       return (await Promise.all(sights)).flat();

@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import test from "node:test";
 import { LOGOS_NODE } from "../../support/logos-node.ts";
-import { nomosRun } from "../../support/program.ts";
+import { latestRun, nomosRun, readReport } from "../../support/program.ts";
 import { undisturbed } from "../../support/undisturbed.ts";
 
 const SCENARIO = `import { scenario } from "nomos-run";
@@ -33,4 +33,32 @@ test("logos nodes include the transactions of wallets for the exact fee, and not
     writeFileSync(join(cwd, "fees.scenario.ts"), SCENARIO);
     const { code, stdout, stderr } = await nomosRun(t, ["fees.scenario.ts", "--node-bin", LOGOS_NODE], { cwd });
     assert.equal(code, 0, stdout + stderr);
+  }));
+
+const WAITS = `import { setTimeout } from "node:timers/promises";
+import { scenario } from "nomos-run";
+export default scenario("waits")
+  .topologyWith((t) => t.validators(1).activeSlotCoeff(0.9).securityParam(4))
+  .wallet("alice", { notes: [10_000] })
+  .wallet("bob")
+  .steps(async ({ nodes: [node], wallets: { alice, bob }, expect }) => {
+    await Promise.all([expect(bob).toHaveBalance(10), setTimeout(8_000).then(() => alice.pay(bob, 10))]);
+    await expect(node).toFinalizeHeight(1);
+    await node.restart();
+    await expect(node).toBeOnline();
+    expect((await node.get("/cryptarchia/info")).phase, "the phase").toBe("Following");
+    await bob.pay(alice, 5);
+  })
+  .build();
+`;
+
+test("waits on logos nodes outlast a real timer and a download, but not a lack of money for the fee", (t) =>
+  undisturbed(t, async (cwd) => {
+    writeFileSync(join(cwd, "waits.scenario.ts"), WAITS);
+    const { code, stdout, stderr } = await nomosRun(t, ["waits.scenario.ts", "--node-bin", LOGOS_NODE], { cwd });
+    assert.equal(code, 1, stdout + stderr);
+    assert.match(
+      readReport(latestRun(cwd)).why,
+      /bob has 10 units and needs [\d,]+ units; no transaction or other step/,
+    );
   }));

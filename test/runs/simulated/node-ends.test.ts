@@ -86,7 +86,7 @@ test("a run whose nodes all crash before their first block ends at once, with th
 test("a step that waits for a node fails as soon as that node crashes", async () => {
   const waiting = scenario("waiting")
     .topologyWith((t) => t.validators(2))
-    .steps(({ nodes, expect }) => expect(nodes).toHavePeers(5, { within: "10m" }));
+    .steps(({ nodes, expect }) => expect(nodes).toReachHeight(500, { within: "10m" }));
   const { report, events } = await simulate(waiting.build(), {
     seed: "crash",
     begin: (cluster, clock) => clock.at(30_000, () => cluster.end("validator-1", false, "exit code 101, not by us")),

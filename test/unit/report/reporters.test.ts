@@ -139,6 +139,11 @@ test("progress shows the current step and no time left, and a log has one line f
   const panel = await driving("tty", { workloads })(8_000, ...events);
   assert.match(panel, /^step 2, 5s of at most 30s: wait for height 9$/m);
   assert.doesNotMatch(panel, /left/);
+  const waiting = event(3_700, "step.waiting", { step: 2, seen: "validator-1 is at height 4", withinMs: 40_000 });
+  for (const reporter of ["tty", "plain"] as const) {
+    const shown = await driving(reporter, { workloads })(13_800, ...events, waiting);
+    assert.match(shown, /of at most 40s: wait for height 9[;\s]+last seen:? +validator-1 is at height 4/);
+  }
   assert.equal(
     await driving("plain", { workloads })(8_000, ...events),
     "[   2.700s] step 1: restart validator-1 (2.7s)\n",

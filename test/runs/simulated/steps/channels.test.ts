@@ -30,7 +30,7 @@ for (const [what, texts, anyOrder] of [
       await expect(a).toHaveMessages("alice", texts, { anyOrder, within: "14s" });
     });
     const { seen } = failureIn(await simulate(steps.build(), { seed: "steps" }));
-    assert.equal(seen, 'validator-0 has 3 messages, 0 final: ["a", "a", "b"]');
+    assert.match(seen, /^validator-0 has 3 messages, 0 final: \["a", "a", "b"\]; no transaction or other step/);
   });
 }
 

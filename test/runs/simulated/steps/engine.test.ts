@@ -44,7 +44,7 @@ test("a failed wait names its line, the node, what was expected and what was las
   assert.match(lineAt(source), /^await expect\(\[a, b\]\)\.toReachHeight/);
   assert.deepEqual(nodes, ["validator-1"]);
   assert.match(expected, /to reach height 2 within 30s$/);
-  assert.equal(seen, "validator-1 has ended: SIGTERM, as asked");
+  assert.match(seen, /^validator-1 has ended: SIGTERM, as asked; no other step is under way/);
   assert.match(run.report.why, /^steps: step 2 \(engine\.test\.ts:\d+\) failed: expected /);
 });
 
@@ -106,6 +106,54 @@ test("a run without any step is inconclusive", async () => {
   assert.equal(report.verdict, "inconclusive");
 });
 
+test("groups without steps test nothing, and get a warning beside other steps", async () => {
+  const nested = await simulateSteps(({ step }) => step("all", () => step("each", async () => undefined)));
+  assert.equal(nested.report.verdict, "inconclusive");
+  const beside = await simulateSteps(async ({ expect, step }) => {
+    await step("each", async () => undefined);
+    expect(1).toBe(1);
+  });
+  assertPassed(beside);
+  assert.match(
+    JSON.stringify(beside.report.expectations.flatMap(({ warnings }) => warnings ?? [])),
+    /no step ran inside/,
+  );
+});
+
+test("groups that run side by side keep their own steps and failures", async () => {
+  const run = await simulateSteps(({ sleep, step }) =>
+    Promise.all([
+      step("first", async () => {
+        await sleep("1s");
+        await sleep("2s");
+        throw new Error("no good");
+      }),
+      step("second", () => sleep("5s")),
+      sleep("2s").then(() => sleep("4s")),
+    ]),
+  );
+  assert.deepEqual(
+    foldSteps(run.events).map(({ title, parent, ended }) => [title, parent, ended?.outcome]),
+    [
+      ["first", undefined, "failed"],
+      ["sleep for 1s", 1, "passed"],
+      ["second", undefined, "cancelled"],
+      ["sleep for 5s", 3, "cancelled"],
+      ["sleep for 2s", undefined, "passed"],
+      ["sleep for 2s", 1, "passed"],
+      ["sleep for 4s", undefined, "cancelled"],
+      ["run the scenario's own code", 1, "failed"],
+    ],
+  );
+});
+
+test("a value of the wrong type fails a check and its opposite, but a wait goes on", async () => {
+  const { seen } = failureIn(await simulateSteps(async ({ expect }) => expect(undefined).not.toMatch(/a/)));
+  assert.equal(seen, "undefined, which is not a text");
+  const answers = [undefined, 2];
+  assertPassed(await simulateSteps(({ expect }) => expect(() => answers.shift()).toBeGreaterThan(1)));
+});
+
 test("a real timer in a simulated step is an error", async () => {
   const { report } = await simulateSteps(() => setTimeout(1));
   assert.equal(report.errors[0]?.code, "NR-SIM-OUTSIDE");
@@ -119,7 +167,8 @@ test("wrong arguments end the run as an error that says what to write", async ()
     [({ nodes, expect }) => expect(nodes).toReachHeight(5, { within: wrong("soon") }), /soon/],
     [({ nodes: [a, , , d], expect }) => expect([a, d]).toShareTip(), /network too small/],
     [async ({ expect }) => expect(Promise.resolve(1)).toBeTruthy(), /given a promise/],
-    [async ({ expect }) => expect(undefined).not.toBeGreaterThan(1), /undefined is not a number/],
+    [async ({ expect }) => expect(1).not.toBeGreaterThan(wrong(undefined)), /undefined is not a number/],
+    [({ nodes, expect }) => expect(nodes.slice(3)).toBeOnline(), /given an empty list/],
   ];
   for (const [steps, text] of cases) {
     const { message, hint } = wrongUseIn(await simulateSteps(steps));

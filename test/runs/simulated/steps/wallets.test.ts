@@ -166,7 +166,7 @@ const FAILING: Readonly<Record<string, readonly [WalletSteps, expected: RegExp, 
   "a wrong balance": [
     ({ nodes: [, b], wallets: { alice }, expect }) => expect(alice).toHaveBalance(1_501, { on: b, ...SOON }),
     /^alice to have 1,501 units on validator-1 within 20s$/,
-    /^on validator-1, alice has 1,500 units in 2 notes \(500, 1000\)$/,
+    /^on validator-1, alice has 1,500 units in 2 notes \(500, 1000\); no transaction or other step/,
   ],
   "too few notes": [
     ({ wallets: { bob }, expect }) => expect(bob).toHaveNotes({ atLeast: 1 }, SOON),
@@ -176,12 +176,12 @@ const FAILING: Readonly<Record<string, readonly [WalletSteps, expected: RegExp, 
   "too little money": [
     ({ wallets: { bob, carol } }) => carol.pay(bob, 101, SOON),
     /^carol to be able to pay 101 units to bob within 20s$/,
-    /^on validator-0, carol has 100 units and needs 101 units$/,
+    /^on validator-0, carol has 100 units and needs 101 units; no transaction or other step/,
   ],
   "a promised note": [
     ({ wallets: { bob, carol } }) => Promise.all([carol.prepare.pay(bob, 1), carol.pay(bob, 2)]),
     /^carol to be able to pay 2 units/,
-    /but has promised 100 units: carol's payment of 1 unit to bob was never submitted$/,
+    /but has promised 100 units: carol's payment of 1 unit to bob was never submitted; no transaction or other step/,
   ],
   "a refused payment": [
     ({ wallets: { bob, carol } }) => carol.pay(bob, 1, { invalid: "no-inputs" }),
@@ -211,7 +211,7 @@ const FAILING: Readonly<Record<string, readonly [WalletSteps, expected: RegExp, 
   "an empty mempool": [
     ({ nodes: [a], expect }) => expect(a).toHavePending(1, SOON),
     /^validator-0 to have 1 pending transaction/,
-    /^validator-0 has 0 pending transactions$/,
+    /^validator-0 has 0 pending transactions; no transaction or other step/,
   ],
 };
 
