@@ -5,6 +5,7 @@ import { awayTimes, NOTICE_MS, type Span } from "../evidence/folds/away.ts";
 import { type FaultLife, foldFaults } from "../evidence/folds/faults.ts";
 import { connectedPeers } from "../evidence/folds/peering.ts";
 import { linkFaults } from "../evidence/folds/stake-alive.ts";
+import { foldUnfinishedUpgrades, type PlannedChange } from "../evidence/folds/upgrades.ts";
 import type { Window } from "../evidence/folds/window.ts";
 import { counted, seconds } from "../evidence/text.ts";
 import type { RunEvent } from "../model/events.ts";
@@ -56,8 +57,10 @@ export const coverage: BuiltInExpectation<typeof schema> = {
   },
 
   judge: inWindow(({ events, plan }, window, { maxSkippedPercent, maxOutageMs }) => {
+    const unfinished = foldUnfinishedUpgrades(events);
+    const isOwed = ({ fault }: FaultLife) => unfinished.some((change) => change.fault === fault);
     // Steps end the drive when they like, and stop whichever nodes they like.
-    const faults = foldFaults(events).filter(({ state }) => state !== "planned" || !hasSteps(plan));
+    const faults = foldFaults(events).filter((life) => life.state !== "planned" || !hasSteps(plan) || isOwed(life));
     const skipped = faults.filter(({ state }) => state === "skipped" || state === "planned");
     const skippedPercent = faults.length === 0 ? 0 : (100 * skipped.length) / faults.length;
     const found = foldOutages(events, plan.topology.nodes, window);
@@ -69,6 +72,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
     const tooLong = maxOutageMs !== null && longestOutageMs > maxOutageMs;
     const percent = Math.ceil(skippedPercent);
     const facts = [
+      ...unfinishedText(unfinished),
       ...(faults.length === 0 ? [] : [skippedText(faults, skipped)]),
       ...(tooMany
         ? [`at most ${maxSkippedPercent} % may be skipped, unless ${optIn("maxSkippedPercent", percent)}`]
@@ -77,7 +81,7 @@ export const coverage: BuiltInExpectation<typeof schema> = {
       ...(tooLong ? [allowance(maxOutageMs, longestOutageMs)] : []),
     ];
     return {
-      outcome: tooMany || tooLong ? "inconclusive" : "passed",
+      outcome: tooMany || tooLong || unfinished.length > 0 ? "inconclusive" : "passed",
       summary: facts.join("; "),
       figures: {
         planned: faults.length,
@@ -126,6 +130,12 @@ function skippedText(all: readonly FaultLife[], skipped: readonly FaultLife[]): 
     ...(more > 0 ? [`and ${more} more`] : []),
   ].join("; ");
   return `${skipped.length} of ${planned} ${skipped.length === 1 ? "was" : "were"} skipped (${why})`;
+}
+
+function unfinishedText([first, ...others]: readonly PlannedChange[]): readonly string[] {
+  if (!first) return [];
+  const more = others.length > 0 ? ` (and ${counted(others.length, "more change")})` : "";
+  return [`an upgrade or rollback is unfinished: ${first.target} never changed to ${first.program}${more}`];
 }
 
 function outagesText(outages: readonly Outage[]): string {

@@ -40,6 +40,8 @@ function foreseeFaults(
   const { durationMs, consensus } = plan;
   const timings = new Map<string, Timed>();
   const foreseen: ForeseenFault[] = [];
+  const rounds = optionalRounds(schedule);
+  const cut = new Set<string | undefined>();
   let earlier: readonly Timed[] = [];
   for (const fault of schedule) {
     const timed = timesOf(fault, consensus.slotMs, timings);
@@ -48,7 +50,8 @@ function foreseeFaults(
     const grace = fault.follows ? consensus.slotMs : 0;
     const span = spanMs(fault, consensus.slotMs);
     if (timed.from + span > durationMs + grace) {
-      if (!isAtRandom(fault)) foreseen.push({ ...fault, skipped: tooLate(durationMs - timed.from, span) });
+      if (rounds.has(fault.fault)) cut.add(rounds.get(fault.fault));
+      else if (!isAtRandom(fault)) foreseen.push({ ...fault, skipped: tooLate(durationMs - timed.from, span) });
       continue;
     }
     earlier = earlier.filter(({ until }) => until > fault.at);
@@ -65,7 +68,23 @@ function foreseeFaults(
     earlier = [...earlier, { ...timed, sure: timed.sure && doubtful.length === 0 }];
     foreseen.push(doubtful.length === 0 ? fault : { ...fault, ifHealed: doubtful.map((one) => one.fault.fault) });
   }
-  return foreseen;
+  // A round of an upgrade that can't be finished doesn't begin.
+  return foreseen.filter(({ fault }) => !cut.has(rounds.get(fault)));
+}
+
+/**
+ * Finds the changes of program whose rounds may be left out: the seed chose their times, or they are rolled back and
+ * repeated for ever. Returns the first fault of the round for each.
+ */
+export function optionalRounds(schedule: readonly PlannedFault[]): ReadonlyMap<string, string> {
+  const rounds = new Map<string, string>();
+  for (const planned of schedule) {
+    const { fault, follows, options, program } = planned;
+    const isEndless = options && options.everyMs !== null && "rollback" in options && options.rollback !== false;
+    if (program === undefined || !(isEndless || isAtRandom(planned))) continue;
+    rounds.set(fault, (follows && rounds.get(follows.fault)) ?? fault);
+  }
+  return rounds;
 }
 
 function timesOf(fault: PlannedFault, slotMs: number, timings: ReadonlyMap<string, Timed>): Timed {

@@ -5,7 +5,7 @@ import type { RunContext } from "../../model/run-context.ts";
 import type { Workload } from "../../model/workload.ts";
 import { spanMs } from "../checks/figures.ts";
 import { missingFor, whyNoChange, whyUnfit } from "../fit.ts";
-import { chaosIn, type ForeseenFault, tooLate } from "../foresee.ts";
+import { chaosIn, type ForeseenFault, optionalRounds, tooLate } from "../foresee.ts";
 import { kindOf } from "../kinds.ts";
 import type { ChaosOptions } from "../options.ts";
 import { hitsServices } from "../services.ts";
@@ -29,9 +29,12 @@ export class ChaosWorkload implements Workload {
     const { plan, clock, events, signal } = ctx;
     const from = clock.now();
     const schedule = chaosIn(plan, this.#options).foreseen;
-    for (const { fault, kind, targets, at } of schedule) {
+    const rounds = optionalRounds(schedule);
+    for (const { fault, kind, targets, at, program } of schedule) {
       const target = targets.length > 0 ? targets.join(", ") : "the leader of the newest block";
-      events.emit("fault.planned", { fault, kind, target, at: from + at });
+      const round = rounds.get(fault);
+      const change = program !== undefined && { program, ...(round !== undefined && { round }) };
+      events.emit("fault.planned", { fault, kind, target, at: from + at, ...change });
     }
     const tasks = new TaskSet(signal);
     await tasks.within(this.#follow(ctx, schedule, from, tasks));

@@ -53,6 +53,29 @@ test("an upgrade at once never runs both programs, and neither does its rollback
   assert.match(compatibilityOf(run).summary, /in 6 changes of program; no two programs ran side by side/);
 });
 
+test("an upgrade or rollback that the drive or the steps cut short is inconclusive", async () => {
+  const chaos = (options: Partial<Upgrade>) =>
+    two()
+      .enableNodeControl()
+      .expect("coverage", { maxSkippedPercent: 100 })
+      .chaosWith((one) => one.upgrade({ at: "10s", to: "new", pause: "20s", ...options }));
+  const cut = [
+    [await upgraded({ at: "75s" }), "validator-2 never changed to new"],
+    [await simulateSteps(({ sleep }) => sleep("40s"), chaos({})), "validator-2 never changed to new"],
+    [await simulateSteps(({ sleep }) => sleep("60s"), chaos({ rollback: true })), "validator-2 never changed to old"],
+  ] as const;
+  for (const [{ report }, text] of cut) {
+    assert.equal(report.verdict, "inconclusive");
+    assert.match(report.why, new RegExp(`an upgrade or rollback is unfinished: ${text}`));
+  }
+});
+
+test("an upgrade that repeats with a rollback leaves out a round that it can't finish", async () => {
+  const run = await upgraded({ every: "60s", targets: "validator-1", rollback: true });
+  assertPassed(run);
+  assert.deepEqual(laterStarts(run), ["validator-1 new", "validator-1 old"]);
+});
+
 test("a program that exits ends the rollout, and the failure names each node's version", async () => {
   const run = await upgraded({}, two(CRASHES));
   const { summary, findings } = compatibilityOf(run);
