@@ -28,7 +28,6 @@ const COUNTS = {
   states: counts,
   sometimes: counts,
   undecided: counts,
-  reasons: v.optional(counts, {}),
   refused: counts,
 };
 const schema = v.object({
@@ -101,7 +100,6 @@ function totalsOf(shards: readonly ShardResult[]) {
     states: sums("states"),
     sometimes: sums("sometimes"),
     undecided: sums("undecided"),
-    reasons: sums("reasons"),
     refused: sums("refused"),
   };
 }

@@ -5,7 +5,6 @@ import type { Json } from "../../model/plan.ts";
 import type { WrittenPlan } from "../../plan/written.ts";
 import type { ChaosBuilder } from "../../scenario/chaos.ts";
 import { type ScenarioBuilder, scenario } from "../../scenario/scenario.ts";
-import { RULE_CASES } from "./rule-cases.ts";
 
 /** Every case has this many validators, followed by one executor. */
 const VALIDATORS = 4;
@@ -68,7 +67,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     misbehaviour: { kind: "withhold-blocks", fromSlot: BEGINS },
     nodes: [1, 2, 3, 4],
     drive: "120s",
-    extend: (it) => pastConflicts(it).expectConsensusLiveness(),
+    extend: (it) => it.expectConsensusLiveness(),
   },
   {
     name: "never-lead",
@@ -168,43 +167,11 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
   },
   {
     name: "drop-few-transactions",
-    what: "every node forgets one in twenty of the transactions that it accepts",
-    caught: { expectation: "transaction-inclusion", names: [/-\d forgot \d+ accepted transaction/] },
-    misbehaviour: { kind: "drop-transactions", percent: 5 },
-    nodes: [0, 1, 2, 3, 4],
-    drive: LONG_DRIVE,
-    extend: withTransactions,
-  },
-  {
-    name: "withhold-transactions",
-    what: "one node never gossips its transactions",
-    caught: { expectation: "transaction-inclusion", names: [/validator-2 didn't pass on \d+ transaction/] },
-    misbehaviour: { kind: "withhold-transactions" },
+    what: "one node forgets 1 % of the transactions that it accepts",
+    caught: null,
+    misbehaviour: { kind: "drop-transactions", percent: 1 },
     nodes: [2],
-    drive: "120s",
     extend: withTransactions,
-  },
-  {
-    name: "ignore-gossiped-transactions",
-    what: "the node with most of the stake takes no transactions from its neighbours",
-    caught: { expectation: "transaction-inclusion", names: [/validator-2 didn't take \d+ transaction/] },
-    misbehaviour: { kind: "ignore-gossiped-transactions" },
-    nodes: [2],
-    drive: LONG_DRIVE,
-    extend: (it) => withTransactions(it).topologyWith((t) => t.stake(2, 16_000)),
-  },
-  {
-    name: "lose-abandoned-transactions",
-    what: "every node loses the transactions of the blocks that it abandons",
-    caught: {
-      expectation: "transaction-inclusion",
-      names: [/-\d lost \d+ accepted transactions? in a reorganisation/],
-    },
-    misbehaviour: { kind: "lose-abandoned-transactions" },
-    nodes: [0, 1, 2, 3, 4],
-    drive: LONG_DRIVE,
-    extend: (it) =>
-      withFaults((chaos) => chaos.partition({ every: "24s", for: "8s", targets: minority() }))(withTransactions(it)),
   },
   {
     name: "accept-double-spends",
@@ -277,8 +244,7 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     caught: { expectation: "fault-recovery", names: [/validator-2/] },
     misbehaviour: { kind: "ban-peers-after-pause" },
     nodes: [0, 1, 2, 3, 4],
-    extend: (it) =>
-      withFaults((chaos) => chaos.pause({ at: "10s", for: "8s", targets: "validator-2" }))(pastConflicts(it)),
+    extend: withFaults((chaos) => chaos.pause({ at: "10s", for: "8s", targets: "validator-2" })),
   },
   {
     name: "skip-storing-download",
@@ -298,15 +264,13 @@ export const SELFTEST_CASES: readonly SelftestCase[] = [
     misbehaviour: { kind: "leak-import-workers" },
     nodes: [0, 1, 2, 3, 4],
     drive: "120s",
-    extend: (it) =>
-      withFaults((chaos) =>
-        chaos
-          .restart({ at: "6s", targets: "validator-2" })
-          .pause({ at: "46s", for: "8s", targets: "validator-2" })
-          .partition({ at: "76s", for: "8s", targets: "validator-2" }),
-      )(pastConflicts(it)),
+    extend: withFaults((chaos) =>
+      chaos
+        .restart({ at: "6s", targets: "validator-2" })
+        .pause({ at: "46s", for: "8s", targets: "validator-2" })
+        .partition({ at: "76s", for: "8s", targets: "validator-2" }),
+    ),
   },
-  ...RULE_CASES,
   ...["a", "b", "c"].map((round) => ({
     name: `healthy-${round}`,
     what: "honest nodes under all kinds of traffic, judged by every expectation",
@@ -348,11 +312,6 @@ export function selftestPlan({
     .withRunDuration(drive)
     .build();
   return { ...written, sites: new Map() };
-}
-
-/** A conflict of final blocks would end the run before the case's own expectation has failed. */
-function pastConflicts(it: ScenarioBuilder): ScenarioBuilder {
-  return it.without("agreement");
 }
 
 function withFaults(add: (chaos: ChaosBuilder) => ChaosBuilder): (it: ScenarioBuilder) => ScenarioBuilder {

@@ -31,13 +31,7 @@ export class ServesOldTip extends Disguise<MisbehaviourOf<"serve-old-tip">> {
   }
 
   override headers(from?: HeaderId, to?: HeaderId): readonly HeaderId[] {
-    const { tip, lib } = this.info();
-    const ids = [from ?? tip];
-    for (let block = this.machine.block(from ?? tip); block && block.id !== to && block.id !== lib; ) {
-      ids.push(block.header.parent);
-      block = this.machine.block(block.header.parent);
-    }
-    return this.active ? ids : this.machine.headers(from, to);
+    return this.machine.headers(from ?? this.info().tip, to);
   }
 
   override branchTips(): readonly HeaderId[] {

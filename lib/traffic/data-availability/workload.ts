@@ -54,12 +54,7 @@ export class DataAvailabilityWorkload implements Workload {
         return null;
       },
       miss: (start, why, generator) =>
-        ctx.events.emit("blob.missed", {
-          workload: this.name,
-          ...start,
-          why,
-          ...(generator ? { generator } : { blocked: true }),
-        }),
+        ctx.events.emit("blob.missed", { workload: this.name, ...start, why, ...(generator && { generator }) }),
     });
     const main = () => {
       for (const channel of this.#channels) {

@@ -4,7 +4,6 @@ import { blockIntervalMs } from "../../plan/forecast.ts";
 import { type Stretch, steady, transactionLoop } from "../open-loop.ts";
 import { Senders } from "../senders.ts";
 import { allIncluded, untilOver } from "../stage.ts";
-import { recordMempoolRules } from "../tracing.ts";
 import { Content } from "./content.ts";
 import { walletSenders } from "./kept-wallets.ts";
 import { Lanes } from "./lanes.ts";
@@ -37,7 +36,6 @@ export class TransactionsWorkload implements Workload {
       await this.#senders.drive(ctx, staged(loadStages(this.#options), interval), "wallet");
       return;
     }
-    recordMempoolRules(ctx);
     const wallets = ctx.wallets.slice(0, users ?? ctx.wallets.length);
     const ahead = await signingAhead(this.#options, ctx, wallets, interval);
     const lanes = new Lanes(wallets, ctx.plan.consensus.k, ahead);
