@@ -79,8 +79,8 @@ test("all outputs show warnings and known faults, whether the check passed or fa
 });
 
 test("standing checks share lines before those that the scenario asked for, and remarks fit the screen", () => {
-  const standing = ["keep-up", "propagation", "coverage", "no-contradiction", "no-unexpected-exit", "clean-stop"];
-  const empty = ["ledger", "leadership", "chain-rules"].map((name) => judged(name, notJudged("no evidence")));
+  const standing = ["keep-up", "compatibility", "coverage", "no-contradiction", "no-unexpected-exit"];
+  const empty = ["agreement", "leadership", "propagation"].map((name) => judged(name, notJudged("no evidence")));
   const own = Array.from({ length: 9 }, (_, i) => judged(`own-${i}`));
   const all = [...standing.map((name) => judged(name)), ...empty, ...own];
   const rowsOf = (text: string) => heightOf(text.trimEnd().split("\n"), 100);
@@ -88,7 +88,7 @@ test("standing checks share lines before those that the scenario asked for, and 
   assert.ok(rowsOf(terminal) <= 20, terminal);
   for (const { expectation } of all) assert.match(terminal, new RegExp(` ${expectation}[, \n]`));
   assert.match(terminal, /^ {2}\+ own-8 +fine$/m);
-  assert.match(terminal, /^ {2}- 3 not judged +ledger, leadership, chain-rules$/m);
+  assert.match(terminal, /^ {2}- 3 not judged +agreement, leadership, propagation$/m);
 
   const warnings = Array.from({ length: 60 }, (_, i) => ({
     kind: "odd",
