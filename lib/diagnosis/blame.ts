@@ -109,11 +109,11 @@ export function blameForLoss({ slot, leader, seenBy, isShared }: BlockHistory, k
   const fork = known.nodes.find(({ name }) => name === node)?.fork;
   const isHarmed = ({ inForce, harm }: FaultHistory) =>
     inForce !== null && inForce.from <= from && from <= harm.until && harm.nodes.includes(node);
-  // A fault that never healed stays in force, but it isn't what keeps the node on its branch.
-  if (fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   // The leader may have missed the block before its own, or the next leader may have missed this one.
   const span = { from: from - known.slotMs, to: from + known.slotMs };
   const trouble = troubleOf(instant(from), [node], known, known.slotMs) ?? troubleOf(span, [node], known, known.slotMs);
+  // A fault that never healed stays in force, but it isn't what keeps the node on its branch.
+  if (trouble?.fault && fork && fork.t <= from && !known.faults.some(isHarmed)) return blame("forked", from, node);
   if (trouble) return trouble;
   if (!isShared) return blame("unheard", from, node);
   // Other nodes had the block, so the leader of the branch that won must have missed it.

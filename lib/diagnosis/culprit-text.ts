@@ -113,7 +113,9 @@ export function tallyText(tally: Tally, history: History): readonly string[] {
       : `: ${[...each, ...(rest > 0 ? [`${rest} for other reasons`] : [])].join(", ")}`;
   const counts = headline(sum(culprits), tally, history) + causes;
   if (headline === lostBlocks) {
-    const forked = history.nodes.filter(({ name, fork }) => fork && culprits.some(({ node }) => node === name));
+    const forked = history.nodes.filter(
+      ({ name, fork }) => fork && culprits.some(({ node, cause }) => node === name && cause === "forked"),
+    );
     return [...forked.slice(0, 1).map((node) => nodeFate(node, history)), counts];
   }
   // A slot without a block of the chain can have lost blocks, which come before the gap.
