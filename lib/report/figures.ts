@@ -5,6 +5,7 @@ import { findWindow } from "../evidence/folds/window.ts";
 import { latencyFigures } from "../evidence/latency.ts";
 import { BUILT_IN_EXPECTATIONS } from "../expectations/built-in.ts";
 import type { RunEvent } from "../model/events.ts";
+import { STEPS } from "../model/steps.ts";
 import type { Figure, Margin } from "../model/verdict.ts";
 import type { RunReport } from "../run/run-report.ts";
 import type { JudgedExpectation } from "../run/stages/judge.ts";
@@ -133,7 +134,7 @@ export function showFigure(id: string, value: Figure, owner?: Owner): ShownFigur
 
 /** One of the few figures that sum up a run. */
 export interface KeyFigure extends ShownFigure {
-  readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery";
+  readonly id: "blocks" | "throughput" | "p50" | "p95" | "p99" | "recovery" | "steps";
   readonly value: number;
   readonly better: "higher" | "lower";
 }
@@ -175,6 +176,14 @@ export function keyFigures(
     const value = values[id];
     return value === undefined ? [] : [{ id, name, unit, value, text: valueText(value, unit), better }];
   });
+}
+
+/** Returns the time that a run's steps took. Steps that didn't pass have ended early, so their time says nothing. */
+export function stepsTime({ expectations, stages }: Pick<RunReport, "expectations" | "stages">): readonly KeyFigure[] {
+  const value = stages.find(({ stage }) => stage === "drive")?.ms;
+  if (value === undefined || !expectations.some(({ kind, outcome }) => kind === STEPS && outcome === "passed"))
+    return [];
+  return [{ id: "steps", name: "time of the steps", unit: "ms", value, text: valueText(value, "ms"), better: "lower" }];
 }
 
 function blocksIn(events: readonly RunEvent[]): number | undefined {
