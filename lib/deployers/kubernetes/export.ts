@@ -21,7 +21,7 @@ import {
   serviceOf,
   statefulSetOf,
 } from "./objects.ts";
-import { patched } from "./pod-template.ts";
+import { patched } from "../../model/pod-patch.ts";
 import { podSettings, releaseNames } from "./settings.ts";
 
 /** Placeholders that are replaced with Helm template expressions after the objects are serialised. */
