@@ -32,6 +32,18 @@ export interface Judgement {
   readonly violations?: readonly Finding[] | undefined;
   /** Things that the reader should see although they fail nothing. */
   readonly warnings?: readonly Finding[] | undefined;
+  /** The known faults that it found. They fail the check only if the plan says so. */
+  readonly known?: readonly KnownOccurrence[] | undefined;
+}
+
+/** A known fault that occurred in a run. */
+export interface KnownOccurrence {
+  readonly id: string;
+  readonly title: string;
+  readonly upstream?: string | undefined;
+  readonly count: number;
+  /** Set if the fault was confirmed only in other builds than the one that showed it, or if that build is unknown. */
+  readonly unconfirmed?: true | undefined;
 }
 
 /** One thing that a check found. Code reads `kind` and the fields, and people read `text`. */
@@ -44,6 +56,8 @@ export interface Finding {
   readonly atMs?: number | undefined;
   /** Set if something was late since this time, which a busy machine can explain. Absent for a proof. */
   readonly lateSinceMs?: number | undefined;
+  /** How often it happened; once by default. */
+  readonly count?: number | undefined;
   readonly fields: Readonly<Record<string, Figure>>;
 }
 

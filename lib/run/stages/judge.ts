@@ -8,6 +8,7 @@ import type { History } from "../../diagnosis/history.ts";
 import { versionTexts } from "../../diagnosis/versions.ts";
 import { excused, foldMachineTrouble } from "../../evidence/folds/machine-trouble.ts";
 import { listed } from "../../expectations/findings.ts";
+import { knownFaultsFor, withAbsentFaults } from "../../expectations/known-faults.ts";
 import { type EventSink, JudgementSchema, type RunEvent } from "../../model/events.ts";
 import type { Evidence, Expectation } from "../../model/expectation.ts";
 import { lotteryOf } from "../../model/node-kind.ts";
@@ -40,8 +41,9 @@ export interface Conducted {
 export async function judge(run: Run, { expectations }: Window): Promise<Conducted> {
   const { nodeKind, plan, recorder, stages } = run;
   const occupancy = lotteryOf(nodeKind, plan);
+  const { knownFaults } = nodeKind;
   const judged = await stages.run("judge", async () =>
-    judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy }, recorder),
+    judgeAll(expectations, { plan, events: recorder.events.slice(), occupancy, knownFaults }, recorder),
   );
   return { ...verdictOf(judged, recorder.events), expectations: judged };
 }
@@ -62,12 +64,12 @@ export function judgeAll(
     const found = expectations.find(({ expectation }) => expectation.name === name);
     if (!found || judgements.has(name)) return judgements.get(name);
     judgements.set(name, undefined);
-    const evidence = { ...recorded, judgementOf };
+    const evidence = { ...recorded, knownFaults: knownFaultsFor(recorded, name), judgementOf };
     const bare = judgeOne(found.expectation, found.custom ? copyOfEvidence(evidence) : evidence);
     const judged = found.custom ? bare : withCulprits(bare, found.kind, () => (history ??= foldHistory(recorded)));
     const judgement = found.dependsOnPace ? excused(judged, trouble) : judged;
-    judgements.set(name, judgement);
-    return judgement;
+    judgements.set(name, withAbsentFaults(judgement, recorded, name));
+    return judgements.get(name);
   };
   return expectations.map(({ kind, expectation: { name } }) => {
     const judged = { expectation: name, kind, ...must(judgementOf(name), `the judgement of ${name}`) };
