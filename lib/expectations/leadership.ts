@@ -19,7 +19,8 @@ export const leadership: BuiltInExpectation<typeof noOptions> = {
   comes: "always",
   isReplaceable: true,
   needsChain: true,
-  dependsOnPace: false,
+  // A starved node can get a rival block before it enters the slot, and then skips its turn.
+  dependsOnPace: true,
   figures: () => ["leaders", "blocks"],
   describe: () => [`every node with stake makes blocks (false-alarm probability ${PROVEN})`],
 

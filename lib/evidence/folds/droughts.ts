@@ -10,7 +10,7 @@ import { slotAt, slotStart, type Window } from "./window.ts";
 /*
  * A drought is a time in which a node follows the chain but makes no block. Its length is counted in slots that others
  * won, not in time. In each such slot, a healthy node is among the winners with a chance that depends on its share of
- * the stake and hardly on the chain's pace. So neither a slow chain nor a busy machine makes a drought unlikely.
+ * the stake and hardly on the chain's pace. So a slow chain doesn't make a drought unlikely.
  */
 
 export interface Drought {
